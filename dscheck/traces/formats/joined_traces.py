@@ -206,7 +206,7 @@ def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:
 
 def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: SkippedLines) -> dict[str, Any]:
     """Raise the doubts that one file with all these lines would have. Return the fields that a later join needs."""
-    problems = [problem for trace in traces for problem in spellings.problems_in(trace)]
+    problems = list(spellings.problems_in(traces))
     claims = tuple(claim for trace in traces for claim in trace.claims)
     if claims and any((marks_of(trace.events, "role") | marks_of(trace.events, "term")).any() for trace in traces):
         problems += claims

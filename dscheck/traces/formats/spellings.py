@@ -6,11 +6,12 @@ compared again when files are joined, so the division of a run into files makes 
 """
 
 import re
-from collections.abc import Hashable, Iterable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.packed_events import column_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 
@@ -18,6 +19,7 @@ _FRACTION = re.compile(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?"
 _VALUE = re.compile(r'(?<![\w.-])(?:value|result)=("(?:[^"\\]++|\\.)*+"|\S*+(?: (?![\w.]++=)\S++)*+)')
 _KEY = re.compile(r'(?<![\w.-])key=("?\w++"?)')
 _ANY_TEXT = "text"  # the noun of differences that are usually harmless, such as `None` and `nil`
+NAME = "name"  # the noun of an entry in the other direction: for a text, the name that was read from it
 _TYPED_FIELDS = {"key": "`key`", "value": "`value`", "result": "`value`"}
 
 
@@ -55,6 +57,8 @@ class Spellings:
         earlier, where = self.first.setdefault((noun, read), (written, place))
         if earlier == written:
             return ""
+        if noun == NAME:
+            return f"has the name {shortened(str(read))}, which is read as {shortened(written)}, unlike at {where}"
         if noun == _ANY_TEXT:
             texts = f"{shortened(earlier)} ({where}) and {shortened(written)} ({place})"
             self.notes = self.notes or (f"The values {texts} are assumed to be equal.",)
@@ -88,8 +92,16 @@ class Spellings:
             texts = _texts_by_number(cells.values()) | texts
         yield from ((number, text) for number in fractions for text in texts.get(number, (str(number),)))
 
-    def problems_in(self, trace: Trace) -> Iterator[tuple[Place, str]]:
-        """Add the texts of a whole file, and yield the location and the problem of each that differs."""
-        for (noun, read), (written, place) in trace.spellings.items():
+    def problems_in(self, traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
+        """Add the texts of whole files, and yield the location and the problem of each that differs."""
+        for (noun, read), (written, place) in (item for trace in traces for item in trace.spellings.items()):
             if problem := self.problem(noun, read, written, place):
                 yield place, problem
+        changed = {text for (noun, text), (name, _) in self.first.items() if noun == NAME and name != text}
+        for trace in (trace for trace in traces if changed and not trace.is_guessed):  # These record no names.
+            for field in ("node", "lock", "key"):
+                for at, name in enumerate(column_of(trace.events, field)):
+                    if isinstance(name, str) and name in changed:
+                        changed.remove(name)
+                        place = trace.events[at].place
+                        yield place, self.problem(NAME, name, name, place)

@@ -51,7 +51,9 @@ def outline_of(trace: Trace) -> RunOutline | None:
     codes = np.unique(events.codes("key")[kinds_of(events, OPERATION_KINDS) | is_versioned]).tolist()
     keys = (frozen(events.decoded(code)) for code in codes)
     # A text log has the number 1 where JSON has "1".
-    subjects: set[_Subject] = {("key", frozen(typed("key", key)) if isinstance(key, str) else key) for key in keys}
+    subjects: set[_Subject] = {
+        ("key", frozen(typed("key", _bare(key))) if isinstance(key, str) else key) for key in keys
+    }
     if (roles := marks_of(events, "role")).any():  # A role without a term belongs to that of an earlier event.
         subjects.update(
             ("term", term) for term in compress(column_of(events, "term"), roles | marks_of(events, "term"))
@@ -62,7 +64,7 @@ def outline_of(trace: Trace) -> RunOutline | None:
     if marks_of(events, "holds").any():
         uses = map(events.__getitem__, acquires_and_releases(trace))
         holds = {(event.lock, event.node): event.holds for event in uses}
-        subjects.update(("lock", lock) for lock, _ in holds)
+        subjects.update(("lock", lock and _bare(lock)) for lock, _ in holds)
     if not subjects:
         return None
     bases = time_bases_of(trace).values()
@@ -74,13 +76,19 @@ def outline_of(trace: Trace) -> RunOutline | None:
     return RunOutline(
         frozenset(nodes_in(events)),
         frozenset(subjects),
-        frozenset(("lock", lock) for (lock, _), is_held in holds.items() if is_held),
+        frozenset(("lock", lock and _bare(lock)) for (lock, _), is_held in holds.items() if is_held),
         times,
         min(scales, default=""),
         max((base.period for base in bases), default=0),
         is_dated=bool(scales - {"", SECONDS}),
         has_header=trace.has_header,
     )
+
+
+def _bare(name: str) -> str:
+    """Return a name as a text log without quotes would give it."""
+    name = name.rstrip(".,;:")
+    return str(typed("lock", name.lower() if name in ("True", "False") else name))
 
 
 def possible_runs(outlines: Sequence[RunOutline]) -> Iterator[tuple[list[int], str]]:

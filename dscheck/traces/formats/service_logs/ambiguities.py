@@ -2,12 +2,15 @@
 
 import re
 from collections.abc import Mapping
+from functools import lru_cache
 from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place
+from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
+from dscheck.traces.formats.service_logs.leader_claims import may_lead, mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import (
     LEVEL_KEYS,
     VECTOR_CLOCKS,
@@ -15,16 +18,16 @@ from dscheck.traces.formats.service_logs.log_fields import (
     aliases_in,
     is_interpreted,
     is_role,
-    is_term,
     message_text,
     normalized,
     resembles_time,
+    whole_number,
 )
-from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord
+from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord, TextRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
 from dscheck.traces.formats.service_logs.unread_times import beside_time
 from dscheck.traces.formats.skipped_lines import ASSIGNED
-from dscheck.traces.formats.spellings import Spellings
+from dscheck.traces.formats.spellings import NAME, Spellings
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import listed
 
@@ -33,8 +36,13 @@ _TERM_IN_TEXT = lazy_pattern(
     r"""(?:term|epoch|ballot|generation|(?<![a-z])view)(?:[_. -]?(?:id|no|num|number))?["']?[ :=#(]{0,3}["']?\d+""",
     re.IGNORECASE,
 )
-_TERM_WON = lazy_pattern(r"\b(?:elected|election|leader) (?:for|in|at|of) term (\d{1,18})\b", re.IGNORECASE)
-_LEADER = lazy_pattern("lead|master|primary", re.IGNORECASE)
+_TERM_WON = lazy_pattern(
+    r"\b(?:(?:elected|election|leader) (?:for|in|at|of)|(?:became|elected) leader[,:]?|won (?:the )?election[,:]?)"
+    r" \(?term[ :=]{1,3}(\d{1,18})\b",
+    re.IGNORECASE,
+)
+# Names whose reading depends on quotes or on the layout of the line.
+_FRAGILE_NAME = lazy_pattern(r"\\|[.,;:]\Z|\A(?:-?\d+[.,]0|True|False)\Z")
 _NUMBER = lazy_pattern(r"#?\d+(?!\S)")
 # What JavaScript prints for any object, and what loggers print for a value that they withhold.
 _PLACEHOLDER = lazy_pattern(r"\[(?:object Object|Object|Array|Circular|Redacted|REDACTED|FILTERED)\]")
@@ -62,6 +70,7 @@ class Ambiguities:
         self._mapped_keys = mapping.source_keys | mapping.source_paths
         self._value_keys = {"value", "result", *_paths_of(mapping, "value", "result")}
         self._id_keys = _paths_of(mapping, *_NAMES, "msg", "op")
+        self._mapped_names = frozenset(_paths_of(mapping, *_NAMES))
         self._kind_keys = _paths_of(mapping, "kind") or ["kind"]
         self._time_keys = _paths_of(mapping, *_TIMES) or _TIMES
         self._keys = {
@@ -107,7 +116,7 @@ class Ambiguities:
             is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))
             if is_step and any(key in logged.repeated for key in self._action_keys):
                 return "may be two events, because it gives their action twice"
-            if problem := self._cut_value(logged, native, place):
+            if problem := self._cut_value(logged, native, place) or self._respelled_name(logged, place):
                 return problem
             if logged.line and not self._cut_time:
                 self._examine_time(logged, native, place)
@@ -120,9 +129,10 @@ class Ambiguities:
         if TEXT in logged and (pair := self._near_pair(logged, native)):
             return f"has a field that was not understood: {shortened(pair)}"
         for key in ("Term", "TERM") if self._reads_terms else ():
-            if key in logged and is_term(logged[key]) and int(logged[key]) != native.get("term"):
+            if key in logged and whole_number(logged[key]) not in (None, native.get("term")):
                 return f"has the term {native.get('term')}, but `{key}` is {logged[key]}"
-        if self._reads_terms and _LEADER.search(role := str(native.get("role", ""))) and is_role(role):
+        role = str(native.get("role", ""))
+        if self._reads_terms and mentions_leader(role) and (may_lead(role) or is_role(role)):
             return _other_term(logged, native.get("term"))
         return ""
 
@@ -206,6 +216,20 @@ class Ambiguities:
                 return f"{problem}: quotes are dropped, and an unquoted value ends at a space"
         return ""
 
+    def _respelled_name(self, logged: LogRecord, place: Place) -> str:
+        """Find a name that is read in two ways, such as `a.` and `"a."`, or two escapes that are read as one name."""
+        for key in _name_keys(tuple(logged), self._mapped_names, is_partial=self._is_partial):
+            name = logged[key]
+            if not isinstance(name, str) or not _FRAGILE_NAME.search(written := logged.written.get(key, name)):
+                continue
+            read = typed("lock", name) if isinstance(logged, TextRecord) or key in logged.following else name
+            problem = self._spellings.problem(NAME, written, read, place)
+            if not problem and key in logged.written and "\\" in read:
+                problem = self._spellings.problem(f"escaped `{key}`", read, written.rstrip(".,;:"), place)
+            if problem:
+                return problem
+        return ""
+
     def _is_id(self, key: str, native: Mapping[str, Any]) -> bool:
         """Return whether a key names a node, lock, object, message or operation."""
         is_native = key in ("msg", "op") and key in native
@@ -221,6 +245,13 @@ class Ambiguities:
 
 def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:
     return [path for rule in mapping.rules if rule.name in fields for path in rule.paths]
+
+
+@lru_cache(maxsize=1024)
+def _name_keys(keys: tuple[str, ...], mapped: frozenset[str], *, is_partial: bool) -> list[str]:
+    """Return the keys that may name a node, a lock or an object."""
+    usual = {*_NAMES, *IDENTIFYING_KEYS} if is_partial else ()
+    return [key for key in keys if key in mapped or normalized(key) in usual]
 
 
 def _repeated_entries(logged: Mapping[str, Any]) -> list[str]:
@@ -243,7 +274,7 @@ def _other_term(logged: Mapping[str, Any], term: Any) -> str:
         mention = next(filter(None, mentions), None)
         return f"has no field `term`, but says {shortened(mention[0])}" if mention else ""
     for key, value in logged.items():
-        if key != "term" and normalized(key) in _TERM_KEYS and is_term(value) and int(value) != term:
+        if key != "term" and normalized(key) in _TERM_KEYS and whole_number(value) not in (None, term):
             return f"has the term {term}, but `{key}` is {value}"
     won = _TERM_WON.search(message_text(logged))
     return f"has the term {term}, but says {shortened(won[0])}" if won and int(won[1]) != term else ""

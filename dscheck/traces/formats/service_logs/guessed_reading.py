@@ -29,6 +29,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
     TEXT,
     TIME,
     LogRecord,
+    nested_object,
 )
 from dscheck.wording import counted, listed
 
@@ -72,7 +73,7 @@ class GuessedReading:
             self._unread_paths |= dict.fromkeys(unread)
             return _rest(logged, unread, self._mapped_paths) if self._has_state else ""
         aliases = aliases_in(logged)
-        shape = (*logged, *native, *aliases.values())
+        shape = (*logged, *native, *aliases.values(), *native.get("other", ()))
         if (example := self._examples.get(shape)) is None:
             # The reader goes on to add the time to an event, but takes a whole operation apart.
             example = (
@@ -170,7 +171,7 @@ def _is_level(key: str, value: Any) -> bool:
 
 def _is_lifted(logged: Mapping[str, Any], key: str) -> bool:
     """Return whether a key holds an object whose members have become fields of the record."""
-    return isinstance(nested := logged.get(key), dict) and nested.keys() <= logged.keys()
+    return (nested := nested_object(logged.get(key))) is not None and nested.keys() <= logged.keys()
 
 
 def node_notes(trace: Trace) -> Iterator[str]:

@@ -35,12 +35,14 @@ class DamagedLine(ValueError):
     """A line starts a JSON object or a quoted value, and does not finish it."""
 
 
-def pairs_in(text: str, prose: list[str] | None = None) -> Iterator[tuple[str, str | None, bool, str]]:
+def pairs_in(
+    text: str, prose: list[str] | None = None, written: dict[str, str] | None = None
+) -> Iterator[tuple[str, str | None, bool, str]]:
     """Yield the pairs of a text from left to right.
 
     After the key and the value come whether the pair is in a span at the start of the text, and the text after the
     value that may be the rest of it, such as the words before the next key. All text outside the pairs is
-    appended to `prose`.
+    appended to `prose`, and `written` gets the text of each value that was trimmed, respelled or has escapes.
 
     >>> [pair[:2] for pair in pairs_in('job{lock=a}: put value=Order(id=7, qty=1) by="b c"')]
     [('lock', 'a'), ('value', 'Order(id=7, qty=1)'), ('by', 'b c')]
@@ -55,6 +57,7 @@ def pairs_in(text: str, prose: list[str] | None = None) -> Iterator[tuple[str, s
     brackets: _Brackets | None = None
     first = pair = _PAIR.search(text)
     prose = [] if prose is None else prose
+    written = {} if written is None else written
     end = 0
     while pair is not None:
         if (between := text[end : pair.start()]) != " ":
@@ -71,6 +74,8 @@ def pairs_in(text: str, prose: list[str] | None = None) -> Iterator[tuple[str, s
                 following = text[end : pair.start() if pair else None].strip()
             elif key.lower() in ("value", "result") and _NO_STRING.fullmatch(quoted[1:-1]):
                 following = "(in quotes)"  # It is read like the unquoted one, since some loggers quote every value.
+            if "\\" in quoted:
+                written[key] = quoted[1:-1]
             yield key, _unquoted(quoted), in_span, following
             continue
         if word.startswith(('"', "'")):
@@ -89,12 +94,14 @@ def pairs_in(text: str, prose: list[str] | None = None) -> Iterator[tuple[str, s
                 following = text[end]
         if word.endswith(":") or (pair is None and word.endswith((",", ";"))):
             following = f"{word[-1]} {following}".strip()
-        word = word.rstrip(",;:")
+        whole, word = word, word.rstrip(",;:")
         if word.endswith(".") and word[-2:-1].isalnum() and key.lower() not in ("value", "result"):
             word = word[:-1]  # the end of a sentence
             following = f". {following}".strip() if key == "key" else following
         if word or not key.startswith(SPEC_VALUES):
-            yield key, _LITERALS.get(word, word), in_span, following
+            if (value := _LITERALS.get(word, word)) != whole:
+                written[key] = whole
+            yield key, value, in_span, following
     prose.append(text[end:])
 
 

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, Place
+from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS, message_text, uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import FILE
 from dscheck.traces.formats.skipped_lines import ASSIGNED
@@ -41,6 +42,7 @@ _ABOUT_LEADERS = KeywordPattern(
     [*_LEADER_WORDS, "elect", "promot"], rf"{_LEADER}|(?<![a-z])(?:elect|promot)", re.IGNORECASE
 )
 _TERM_IN_PROSE = lazy_pattern(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)
+_TERM_AS_FIELD = lazy_pattern(r"""(?<![\w.-])(?:term|epoch)["']? ?[=:] ?(\d{1,9})\b""", re.IGNORECASE)
 
 _Leadership = tuple[str | None, str | None, str | None]  # a node, a term and a group; None matches any
 
@@ -61,9 +63,10 @@ class Claim(NamedTuple):
 
 def leader_claim(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
     """Return the words by which a record announces a leader although its role does not, or an empty string."""
-    if _has_leader_role(native):
+    if may_lead(role := str(native.get("role", ""))):
         return ""
-    match = _CLAIM.search(uninterpreted_text(logged, (FILE,)).lower())
+    text = uninterpreted_text(logged, (FILE,)).lower()
+    match = _CLAIM.search(text.replace(role.lower(), "?") if mentions_leader(role) else text)  # leader->follower
     return match[0] if match else ""
 
 
@@ -73,8 +76,10 @@ def mentions_leader(role: str) -> bool:
     return _MENTIONS_LEADER.search(role) is not None
 
 
-def _has_leader_role(native: Mapping[str, Any]) -> bool:
-    return mentions_leader(str(native.get("role", "")))
+@lru_cache(maxsize=256)
+def may_lead(role: str) -> bool:
+    """Like `mentions_leader`, but false for a negation such as `non-leader`."""
+    return is_leader(role) is not False
 
 
 def _leadership(node: Any, native: Mapping[str, Any]) -> _Leadership:
@@ -93,6 +98,8 @@ class LeaderClaims:
 
     def __init__(self) -> None:
         self._claims: dict[tuple[_Leadership, int], tuple[int, str]] = {}
+        self._possible_terms: dict[_Leadership, tuple[int, str]] = {}  # claims with a term that was not read
+        self._lack_terms: set[str | None] = set()  # the nodes that lead without one
         self._confirmed: set[tuple[str | None, ...]] = set()
         self._groups: set[str | None] = set()
         self._role_count = 0
@@ -106,6 +113,9 @@ class LeaderClaims:
         native = claim.native
         if "term" not in native and (term := _TERM_IN_PROSE.search(message_text(claim.logged))):
             native = {**native, "term": int(term[1])}
+        if "term" not in native and (term := _TERM_AS_FIELD.search(uninterpreted_text(claim.logged, (FILE,)))):
+            leadership = _leadership(node, {**native, "term": int(term[1])})
+            self._possible_terms.setdefault(leadership, (claim.line, claim.words))
         position = 0 if "term" in native else claim.position
         self._claims.setdefault((_leadership(node, native), position), (claim.line, claim.words))
 
@@ -123,17 +133,21 @@ class LeaderClaims:
         self.records_elections |= "role" in native or "term" in native
         if "role" in native:
             node, term, group = _leadership(native["node"], native)
-            leads = _has_leader_role(native)
+            leads = may_lead(str(native["role"]))
             self._role_count += 1
             self._roles.setdefault(node, {}).setdefault(group, []).append((self._role_count, leads))
             self._groups.add(group)
             if leads:
                 self._confirmed.update(product((node, None), (term, None), (group, None)))
+                self._lack_terms.update((node, None) if term is None else ())
 
     def unconfirmed(self) -> Iterator[tuple[int, str]]:
         """Yield the line and the problem of each claim without a matching event."""
-        for key, (line, words) in self._claims.items():
-            if not self._is_confirmed(*key):
+        reported = set()
+        with_terms = {(key, 0): claim for key, claim in self._possible_terms.items() if key[0] not in self._lack_terms}
+        for key, (line, words) in (with_terms | self._claims).items():
+            if line not in reported and not self._is_confirmed(*key):
+                reported.add(line)
                 yield line, f"says {shortened(words)}, but no event gives that node and term a leader's role"
 
     def _is_confirmed(self, leadership: _Leadership, position: int) -> bool:

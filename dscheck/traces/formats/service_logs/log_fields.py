@@ -4,6 +4,7 @@ Keys named like native fields keep their meaning, except where loggers commonly 
 is usually the text of the line, and `src` a source location. Common aliases of role, term and timestamp are recognized.
 """
 
+import json
 import re
 from collections.abc import Callable, Container, Mapping, Sequence
 from contextlib import suppress
@@ -16,7 +17,7 @@ from dscheck.traces.formats.mapping.log_pattern import add_entries
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
-from dscheck.traces.formats.service_logs.log_lines import NESTED_TIME, TEXT, TIME, LogRecord, TextRecord
+from dscheck.traces.formats.service_logs.log_lines import NESTED_TIME, TEXT, TIME, LogRecord, TextRecord, nested_object
 from dscheck.traces.formats.timestamps import LOCAL, parse_date
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -47,6 +48,7 @@ _MESSAGE_KINDS = ("send", "recv")
 _ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")
 ZONE_KEYS = frozenset({"tz", "timezone"})
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
+_WHOLE_NUMBER = lazy_pattern(r"\s*(\d{1,18})(?:\.0)?\s*", re.ASCII)
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
@@ -71,6 +73,12 @@ def is_term(value: Any) -> bool:
     """Return whether a value can be the number of a term."""
     digits = str(value).strip()
     return digits.isdecimal() and len(digits) < len(str(_MAX_TERM))
+
+
+def whole_number(value: Any) -> int | None:
+    """Return the number under a key that is known to name a term, or None if it holds none."""
+    number = _WHOLE_NUMBER.fullmatch(str(value))
+    return int(number[1]) if number else None
 
 
 def resembles_time(value: Any) -> bool:
@@ -145,15 +153,15 @@ def is_interpreted(key: str) -> bool:
 
 def lift_nested_fields(record: LogRecord) -> bool:
     """Copy the fields that some loggers put in a nested object to the top level, and return whether any is new."""
-    if isinstance(record, TextRecord):
-        return False
     size = len(record)
     for key in NESTED_FIELDS:
-        if isinstance(nested := record.get(key), dict):
+        if key in record and (nested := nested_object(record[key])):
             for name, value in nested.items():
-                record.add_default(name, value)
+                record.add_default(name, _as_text(name, value) if isinstance(record, TextRecord) else value)
                 if record.conflicts and (values := record.conflicts.get(f"{key}.{name}")):
                     record.conflicts[name] = values
+            if isinstance(nested, LogRecord):
+                record.conflicts = nested.conflicts | record.conflicts
     spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
     for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
         if isinstance(span, dict) and "name" in span:
@@ -163,12 +171,20 @@ def lift_nested_fields(record: LogRecord) -> bool:
     return len(record) > size
 
 
+def _as_text(key: str, value: Any) -> str | None:
+    """Return the text from which a record without types gets this value."""
+    is_plain = isinstance(value, str) and (key not in ("key", "value", "result") or typed(key, value) == value)
+    return value if is_plain or value is None else json.dumps(value)
+
+
 def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
     """Copy the value of a key such as `Lock` to the native field or mapped key that differs from it only in case."""
     for key, known in other_spellings(tuple(record), mapped_keys):
         record.add_default(known, record[key])
         if key in record.following:
             record.following = {known: record.following[key], **record.following}
+        if key in record.written:
+            record.written = {known: record.written[key], **record.written}
 
 
 @lru_cache(maxsize=1024)
@@ -228,7 +244,8 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
             return is_role(record[key]) or normalized(key) == "role"
         case "term":
             has_role = "role" in record or "role" in aliases
-            return is_term(record[key]) and (has_role or key.lower() not in _TERM_ONLY_WITH_ROLE)
+            is_number = is_term(record[key]) if key.lower() == "epoch" else whole_number(record[key]) is not None
+            return is_number and (has_role or key.lower() not in _TERM_ONLY_WITH_ROLE)
         case "timestamp":
             return key.lower() != "t" or resembles_time(record[key])
         case "msg":

@@ -72,6 +72,7 @@ class LogRecord(dict[str, Any]):
         conflicts: two of the values of each key that has several.
         nulls: the keys that have a null beside the value that was kept.
         following: for each key of a `key=value` pair, the words that may be the rest of its value.
+        written: the text of each value of a pair that may have been changed by reading it.
         repeated: the keys of several pairs, even if their values are equal.
         line: the text of the record, unless all of it is an object.
         own_time: the timestamp at the start of that text, which a collector's may have replaced.
@@ -82,6 +83,7 @@ class LogRecord(dict[str, Any]):
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
     following: Mapping[str, str] = NOTHING
+    written: Mapping[str, str] = NOTHING
     nulls: frozenset[str] = frozenset()
     repeated: Container[str] = ()
     line = ""
@@ -226,7 +228,7 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
         if label and record.keys().isdisjoint((label[1], "value")):
             record.label = label[1]
         record.conflicts = {**before.conflicts, **record.conflicts}
-        record.following, record.repeated = before.following, before.repeated
+        record.following, record.repeated, record.written = before.following, before.repeated, before.written
         record.nulls |= before.nulls
         record.prose = (*before.prose, *record.prose)
         for key, value in before.items():
@@ -247,9 +249,10 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         return record
     record.prose = prose = list[str]()
     record.following = following = {}
+    record.written = written = dict[str, str]()
     record.repeated = repeated = set[str]()
     spans, rests_of_dates = [], []
-    for key, value, in_span, words in pairs_in(text, prose):
+    for key, value, in_span, words in pairs_in(text, prose, written):
         if in_span:
             spans.append((key, value))
         elif key in record:
@@ -305,6 +308,13 @@ def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
             return fields, line[message_start:]
         position = match.end()
         message_start = position
+
+
+def nested_object(value: Any) -> dict[str, Any] | None:
+    """Return a value that is an object, or the object that its text spells."""
+    if isinstance(value, str):
+        return _object(value) if _OBJECT_START.match(value) else None
+    return value if isinstance(value, dict) else None
 
 
 def _object(text: str) -> LogRecord | None:

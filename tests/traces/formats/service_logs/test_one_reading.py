@@ -1,0 +1,89 @@
+"""A name, a term or a nested field means the same in every layout, or the log is not accepted."""
+
+import json
+
+import pytest
+
+import dscheck
+
+LEADER = "node=a role=leader term=2"
+
+
+@pytest.fixture
+def verified(tmp_path):
+    def verify(*logs, **options):
+        paths = [tmp_path / f"log{name}.log" for name in "ab"[: len(logs)]]
+        for path, lines in zip(paths, logs, strict=True):
+            path.write_text("".join(f"{line}\n" for line in lines))
+        return dscheck.verify(paths, **options)
+
+    return verify
+
+
+def bare(node, lock, start, end):
+    return [f"ts={start} node={node} lock={lock} hold=true", f"ts={end} node={node} lock={lock} hold=false"]
+
+
+def in_json(node, lock, start, end):
+    return [json.dumps({"ts": ts, "node": node, "lock": lock, "hold": ts == start}) for ts in (start, end)]
+
+
+@pytest.mark.parametrize("division", ["one file", "merged", "separate"])
+@pytest.mark.parametrize("lock", ["example.com.", "jobs:", "a,", "1.0", "True"])
+def test_a_lock_has_one_name_in_both_layouts(verified, lock, division):
+    text = bare("a", lock, 1, 10) + bare("b", lock, 20, 30)
+    objects = in_json("c", lock, 2, 5) + in_json("d", lock, 40, 50)
+    logs = [text + objects] if division == "one file" else [text, objects]
+    assert verified(*logs, **({"merge": True} if division == "merged" else {})).outcome == "unknown"
+    assert verified(text).outcome == verified(objects).outcome == "accepted"
+
+
+def test_names_that_were_written_differently_stay_apart(verified):
+    text = bare("a", "jobs", 1, 10) + bare("b", "jobs.", 20, 30)
+    assert verified(text + in_json("c", "jobs:", 2, 5) + in_json("d", "jobs:", 40, 50)).outcome == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("written", "read", "result"),
+    [("x.", '"x."', "None"), ("x:", '"x:"', "None"), (r"C:\new", r'"C:\new"', "None"), (r'"\x00"', r'"\\x00"', "1")],
+)
+def test_keys_are_neither_split_nor_joined(verified, written, read, result):
+    lines = [f"node=a kind=invoke f=write key={written} value=1", "node=a kind=ok"]
+    lines += [f"node=a kind=invoke f=read key={written}", "node=a kind=ok value=1"]
+    lines += [f"node=b kind=invoke f=read key={read}", f"node=b kind=ok value={result}"]
+    assert verified(lines).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("lines", "outcome"),
+    [
+        (["node=b. role=follower term=5", '{"node":"b.","role":"follower","term":3}'], "unknown"),
+        (["node=b role=non-leader new_role=leader term=2"], "unknown"),
+        (["node=b role=not_leader term=2", 'node=b term=2 msg="won election"'], "unknown"),
+        (["node=b role=leader->follower term=2"], "accepted"),
+        (['node=b msg="won election, term=2"', "node=b role=leader term=3"], "unknown"),
+        (['node=b msg="won election" epoch=2', "node=b role=leader term=3"], "unknown"),
+        (['node=b msg="won election, term=3"', "node=b role=leader term=3"], "accepted"),
+        (["node=b role=candidate term=3", 'node=b msg="won election, term=3"', "node=b role=leader"], "accepted"),
+        (["node=b role=candidate->leader term=1 new_term=2"], "unknown"),
+        (["node=b role=follower term=1", "node=b role=candidate->leader term: 2"], "unknown"),
+        (['node=b role=leader term=1 msg="became leader term=2"'], "unknown"),
+        (['node=b role=leader term=3 msg="replaces leader term=2"'], "accepted"),
+        (["node=b role=follower current_term=5000000000", "node=b role=follower current_term=3"], "rejected"),
+        (['{"node":"b","role":"follower","raft_term":5.0}', "node=b role=follower raft_term=3"], "rejected"),
+        (["node=b role=follower epoch=1741946401", "node=b role=follower term=2"], "accepted"),
+        (["node=b role=leader term=1 new_term=5000000000"], "unknown"),
+        (["node=b role=follower term=5 Term=5000000000"], "unknown"),
+        (['node=b role=follower extra={"term":5}', "node=b role=follower extra={'term': 3}"], "rejected"),
+        (['fields={"term":5} {"node":"b","role":"follower"}', "node=b role=follower term=3"], "rejected"),
+        (["node=b role=follower term=2 extra={} fields={a} attributes={'id': [1]}"], "accepted"),
+    ],
+)
+def test_roles_and_terms(verified, lines, outcome):
+    assert verified([LEADER, *lines]).outcome == outcome
+
+
+def test_a_field_is_listed_as_unread_although_it_was_null_at_first(verified):
+    lines = ["node=a kind=invoke f=write value=1", "node=a kind=ok f=write value=1 error=None"]
+    lines += ["node=a kind=invoke f=read", "node=a kind=ok f=read value=1 error=timeout"]
+    assert "Fields not read: `error`." in verified(lines).traces[0].notes
