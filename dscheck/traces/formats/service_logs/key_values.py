@@ -65,6 +65,8 @@ def pairs_in(
         key, quoted, word = pair.groups()
         start, end = pair.start(3), pair.end()
         in_span = end < spans_end
+        if key in written:  # by a span, whose value this one replaces
+            del written[key]
         following = ""
         # If spaces separate the pairs of this line, a comma does not.
         is_after_space = pair is not first and text[pair.start() - 1] == " " and text[pair.start() - 2] not in ",;"

@@ -87,3 +87,8 @@ def test_a_field_is_listed_as_unread_although_it_was_null_at_first(verified):
     lines = ["node=a kind=invoke f=write value=1", "node=a kind=ok f=write value=1 error=None"]
     lines += ["node=a kind=invoke f=read", "node=a kind=ok f=read value=1 error=timeout"]
     assert "Fields not read: `error`." in verified(lines).traces[0].notes
+
+
+def test_the_name_in_a_span_is_not_taken_for_that_of_its_event(verified):
+    lines = [f"job{{lock=x, id=1}}: {line}" for line in bare("a", "y", 1, 2) + bare("b", "y", 3, 4)]
+    assert verified(lines + bare("a", "x,", 5, 6)).outcome == "accepted"
