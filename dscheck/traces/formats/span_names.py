@@ -28,7 +28,8 @@ _GENERAL_VERBS = frozenset({"acquire", "change", "changed", "promote"})  # These
 _NAMES_OF_WORK = frozenset({"under", "holding", "inside"})  # These put other work within the lock.
 _QUALIFIER = lazy_pattern(r".*[./:#]")  # as in `etcd.Campaign`
 _OF_ELECTIONS = lazy_pattern(r"lead|role|state|term|lease|lock")
-_ERROR_CODES = (2, "STATUS_CODE_ERROR")
+_ERROR_CODES = (2, "STATUS_CODE_ERROR", "ERROR")
+_OK_CODES = (1, "STATUS_CODE_OK", "OK")
 
 Moment = tuple[int, str | int]  # the position of a span, and `start`, `end` or the position of one of its events
 
@@ -206,6 +207,6 @@ def is_acquire(record: Mention, *, is_released: bool) -> bool:
 
 
 def has_failed(span: Span) -> bool:
-    """Whether a span has the error status of OTLP, or the tag that Jaeger uses for it."""
-    code = span.status.get("code") if isinstance(span.status, dict) else None
-    return code in _ERROR_CODES or span.attributes.get("error") in (True, "true")
+    """Whether a span has the error status or, unless its status is OK, the tag that Jaeger uses for it."""
+    code = span.status.get("code") if isinstance(span.status, dict) else span.attributes.get("otel.status_code")
+    return code in _ERROR_CODES or (code not in _OK_CODES and span.attributes.get("error") in (True, "true"))

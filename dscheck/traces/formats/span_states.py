@@ -240,8 +240,9 @@ class SpanStates:
         read |= {record.first: _SECTION for record in own}
         for record in mentions:
             self._read_as(read.get(record.first, _NO_STEP), record.name)
-        own = self._with_entries(own, entries)
-        self._read_sections(own, [record for record in unclear if use_of(record) not in explicit], spans)
+        parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if own else {}
+        own = self._with_entries(own, entries, parents) if entries else own
+        self._read_sections(own, [record for record in unclear if use_of(record) not in explicit], parents)
         holders = Counter(lock for _, lock in set(map(use_of, records)))
         key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
         if key is not None and max(holders.values(), default=0) == 1:
@@ -250,20 +251,40 @@ class SpanStates:
                 "the attribute in a mapping file: `lock = NAME`."
             )
 
-    def _with_entries(self, sections: Sequence[Mention], entries: Iterable[Mention]) -> list[Mention]:
-        """Begin each section at the acquire before it. An acquire without a section holds its lock from then on."""
+    def _with_entries(
+        self, sections: Sequence[Mention], entries: Sequence[Mention], parents: Mapping[str, str]
+    ) -> list[Mention]:
+        """Begin each section at the acquire before it. Any further acquire that is not nested stays an acquire."""
         by_use: dict[tuple[str, str], list[Mention]] = {}
-        for section in sorted(sections, key=lambda section: end_of(section.span)):
+        for section in sorted(sections, key=lambda section: (end_of(section.span), section.span.start)):
             by_use.setdefault(use_of(section), []).append(section)
-        for entry in entries:
-            of_use = by_use.get(use_of(entry), [])
+        roots = {one.last: family[0].last for family in _families(sections, parents) for one in family}
+        if nested := _nested(entries, sections, parents):
+            self._assumptions["It is assumed that an acquire nested in a section or acquire is no second one."] = None
+        entered = set[Moment]()  # the roots whose acquire is known
+        passed = Counter[tuple[str, str]]()  # the number of sections that have ended
+        for entry in sorted(entries, key=lambda entry: time_of(entry.span, entry.last)):
+            use = use_of(entry)
+            of_use = by_use.get(use, [])
             time = time_of(entry.span, entry.last)
             if entry.first != entry.last and entry.span.end is None:
                 continue
             at = bisect_left(of_use, True, key=lambda section: end_of(section.span) >= time)
-            if at == len(of_use):
+            if entry.first not in nested:
+                at = max(at, passed[use])
+                # A section that ends at this time is an earlier one, unless it began with this acquire.
+                starts = time, time_of(entry.span, entry.first)
+                while at < len(of_use) and of_use[at].span.end == time:
+                    if roots[of_use[at].last] not in entered and of_use[at].span.start in starts:
+                        break
+                    at += 1
+                passed[use] = at
+            if at == len(of_use) or (entry.first not in nested and roots[of_use[at].last] in entered):
                 self._set(entry.last, lock=entry.fields["lock"], hold=True)
-            elif time < of_use[at].span.start:
+                continue
+            if entry.first not in nested:
+                entered.add(roots[of_use[at].last])
+            if time < of_use[at].span.start:
                 of_use[at] = of_use[at]._replace(first=entry.last, span=replace(of_use[at].span, start=time))
         return [section for of_use in by_use.values() for section in of_use]
 
@@ -297,13 +318,14 @@ class SpanStates:
                     f"Use a name such as `hold lock` or `{verb} lock`, and record the {opposite}s of its node."
                 )
 
-    def _read_sections(self, records: Sequence[Mention], unclear: Sequence[Mention], spans: Sequence[Span]) -> None:
+    def _read_sections(
+        self, records: Sequence[Mention], unclear: Sequence[Mention], parents: Mapping[str, str]
+    ) -> None:
         """Make each span a critical section, which includes the nested spans of its node and lock.
 
         Args:
             unclear: records that may or may not hold their lock, which is harmless only within a section.
         """
-        parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if records else {}
         sections = {(record.span.key, record.span.node, record.fields["lock"]) for record in records}
         for record in unclear:
             keys = (record.span.key, *_ancestors(record.span.key, parents)) if record.span.span_id else ()
@@ -426,6 +448,18 @@ def _ancestors(key: str, parents: Mapping[str, str]) -> Iterator[str]:
     while (key := parents.get(key, key)) not in seen:
         seen.add(key)
         yield key
+
+
+def _nested(entries: Sequence[Mention], sections: Sequence[Mention], parents: Mapping[str, str]) -> set[Moment]:
+    """Return the acquires that are events of a section, or descend from a section or an acquire of their lock."""
+    outer = {(one.span.key, *use_of(one)) for one in (*sections, *entries) if one.first != one.last}
+    own = {(one.first[0], *use_of(one)) for one in sections}
+    return {
+        entry.first
+        for entry in entries
+        if (entry.first[0], *use_of(entry)) in own
+        or any((key, *use_of(entry)) in outer for key in _ancestors(entry.span.key, parents))
+    }
 
 
 def _families(records: Sequence[Mention], parents: Mapping[str, str]) -> Iterable[list[Mention]]:

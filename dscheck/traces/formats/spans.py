@@ -270,6 +270,8 @@ def trace_of_spans(
             *notes,
             f"It is assumed that no span is missing, and that each node is one process: {shortened(nodes, 200)}.",
         )
+    if header.order == "total":
+        notes = (*notes, "The total order of spans is assumed to be that of the timestamps, not of the lines.")
     if is_reordered:
         notes = (*notes, "It is assumed that a node's acquires and releases of one timestamp alternate.")
     if tie := _first_tie(ordered):
@@ -295,7 +297,7 @@ def trace_of_spans(
             *notes,
             _assumed(unanswered, "sent no reply, since the client has several servers or an end is missing"),
         )
-    if unstarted := [span for span in spans if not span.start and (span.end or 0) > UNIX_TIME]:
+    if unstarted := [span for span in spans if not span.start and not 0 < (span.end or 0) <= UNIX_TIME]:
         notes = (*notes, _assumed(unstarted, "began in 1970, since no start time is recorded"))
     if late:
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
@@ -521,7 +523,8 @@ def _unpaired(spans: list[Span], messages: _Messages) -> list[Span]:
             may_receive if sender is None else sender.node != span.node or _receives(sender, span)
             for sender in map(by_key.get, set(span.causes))
         )
-        endpoints = messages.get((span.key, arrival), ()) if span.span_id else ()
+        is_recorded = span.span_id and (arrival == "start" or span.end is not None)
+        endpoints = messages.get((span.key, arrival), ()) if is_recorded else ()
         if expected > sum(kind == "recv" and not str(name).endswith("/response") for kind, name, _ in endpoints):
             unpaired.append(span)
     return unpaired

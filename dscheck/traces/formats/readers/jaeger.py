@@ -104,7 +104,7 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
     about = _values(process, place, "tags")
     node, host = writer_of(process.get("serviceName", "unknown_service"), about)
     start = _microseconds(span, place, "startTime")
-    events = tuple(_logged(entry, place) for entry in objects_in(span, place, "logs"))
+    events = tuple(_logged(entry, place, start) for entry in objects_in(span, place, "logs"))
     parts = (tags, *(fields for _, _, fields in events))
     return Span(
         key=f"{trace_id}/{span_id}",
@@ -126,12 +126,12 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
     )
 
 
-def _logged(entry: Mapping[str, Any], place: Place) -> tuple[int, str, Mapping[str, Any]]:
+def _logged(entry: Mapping[str, Any], place: Place, start: int) -> tuple[int | None, str, Mapping[str, Any]]:
     """Return the timestamp, name and fields of a span log. OpenTracing calls the name `event`."""
     fields = _values(entry, place, "fields")
     is_named = "message" not in fields or str(fields.get("event", "log")).lower() not in _GENERAL_EVENTS
     name = fields.pop("event" if is_named else "message", "")
-    return _microseconds(entry, place, "timestamp"), str(name), fields
+    return _microseconds(entry, place, "timestamp") or (None if start else 0), str(name), fields
 
 
 def _values(of: Mapping[str, Any], place: Place, name: str) -> dict[str, Any]:

@@ -1,0 +1,69 @@
+"""A span such as `hold lock` ends one acquire, and times that spans lack are not taken on trust."""
+
+import pytest
+
+from tests.traces.formats import test_span_readings as readings
+from tests.traces.formats.test_accounted_parts import CALL, jaeger, section
+from tests.traces.formats.test_ambiguous_steps import ACQUIRE, JOBS, OTHER, RELEASE, span
+from tests.traces.formats.test_span_readings import EARLIER, HOLDS, said
+
+verify = readings.verify
+
+
+def acquire(start, end, **more):
+    return span("a", "acquire lock", start, end, **more)
+
+
+def hold(start, end, **more):
+    return span("a", "hold lock", start, end, **more)
+
+
+INNER = hold(3, 9, spanId="01") + hold(6, 7, spanId="02", parentSpanId="01")
+ENTRIES = {
+    "two before a section": (ACQUIRE + acquire(3, 4) + hold(5, 9), "rejected"),
+    "second within the section": (ACQUIRE + hold(5, 9) + acquire(6, 7), "rejected"),
+    "second after a nested section": (ACQUIRE + INNER + acquire(8, 8), "rejected"),
+    "at the end of a section": (hold(5, 9) + acquire(9, 9) + hold(40, 50), "rejected"),
+    "at the end of the last section": (ACQUIRE + hold(5, 9) + acquire(9, 9), "rejected"),
+    "granted as a section ends": (ACQUIRE + hold(5, 9) + acquire(6, 9) + hold(40, 50), "rejected"),
+    "granted as the first ends": (hold(5, 9) + acquire(4, 9) + hold(40, 50), "rejected"),
+    "handed to another thread": (ACQUIRE + acquire(6, 9) + hold(5, 9) + hold(10, 15), "accepted"),
+    "back to back": (ACQUIRE + hold(2, 9) + acquire(9, 9) + hold(9, 15), "accepted"),
+    "instant sections": (acquire(5, 5) + hold(5, 5) + acquire(6, 6) + hold(6, 6), "accepted"),
+    "as long as its section": (hold(5, 9) + acquire(5, 9), "accepted"),
+    "reentrant": (ACQUIRE + INNER + acquire(4, 5, spanId="03", parentSpanId="01"), "accepted"),
+    "wrapped": (acquire(1, 4, spanId="01") + acquire(2, 3, spanId="02", parentSpanId="01") + hold(5, 9), "accepted"),
+    "own event": (ACQUIRE + hold(5, 9, events=[(5, "lock acquired")]), "accepted"),
+}
+
+
+@pytest.mark.parametrize(("text", "outcome"), ENTRIES.values(), ids=ENTRIES)
+def test_section_ends_one_acquire(verify, text, outcome):
+    assert verify(text + HOLDS, skew=0).outcome == outcome
+
+
+def test_nested_acquires_are_noted(verify):
+    assert "no second one" in said(verify(hold(5, 9, events=[(6, "lock acquired"), (7, "lock acquired")]) + HOLDS))
+
+
+def test_status_overrides_an_error_attribute(verify):
+    again = acquire(10, 11, values=JOBS | {"error": True}, status={"code": 1})
+    assert verify(ACQUIRE + RELEASE + again + OTHER, skew=0).outcome == "rejected"
+
+
+def test_jaeger_log_without_a_time(verify):
+    won = section("a", 10**15 + 9, "x", logs=[{"timestamp": 0, "fields": [{"key": "event", "value": "lock acquired"}]}])
+    assert "has no time" in said(verify(jaeger(section("b", 10**15 + 50, "x"), won), skew=0))
+
+
+def test_spans_without_times(verify):
+    assert "no start time is recorded" in said(verify(CALL.replace("TimeUnixNano", "Time"), skew=0))
+
+
+def test_poll_without_an_end(verify):
+    poll = span("b", "take", 12, 0, {"messaging.operation": "receive"}, spanId="02", kind=5, parentSpanId="01")
+    assert "received no message" in said(verify(CALL + span("a", "put", 20, 30, {}, spanId="01", kind=4) + poll))
+
+
+def test_total_order(verify):
+    assert "that of the timestamps" in said(verify(HOLDS + EARLIER, order="total"))
