@@ -13,7 +13,7 @@ from typing import Any, Literal
 
 from dscheck.record import record
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import REPORTED_LEADER, Place, TraceHeader
+from dscheck.traces.events.event import REPORTED_LEADER, OrderKind, Place, TraceHeader
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import (
     check_setting,
@@ -40,6 +40,7 @@ OBJECT_FIELDS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _MAX_CACHED = 10_000
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
 _COMPARED_FIELDS = ("key", "value", "result")  # Their type depends on the log alone.
+_NULLABLE_FIELDS = frozenset({*_COMPARED_FIELDS, "vars", "vars_before", "args", "other"})
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
 
 
@@ -66,6 +67,11 @@ class Rule:
     def line(self) -> int:
         """The line number in the mapping file."""
         return self.lines[0].number
+
+    @property
+    def is_in_seconds(self) -> bool:
+        """Whether its source is `seconds(…)`."""
+        return "= seconds(" in self.lines[0].text
 
     @cached_property
     def paths(self) -> list[str]:
@@ -185,9 +191,9 @@ class FieldMapping:
         """Whether a setting or a header rule asks to sort the events."""
         return bool(self.sort) or any(rule.name == "sort" for rule in self.header_rules)
 
-    def keeps(self, of: Mapping[str, Any], place: Place | None = None) -> bool:
+    def keeps(self, of: Mapping[str, Any], place: Place | None = None, *, of_texts: bool = False) -> bool:
         """Return whether the `keep` rules accept a record. Given its place, account for a dropped value."""
-        return not self.keep or self._keep_value(of, place) is True
+        return not self.keep or self._keep_value(of, place, of_texts=of_texts) is True
 
     def drops_other_kind(self, of: Mapping[str, Any]) -> bool:
         """Return whether a rule such as `send.keep`, which filters all records, has dropped one of another kind."""
@@ -204,15 +210,16 @@ class FieldMapping:
             return next((str(value) for value in values if value is not ABSENT and value is not None), "")
         return ""
 
-    def _keep_value(self, of: Mapping[str, Any], place: Place | None = None) -> bool | None:
+    def _keep_value(self, of: Mapping[str, Any], place: Place | None = None, *, of_texts: bool = False) -> bool | None:
         """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
+        of = _with_nulls(of) if of_texts else of
         for rule in reversed(self.keep):
             try:
                 value = rule.value(of, "", place)
             except ValueError as error:
                 raise self._error(rule, error, place) from None
             if value.__class__ is str:  # tables and text have no other Booleans
-                return value.lower() != "false"
+                return value.lower() != "false" and not (of_texts and rule.table and value == "0")
             if value is not ABSENT and value is not None:
                 return value != 0 if rule.table else value is not False
         return None
@@ -243,11 +250,17 @@ class FieldMapping:
         pairs = getattr(of, "following", ())  # Those before a JSON object have no types.
         objects = _Objects(native, defaults, of)
         is_whole = "call" in self.fields or ("call" in defaults and "f" in (*defaults, *self.fields))
+        with_nulls = _with_nulls(of) if of_texts else of
+        given: set[str] = set()
         for rule in self.rules:
             if rule.kind is not None and rule.kind not in _kinds_of(native, is_whole):
                 continue
+            # The text `null` is a value of an operation or a variable, but does not replace that of an earlier rule.
+            is_whole_result = is_whole and rule.name == "value" and rule.kind not in (None, "invoke")
+            name = "result" if is_whole_result else rule.name
+            as_logged = with_nulls is of or (name.partition(".")[0] in _NULLABLE_FIELDS and name not in given)
             try:
-                value = rule.value(of, node, place)
+                value = rule.value(of if as_logged else with_nulls, node, place)
             except ValueError as error:
                 raise self._error(rule, error, place) from None
             if value is ABSENT:
@@ -255,13 +268,14 @@ class FieldMapping:
             if value is None:
                 rule.lines[0].drops_null = True
                 continue
+            given.add(name)
             if value.__class__ is str:
                 value = rule.typed(value, of, is_untyped=of_texts or rule.lines[0].path in pairs)
             if "." in rule.name:
                 objects.set_entry(rule.name, value)
             elif rule.name in OBJECT_FIELDS:
                 objects.set_object(rule.name, value)
-            elif is_whole and rule.name == "value" and rule.kind not in (None, "invoke"):
+            elif is_whole_result:
                 native["result"] = value
                 native.setdefault("value", value)  # the completion of a write may repeat its argument
             else:
@@ -274,8 +288,15 @@ class FieldMapping:
         own = Place(self.file, rule.line)
         return TraceError(place or own, f"`{rule.name}` cannot be computed: {error}", str(own))
 
-    def header(self, known: TraceHeader, of: Mapping[str, Any] | None = None) -> TraceHeader:
-        """Apply the `header.` rules to a header. Their paths refer to `of`, a record that is not an event."""
+    def header(
+        self, known: TraceHeader, of: Mapping[str, Any] | None = None, order: OrderKind | None = None
+    ) -> TraceHeader:
+        """Apply the `header.` rules to a header.
+
+        Args:
+            of: the record to which their paths refer, which is not an event.
+            order: the option of this name, which takes precedence.
+        """
         found: dict[str, Any] = {}
         for rule in self.header_rules:
             try:
@@ -285,7 +306,7 @@ class FieldMapping:
             if value is not ABSENT:
                 check_setting(rule.name, value, Place(self.file, rule.line))
                 found[rule.name] = value
-        return header_with(known, found, self.file)
+        return header_with(known, found | {"order": order} if order else found, self.file)
 
     @property
     def unit(self) -> Any:
@@ -295,12 +316,17 @@ class FieldMapping:
     @property
     def has_errors_in_ns(self) -> bool:
         """Whether `ts_err` comes from `seconds(…)`, which returns nanoseconds."""
-        return any(rule.name == "ts_err" and "= seconds(" in rule.lines[0].text for rule in self.rules)
+        return any(rule.name == "ts_err" and rule.is_in_seconds for rule in self.rules)
 
     @property
     def names_a_spec(self) -> bool:
         """Whether the mapping names a spec, in which case every field of the events may be needed."""
         return any(rule.name == "spec" for rule in self.header_rules)
+
+
+def _with_nulls(of: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return a record of a format without types, with null for the text `null`."""
+    return {key: None if text == "null" else text for key, text in of.items()} if "null" in of.values() else of
 
 
 def _kinds_of(native: Mapping[str, Any], is_whole: bool) -> tuple[Any, ...]:

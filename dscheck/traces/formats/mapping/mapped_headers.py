@@ -27,7 +27,7 @@ def with_mapped_header(
         return trace
     mapping = mapping_of(options)
     rules = tuple(rule for rule in mapping.header_rules if rule.name not in _FOR_READING)
-    header = replace(mapping, header_rules=rules).header(trace.header)
+    header = replace(mapping, header_rules=rules).header(trace.header, order=options.order)
     is_sorted = header_value(trace.header, "sort") == "time"
     unused = [rule for rule in mapping.header_rules if rule.name in _FOR_READING or rule.value({}, "") is ABSENT]
     unused += () if fields_are_mapped else (*mapping.rules, *mapping.keep)
@@ -35,4 +35,4 @@ def with_mapped_header(
     named += () if settings_are_used or trace.format == "records" else mapping.settings
     lines = ", ".join(str(line) for line in sorted(line for name, line in named if name != "sort" or not is_sorted))
     notes = [f"These lines of {mapping.file} have no effect on a trace in this format: {lines}."] if lines else []
-    return replace(trace, header=replace(header, order=options.order or header.order), notes=(*trace.notes, *notes))
+    return replace(trace, header=header, notes=(*trace.notes, *notes))

@@ -41,6 +41,13 @@ def with_unused_settings(
     if mapping.keep and not mapping.rules and trace.format not in (*_LOGS, "shiviz"):
         remedy = "Filter the file beforehand or, for JSON Lines, pass --from ndjson."
         doubts.append(f"`keep` may exclude events of {trace.name}, but has no effect in this format. {remedy}")
+    if mapping.has_errors_in_ns and trace.header.unit != "ns" and trace.format in (*_LOGS, "shiviz"):
+        others = (rule for rule in mapping.rules if rule.name == "ts_err" and not rule.is_in_seconds)
+        reading = "is read in nanoseconds, since a rule for it uses `seconds`"
+        if other := next((rule for rule in others if rule.paths or rule.value({}, "") != 0), None):
+            doubts.append(f"{Place(mapping.file, other.line)}: `ts_err` {reading}. Use it in all of them.")
+        elif "ts_err" not in mapping.fields and mapping.is_partial:
+            notes.append(f"The `ts_err` of other kinds of event {reading}.")
     delimiter = options.delimiter or mapping.delimiter
     if delimiter and source and trace.format in _LOGS and trace.skipped and _may_contain(source, delimiter):
         doubts.append(f"`delimiter` does not split {source.name}, which is no ShiViz log. Pass one file per execution.")

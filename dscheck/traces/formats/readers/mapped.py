@@ -152,17 +152,15 @@ class MappedReader:
             self._notes.append("Identical messages are paired in order, counting within each file and its rotations.")
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
-        declared = self.mapping.header(TraceHeader(order, unit=timing.unit), self._header_record)
+        declared = self.mapping.header(TraceHeader(order, unit=timing.unit), self._header_record, options.order)
         events, builder, order_notes = in_order_of_time(
             timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL
         )
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
         inferred = replace(header_of(events, declared.order, options), unit=timing.unit)
-        header = self.mapping.header(inferred, self._header_record)
+        header = self.mapping.header(inferred, self._header_record, options.order)
         if self.mapping.sort or self._is_sorted:
             header = header_with_field(header, "sort", "time")
-        if options.order is not None:
-            header = replace(header, order=options.order)
         for path in self.mapping.source_paths:
             self._builder.unknown.pop(path, None)
         notes = (
@@ -257,13 +255,14 @@ class MappedReader:
             if mapping.mentions:
                 self._mentioned.update(mapping.mentioned_in(str(logged.get(LINE) or message_text(logged))))
             place = Place(self._file, line)
-            if not mapping.keeps(logged, place):
+            of_texts = isinstance(logged, TextRecord)
+            if not mapping.keeps(logged, place, of_texts=of_texts):
                 self._header_record = self._header_record or logged
                 self.skipped.add(line)
                 if mapping.drops_other_kind(logged):
                     self.skipped.doubt(line, "is dropped by a `keep` for another kind, which applies to all records")
                 continue
-            native = mapping.record(logged, place, of_texts=isinstance(logged, TextRecord), defaults=defaults)
+            native = mapping.record(logged, place, of_texts=of_texts, defaults=defaults)
             entry = Entry(place, logged, native)
             whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
             if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
@@ -281,7 +280,7 @@ class MappedReader:
                 if mapping.carry and "node" in mapping.fields and "node" in native:
                     yield Entry(place, logged, {"node": native["node"], ONLY_NAMES: True})
                 continue
-            is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
+            is_parsed = translates_values or of_texts or getattr(logged, "following", None)
             if is_parsed and (problem := self._spellings.record_problem(logged, native, place)):
                 self.skipped.doubt(line, problem)
             yield entry

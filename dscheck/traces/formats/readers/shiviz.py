@@ -145,7 +145,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             ordered, order_notes = reader.in_order(timing.events, options.order)
             declared = mapping.header(reader.header or TraceHeader()).nodes
             named, assumed = with_names(ordered, declared, source.name, among_others=options.among_others)
-            header = mapping.header(reader.header or replace(header_of(named, "per-node", options), unit=timing.unit))
+            header = reader.header or replace(header_of(named, "per-node", options), unit=timing.unit)
+            header = mapping.header(header, order=options.order)
             header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(named)))))
             if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
                 header = replace(header, gaps=True)
@@ -162,7 +163,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     for problem in mapping_doubts(mapping):
         between.doubt(0, problem)
     traces[0] = between.attach_to(traces[0])
-    unused = mapping_notes(replace(mapping, keep=()), list(expression.groupindex))  # ShiViz logs keep every event
+    # ShiViz logs keep every event, and every group without a rule, as with a partial mapping.
+    unused = mapping_notes(replace(mapping, keep=(), fields=mapping.fields - {"node"}), list(expression.groupindex))
     return tuple(replace(trace, notes=with_total_count((*trace.notes, *unused))) for trace in traces)
 
 
@@ -302,7 +304,7 @@ class _Execution:
             record.update(whole)
         elif _OWN_CLOCK.match(action := groups["event"] or ""):
             self.skipped.doubt(line, f"begins an event whose text is another clock: {shortened(action)}")
-        if self.mapping.keep and not self.mapping.keeps({**groups, "clock": clock}):
+        if self.mapping.keep and not self.mapping.keeps({**groups, "clock": clock}, of_texts=True):
             self.skipped.doubt(line, "is checked although `keep` excludes it, because the clocks count every event")
         if self.mapping.rules:
             needed = {name: record[name] for name in ("node", "vc", "action")}
