@@ -5,7 +5,7 @@ translate that value. docs/mapping-files.md describes the syntax, and `header_fi
 """
 
 import re
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import field, replace
 from functools import cached_property
@@ -247,7 +247,7 @@ class FieldMapping:
             return defaults
         native = {name: value for name, value in defaults.items() if name not in self.fields}
         node = str(native.get("node", ""))
-        pairs = getattr(of, "following", ())  # Those before a JSON object have no types.
+        pairs = _untyped_keys(of)
         objects = _Objects(native, defaults, of)
         is_whole = "call" in self.fields or ("call" in defaults and "f" in (*defaults, *self.fields))
         with_nulls = _with_nulls(of) if of_texts else of
@@ -289,13 +289,19 @@ class FieldMapping:
         return TraceError(place or own, f"`{rule.name}` cannot be computed: {error}", str(own))
 
     def header(
-        self, known: TraceHeader, of: Mapping[str, Any] | None = None, order: OrderKind | None = None
+        self,
+        known: TraceHeader,
+        of: Mapping[str, Any] | None = None,
+        order: OrderKind | None = None,
+        *,
+        of_texts: bool = False,
     ) -> TraceHeader:
         """Apply the `header.` rules to a header.
 
         Args:
             of: the record to which their paths refer, which is not an event.
             order: the option of this name, which takes precedence.
+            of_texts: as for `record`.
         """
         found: dict[str, Any] = {}
         for rule in self.header_rules:
@@ -303,6 +309,9 @@ class FieldMapping:
                 value = rule.value(of or {}, "")
             except ValueError as error:
                 raise self._error(rule, error) from None
+            if value.__class__ is str and rule.paths and (of_texts or rule.lines[0].path in _untyped_keys(of)):
+                read = typed("value", value)
+                value = read if rule.name.startswith("init.") or isinstance(read, str | int | float) else value
             if value is not ABSENT:
                 check_setting(rule.name, value, Place(self.file, rule.line))
                 found[rule.name] = value
@@ -322,6 +331,11 @@ class FieldMapping:
     def names_a_spec(self) -> bool:
         """Whether the mapping names a spec, in which case every field of the events may be needed."""
         return any(rule.name == "spec" for rule in self.header_rules)
+
+
+def _untyped_keys(of: Mapping[str, Any] | None) -> Container[str]:
+    """Return the keys of the pairs before a JSON object, which have no types."""
+    return getattr(of, "following", ())
 
 
 def _with_nulls(of: Mapping[str, Any]) -> Mapping[str, Any]:

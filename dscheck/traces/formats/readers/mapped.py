@@ -152,13 +152,13 @@ class MappedReader:
             self._notes.append("Identical messages are paired in order, counting within each file and its rotations.")
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
-        declared = self.mapping.header(TraceHeader(order, unit=timing.unit), self._header_record, options.order)
+        declared = self._header(TraceHeader(order, unit=timing.unit))
         events, builder, order_notes = in_order_of_time(
             timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL
         )
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
         inferred = replace(header_of(events, declared.order, options), unit=timing.unit)
-        header = self.mapping.header(inferred, self._header_record, options.order)
+        header = self._header(inferred)
         if self.mapping.sort or self._is_sorted:
             header = header_with_field(header, "sort", "time")
         for path in self.mapping.source_paths:
@@ -190,6 +190,10 @@ class MappedReader:
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
         )
         return self.skipped.attach_to(trace)
+
+    def _header(self, known: TraceHeader) -> TraceHeader:
+        of = self._header_record
+        return self.mapping.header(known, of, self._options.order, of_texts=isinstance(of, TextRecord))
 
     def _edges(self) -> FileEdges:
         times, given = [], self._options.times

@@ -82,3 +82,17 @@ def test_errors_in_two_units_prevent_an_acceptance(tmp_path, form):
     log, start = written(form, rows)
     rules = "role = r\nts = t\nts_err = 50\nts_err = seconds(u)\nheader.unit = ms"
     assert verify({"a.log": log}, tmp_path, mapping=start + rules).outcome == "unknown"
+
+
+@pytest.mark.parametrize("form", ["json", "csv", "text"])
+@pytest.mark.parametrize(("initial", "outcome"), [(5, "accepted"), (6, "rejected")])
+def test_a_header_path_has_the_type_of_the_values_of_events(tmp_path, form, initial, outcome):
+    log, start = written(form, [("z", "x", "init", initial), ("a", "invoke", "read", None), ("a", "ok", "read", 5)])
+    rules = "keep = t\n  read -> true\nkind = r\nf = t\nvalue = u\nheader.init.value = u"
+    assert verify({"a.log": log}, tmp_path, mapping=start + rules, model="register").outcome == outcome
+
+
+def test_a_header_constant_keeps_its_quotes_in_text():
+    log, start = written("text", [("z", "x", "init", 5), ("a", "leader", "read", 5)])
+    rules = 'keep = t\n  read -> true\nrole = r\nheader.init.x = u\nheader.init.y = "5"'
+    assert one(log, mapping=start + rules).header.initial == {"x": 5, "y": "5"}
