@@ -329,7 +329,7 @@ class _Execution:
         """Order the events under an embedded header like those of a native file. Return them with notes."""
         if self.header is None:
             return events, ()
-        header = replace(self.header, order=order or self.header.order)
+        header = replace(self.header, order=self.mapping.header(self.header, order=order).order)
         events, builder, notes = in_order_of_time(events, self.builder, header)
         self.builder.pairing = builder.pairing
         return events, notes
