@@ -274,9 +274,17 @@ class TraceSpecs:
             settings = self._settings(path, trace, file, as_model=as_model)
             plan = _plan_or_declared(*settings)
             of_time = _time_notes(plan.configuration, keeps_order=False)
-            return (*instance_notes(*settings), *of_time, *_search_notes(plan))
+            notes = [*instance_notes(*settings), *of_time, *_search_notes(plan)]
         except (OSError, SpecError):
             return ()
+        checked, check, _ = settings
+        from_init = trace.header.initial.keys() & checked.constants
+        from_init -= {*(header_value(trace.header, "set") or ()), *self._options.constants}
+        from_init -= set(overridden_keys(checked, from_init, [plan]) if check else ())
+        if names := [f"`{name}`" for name in sorted(from_init)]:
+            owner = "model" if as_model else "spec"
+            notes.append(f"The header's `init` is taken for constants of the {owner}: {listed(names, _MAX_LISTED)}.")
+        return tuple(notes)
 
     def model_notes(self, path: str, trace: Trace, file: str) -> tuple[str, ...]:
         """Return notes on what is not checked if a spec is the model of a history. The check reports its errors."""
@@ -303,9 +311,6 @@ class TraceSpecs:
         elif any(any(column_of(events, field)) for field in ("variables", "before")):
             unused.append("recorded variables")
         notes = [f"Not compared with the model: {'; '.join(unused)}."] if unused else []
-        from_init = (initial.keys() & self._read(path).constants) - {*constants, *self._options.constants}
-        if names := [f"`{name}`" for name in sorted(from_init)]:
-            notes.append(f"The header's `init` is taken for constants of the model: {listed(names, _MAX_LISTED)}.")
         if _is_another(path, owner := _configured_spec(trace, as_model=True), file):
             applied = {
                 "check": _shares_check(path, trace, file) and not self._options.spec_check,

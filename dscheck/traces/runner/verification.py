@@ -317,7 +317,7 @@ class _Verification:
             # A causal order is declared of the lines, so only the checks of histories may see them sorted.
             lines = recorded if trace.header.order == "causal" and trace.events is not recorded.events else trace
             has_spec = spec is not None or model is not None
-            used = model or (spec if self._checks_conformance else None)
+            used = [path for path in dict.fromkeys((model, spec if self._checks_conformance else None)) if path]
             notes = (
                 *node_notes(trace),
                 *unknown_key_notes(trace),
@@ -327,7 +327,11 @@ class _Verification:
                 *unused_option_notes(trace, options, has_spec=has_spec),
                 *self._unused_model_notes(trace, spec, model),
                 *(() if model is None else self._loaded_specs().model_notes(model, trace, file)),
-                *(self._loaded_specs().setting_notes(used, trace, file, as_model=used == model) if used else ()),
+                *dict.fromkeys(
+                    note
+                    for path in used
+                    for note in self._loaded_specs().setting_notes(path, trace, file, as_model=path == model)
+                ),
             )
         if has_spec and not used and (options.constants or options.spec_check):
             notes += ("--set and --check have no effect, because the selected checks use no spec.",)

@@ -756,3 +756,41 @@ def test_a_constant_that_the_header_gives_as_an_initial_value_is_named(header, o
     text = ONCE.replace("value < limit", "value < N")
     code, report = verified(tmp_path, text, WRITES[:2], {"init": {"N": 3}, **header}, model="m.dsc", **options)
     assert (code, "`init` is taken for constants of the model: `N`" in report) == (0, is_said), report
+
+
+TICKS = """protocol Ticks
+const N = 1 in 1..3
+process Q:
+    var n: 0..3 = 0
+    action tick when n < N:
+        n += 1
+invariant low: Q.n < 2
+invariant bounded: Q.n <= N
+check two: N = 2 expect holds
+check sweep: N in 2..3 expect holds
+check part: N = 2, only = {bounded} expect holds
+"""
+
+
+@pytest.mark.parametrize("has_model", [False, True])
+@pytest.mark.parametrize(
+    ("header", "ticks", "note", "is_said"),
+    [
+        ({"init": {"N": 3}}, 1, "`init` is taken for constants of the spec: `N`", True),
+        ({"init": {"N": 3}, "check": "two"}, 1, "`init` is taken for constants", False),
+        ({"check": "sweep"}, 1, "Only its first member", True),
+        ({"check": "part"}, 2, "leaves these properties unchecked: `low`", True),
+    ],
+)
+def test_the_settings_of_conformance_are_noted_with_or_without_a_model(
+    header, ticks, note, is_said, has_model, tmp_path
+):
+    (tmp_path / "ticks.dsc").write_text(TICKS)
+    records = [{"format": "dscheck-trace/1", "spec": str(tmp_path / "ticks.dsc"), "ignore": ["look"], **header}]
+    records += [{"node": "Q", "kind": "internal", "action": "tick"}] * ticks
+    records += [
+        {"node": "Q", "kind": kind, "f": "look", "value": value} for kind, value in [("invoke", None), ("ok", 0)]
+    ]
+    options = {"model": str(SPECS / "bank_account.dsc")} if has_model else {"checks": "conformance"}
+    report = verify(records, **options)
+    assert (report.exit_code(), note in " ".join(report.traces[0].notes)) == (0, is_said), str(report)
