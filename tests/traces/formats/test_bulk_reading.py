@@ -186,3 +186,10 @@ def test_each_odd_value_is_read_as_without_the_scanner(name, line, values, monke
     in_bulk = [outcome(text, 10_000, name, options) for text in texts]
     monkeypatch.setattr(bulk_reading, "native_library", lambda: None)
     assert in_bulk == [outcome(text, 10_000, name, options) for text in texts]
+
+
+@pytest.mark.parametrize("field", ["step", "step_of", "message"])
+def test_two_values_of_a_dropped_field_are_reported(field, monkeypatch):
+    monkeypatch.setattr(bulk_reading, "BULK_FROM", 1)
+    text = f'{{"node":"a","{field}":1}}\n' * 6 + f'{{"node":"a","{field}":1,"{field}":2}}\n'
+    assert f"gives `{field}` two values" in str(outcome(text.encode(), 10_000, "native", ReadOptions(unread=UNREAD)))

@@ -127,6 +127,7 @@ static const char *json_field(struct line *line, uint32_t column, const char *at
 static bool json_line(struct line *line, const char *at)
 {
     char *template = line->template_end;
+    uint64_t dropped = 0; /* a bit per field. Two fields that share one merely make the line irregular. */
     at = json_space(at);
     if (*at != '{')
         return false;
@@ -136,6 +137,12 @@ static bool json_line(struct line *line, const char *at)
         if (!name_end || !(at = json_colon(name_end)))
             return false;
         const struct scanned_field *field = field_named(line->request, between(name + 1, name_end - 1));
+        if (field && field->column == COLUMN_NONE) {
+            uint64_t bit = (uint64_t)1 << (field - line->request->fields) % 64;
+            if (dropped & bit)
+                return false;
+            dropped |= bit;
+        }
         if (field && field->column == COLUMN_STEP) { /* A placeholder keeps its position among the other fields. */
             *line->template_end++ = ',';
             append(&line->template_end, name, at);
