@@ -8,7 +8,7 @@ dictionary-encoded. An `Event` is rebuilt on each access.
 import re
 from array import array
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
-from copy import copy
+from copy import copy, deepcopy
 from dataclasses import MISSING, fields
 from functools import cache
 from itertools import chain, count, filterfalse
@@ -153,6 +153,12 @@ class _Numbering(dict[Any, int]):
         self.known.append(key)
         return number
 
+    def __copy__(self) -> "_Numbering":
+        other = _Numbering()
+        other.update(self)
+        other.known += self.known
+        return other
+
     def numbers(self, keys: Sequence[Any]) -> Iterator[int]:
         """Look up many keys."""
         new = list(filterfalse(self.__contains__, dict.fromkeys(keys)))
@@ -170,6 +176,11 @@ class _Values:
     def __init__(self) -> None:
         self.entries: list[bytes | str | tuple[Any]] = [(None,)]
         self._codes: dict[Hashable, int] = {None: 0, b"null": 0}
+
+    def __copy__(self) -> "_Values":
+        other = _Values()
+        other.entries, other._codes = self.entries.copy(), self._codes.copy()
+        return other
 
     def __getitem__(self, code: int) -> Any:
         entry = self.entries[code]
@@ -404,6 +415,13 @@ class PackedEvents(Sequence[Event]):
         self._more = {int(place[at]): more for at, more in self._more.items()}
         if self._set_aside:
             self._set_aside = {int(place[at]): unread for at, unread in self._set_aside.items()}
+
+    def copied(self) -> "PackedEvents":
+        """Return a copy that may be changed or absorbed. It shares the recorded values, which keep their identity."""
+        other = PackedEvents()
+        vars(other).update({name: copy(part) for name, part in vars(self).items()})
+        other._numbers, other._codes = deepcopy((self._numbers, self._codes))
+        return other
 
     def reordered(self, order: Numbers) -> "PackedEvents":
         """Return a copy in another order, which is given as for `arrange`. The copy must not be extended."""

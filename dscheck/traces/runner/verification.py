@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
-from copy import deepcopy
 from dataclasses import replace
 from functools import partial
 from itertools import filterfalse
@@ -204,8 +203,8 @@ class _Verification:
         """
 
         def read(source: str | Trace) -> Sequence[Trace]:
-            if isinstance(source, Trace):  # Joining empties the packed events, which are needed again.
-                return (replace(source, events=deepcopy(source.events)),)
+            if isinstance(source, Trace):
+                return (_to_join(source),)
             return read_traces([source], self._options.format, reading)
 
         def runs_in(sources: Sequence[str | Trace], *, merge: bool | None) -> list[Part]:
@@ -235,7 +234,8 @@ class _Verification:
         self._observer(_progress(_name_of(source), "reading"))
         if isinstance(source, Trace):
             try:
-                return (with_mapped_header(replace(source, events=packed(source.events)), reading),)
+                trace = _to_join(source) if reading.among_others else replace(source, events=packed(source.events))
+                return (with_mapped_header(trace, reading),)
             except TraceError as error:
                 self._report_unreadable(error)
                 return ()
@@ -458,6 +458,12 @@ class _Verification:
             message = self._report_internal_error(error, trace.name)
             finding = TraceFinding(name, TraceOutcome.UNKNOWN, message, kind="fault")
         return replace(finding, seconds=perf_counter() - start_time)
+
+
+def _to_join(trace: Trace) -> Trace:
+    """Return a trace with packed events of its own, because joining changes or empties them."""
+    events = packed(trace.events)
+    return replace(trace, events=events.copied() if events is trace.events else events)
 
 
 def _problem_of_value(error: Exception) -> tuple[str, str] | None:

@@ -397,3 +397,18 @@ def test_a_recorded_group_need_not_be_json(groups: tuple[object, object]) -> Non
     for node, group in zip("ab", groups, strict=True):
         recorder.event(node, role="leader", term=1, group=group)
     assert dscheck.verify(recorder).exit_code() == 1
+
+
+@pytest.mark.parametrize("name", ["b", "a.1"])
+def test_merging_leaves_the_callers_traces_unchanged(tmp_path: Path, name: str) -> None:
+    with (
+        dscheck.TraceRecorder(stream_to=tmp_path / name) as writer,
+        dscheck.TraceRecorder(stream_to=tmp_path / "a") as reader,
+    ):
+        writer.call("w", "write", 7).ok()
+        reader.call("r", "read").ok(7)
+    traces = [reader.trace, writer.trace]
+    assert dscheck.verify(traces, initial=0).ok
+    assert dscheck.verify(traces[0], initial=0).exit_code() == 1
+    assert traces == [reader.trace, writer.trace]
+    assert dscheck.verify(traces, initial=0).ok
