@@ -54,7 +54,8 @@ def confirmed_for_some_senders(
             return rejected(finding.check, Fault(cycle_kind, chosen.reason, core), finding.counts, {})
     elif (repeated := check(chosen)).outcome is TraceOutcome.ACCEPTED:
         has_omissions = repeated.evidence is not None and repeated.evidence.omissions
-        return repeated if may_be_cyclic or has_omissions else finding
+        assumes_more = repeated.data.keys() - finding.data.keys()
+        return repeated if may_be_cyclic or has_omissions or assumes_more else finding
     else:
         reason = (
             f"Several nodes send one id, and no senders were found that fit its deliveries. {_REMEDY}\n"

@@ -28,6 +28,9 @@ class Unused(Enum):
     ENDS_DIFFER = "differs between the two ends of an operation, and both are assumed to be right"
     NO_VERSION = "belongs to a write without `dot` or `vv`, so what it wrote is not checked"
     SAME_OP = "is shared by writes, which are assumed to be one"
+    BEFORE_WRITE = "is that of a later write which the event includes, and both are assumed to be one step"
+    OTHER_KEY = "is not that of the send, whose versions are not compared with these"
+    SKIPPED = "includes a number that no write has, which is assumed to be skipped"
     NO_OWN_ENTRY = "has no new entry that only this write accounts for, and is assumed to be a new version"
     NOT_SENT = "is not compared with the send, which records no version of that key"
     NOT_RECEIVED = "includes a write that the node had neither seen nor received, and is assumed to be right"
@@ -133,5 +136,6 @@ def unknown_functions(events: Sequence[Event], invocations: Mapping[int, int]) -
     marked = np.logical_or.reduce([marks_of(events, name) for name in VERSION_FIELDS]) & ~kinds_of(events, ("recv",))
     completions, calls = list(invocations), list(invocations.values())
     marked[calls] = marked[completions] = marked[calls] | marked[completions]
-    names = {name.lstrip(":") for name in set(compress(column_of(events, "function"), marked)) if name}
+    recorded = set(compress(column_of(events, "function"), marked))
+    names = {name.lstrip(":") or f'"{name}"' for name in recorded if name is not None}
     return sorted(name for name in names if name.casefold() not in WRITES | _READS)

@@ -312,7 +312,9 @@ class _Versions:
             yield f"{field}_{why.name.lower()}", len(events), clause
 
     def _note(self, why: Unused, field: str, event: Event) -> None:
-        self._unused.setdefault((why, field), []).append(event)
+        events = self._unused.setdefault((why, field), [])
+        if not events or events[-1] is not event:
+            events.append(event)
 
     def _other_end(self, index: int) -> int:
         """Return the index of the other end of an operation, or -1."""
@@ -331,6 +333,9 @@ class _Versions:
 
     def _note_remainder(self, index: int, event: Event, key: _Key) -> None:
         """Note the fields of a checked event that say more than its version and its siblings."""
+        send = self._events.get(self._send_of.get(index, -1))
+        if send is not None and send.key is not None and frozen(send.key) != key:
+            self._note(Unused.OTHER_KEY, "key", event)
         if index not in self._is_write and event.kind != "recv" and names_a_write(event.function):
             if self._other_end(index) not in self._is_write:
                 self._note(Unused.NO_VERSION, "vv_context" if event.siblings is None else "siblings", event)
@@ -605,6 +610,8 @@ class _Versions:
                     return Fault(DANGLING, reason, (witness(event, f"knows {dot}"),))
                 remedy = "Record each write with `vv` or `dot`, or set `gaps` in the header."
                 self.unrecorded = self.unrecorded or Fault(UNRECORDED, f"{reason}. {remedy}", (witness(event),))
+            elif number and writes[at][0] < number:
+                self._note(Unused.SKIPPED, _field_with(event, node, number), event)
             if (later := self._later_write(index, key, (node, number), before)) is not None:
                 included, write = later
                 lower = format_dot((node, included))
@@ -635,17 +642,29 @@ class _Versions:
         node, number = entry
         at = bisect_right(self._numbers.get((key, node), []), (number, len(self._row))) - 1
         for included, written in self._last_writes[key, node][at] if at >= 0 else ():
-            if before(index, written) and not self._one_operation(self._events[index], self._events[written]):
-                return included, self._events[written]
+            if written == self._other_end(index) or not before(index, written):
+                continue
+            event, write = self._events[index], self._events[written]
+            is_before_call = self._row[index] < self._row[self._invocations.get(written, index)]
+            if is_before_call or names_a_read(event.function) or not self._one_operation(event, write):
+                return included, write
+            if index not in self._is_write:
+                self._note(Unused.BEFORE_WRITE, "op", event)
         return None
 
     def _last_of_each_writer(self, writes: Iterable[tuple[int, int]]) -> Iterator[tuple[tuple[int, int], ...]]:
-        """Yield, for each prefix of a replica's writes, each node's last one in program order."""
-        last: dict[str, tuple[int, int]] = {}
+        """Yield, for each prefix of a replica's writes, each node's last to be recorded and last to begin.
+
+        A completion without an invocation may have begun at any time, so it stands for no other write.
+        """
+        last: dict[tuple[str, str], tuple[int, tuple[int, int]]] = {}
         for write in writes:
-            node = self._events[write[1]].node
-            last[node] = max(last.get(node, write), write, key=lambda one: self._row[one[1]])
-            yield tuple(last.values())
+            index, event = write[1], self._events[write[1]]
+            start = "unknown start" if event.kind in ("ok", "info") and index not in self._invocations else "start"
+            for point, at in (("record", index), (start, self._invocations.get(index, index))):
+                placed_write = self._row[at], write
+                last[event.node, point] = max(last.get((event.node, point), placed_write), placed_write)
+            yield tuple(dict.fromkeys(write for _, write in last.values()))
 
 
 def _adds_context(later: Event, earlier: Event) -> bool:
@@ -675,6 +694,12 @@ def _all_entries(event: Event) -> Iterator[Dot]:
     """Yield the replica and the number of each entry in any version of an event."""
     for entry in (event.version, event.context, event.dot, *(event.siblings or ())):
         yield from () if entry is None else entry.items() if isinstance(entry, Mapping) else (entry,)
+
+
+def _field_with(event: Event, node: str, number: int) -> str:
+    """Return the name of the first field of an event that has an entry."""
+    vectors = {"vv": event.version, "vv_context": event.context}
+    return next((name for name, vector in vectors.items() if vector and vector.get(node) == number), "siblings")
 
 
 def _named_writes(event: Event) -> dict[str, int]:

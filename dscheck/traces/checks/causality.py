@@ -40,6 +40,7 @@ from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_records import VERSION_FIELDS, unknown_functions
 from dscheck.traces.causality.version_vectors import UNRECORDED, VersionResult, check_versions
+from dscheck.traces.causality.versions import UNKNOWN_SIBLING
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import counted_with, listed_values, placed, witness
 from dscheck.traces.events.arrays import np
@@ -296,6 +297,12 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
     checked = partial(check_versions, columns, edges, invocations=invocations, gaps=trace.header.gaps)
     result = checked(before(certain))
     fault = result.fault
+    if fault is not None and fault.kind == UNKNOWN_SIBLING and None in matching.ambiguous.values():
+        store = next(event for event in trace.events if event.place == fault.core[0].place)
+        unexplained = (trace.events[got] for got in matching.candidates.keys() - copies.keys() - alike.keys())
+        if any(got.node == store.node and got.seq < store.seq for got in unexplained):
+            reason = f"{fault.reason}. However, a delivery may have brought it. Record the sender in `peer`."
+            fault = replace(fault, kind=_AMBIGUOUS, reason=reason)
     assumed = known_order(trace) if trace.header.drift_ppm is None else None
     if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
         fault = checked(before(assumed)).fault

@@ -4,6 +4,7 @@ import random
 
 import pytest
 
+import dscheck
 from tests.support.version_oracle import broken_rule, mutate, random_trace
 from tests.traces.causality.test_missing_writes import (
     A1,
@@ -59,6 +60,11 @@ RULED = {
         [*CONCURRENT, MERGED | {"vv_context": {"a": 1}, "siblings": [A1, B1]}],
         "rejected",
     ),
+    "a read shares the id of a later write": ([stores(C1) | {"f": "get", "op": 1}, put("c", C1, op=1)], "rejected"),
+    "a store shares the id of a later invocation": (
+        [stores(C1) | {"op": 1}, *operation({"op": 1}, {"op": 1, "dot": C1})],
+        "rejected",
+    ),
     "a completion repeats the context": (operation({"dot": C1}, {"vv_context": {}, "siblings": [C1]}), "accepted"),
     "it returns one that lacks a sibling": (
         [
@@ -92,6 +98,19 @@ NAMED = {
     ],
     "`vv_context` of 1 event, first at records:4, does not fit": [MERGED | {"vv_context": {}}],
     "the new siblings of 1 event": operation(NO_F | {"siblings": [A1]}, NO_F | {"dot": C1}),
+    "`op` of 1 event, first at records:4, is that of a later": [stores(C1) | {"op": 1}, put("c", C1, op=1)],
+    "`key` of 1 event, first at records:5, is not that of the send": [
+        put("a", A1, key="x", kind="send", msg=SEND["msg"]),
+        DELIVERY | {"key": "y", "siblings": []},
+    ],
+    "`dot` of 1 event, first at records:7, includes a write that the node had neither": [
+        put("p", ("p", 1)),
+        SEND | {"dot": A1},
+        SEND | {"node": "b", "dot": B1},
+        DELIVERY | {"dot": ("p", 1)},
+    ],
+    "is assumed to be skipped": [put("c", vv={"c": 1}), {"node": "p", "vv": {"c": 2}}, put("c", vv={"c": 3})],
+    'assumed to write no version: ""': [{"node": "a", "f": "", "dot": A1}],
     "assumed to write no version: incr": [stores(A1) | {"f": "incr"}],
     "assumed to write no version: push": [SEND | {"f": "push", "dot": A1}],
 }
@@ -107,3 +126,24 @@ def test_an_acceptance_names_a_field_that_no_rule_covers(expected, events):
     result = result_of([*CONCURRENT, *events], gaps=False)
     assert result.outcome == "accepted"
     assert expected in " ".join(result.assumptions)
+
+
+@pytest.mark.parametrize(
+    ("header", "is_invoked"),
+    [({"order": "total"}, True), ({"clock": {"skew": 0}}, True), ({"clock": {"skew": 0}}, False)],
+)
+def test_a_write_that_began_early_hides_no_later_one(header, is_invoked):
+    events = [
+        *[put("a", kind="invoke", ts=0)] * is_invoked,
+        {"node": "b", "f": "get", "vv": {"a": 2}, "ts": 5},
+        put("a", list(A1), ts=10),
+        put("a", ["a", 2], kind="ok", ts=12),
+    ]
+    result = dscheck.verify([{"format": "dscheck-trace/1", **header}, *events], checks="causality").traces[0]
+    assert result.outcome == "rejected"
+
+
+def test_a_sibling_that_an_unknown_sender_may_have_sent_is_not_rejected():
+    sends = [SEND | {"dot": A1}, SEND | {"node": "b", "dot": B1}]
+    (finding,) = result_of([*CONCURRENT, *sends, DELIVERY, put("c", C1, siblings=[A1, C1])], gaps=False).findings
+    assert (finding.outcome, finding.kind) == ("unknown", "ambiguous send")
