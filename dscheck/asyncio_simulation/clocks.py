@@ -25,12 +25,14 @@ _MONOTONIC_CLOCKS = ("CLOCK_MONOTONIC", "CLOCK_MONOTONIC_RAW", "CLOCK_BOOTTIME",
 
 
 def _now(run: Cluster, kind: type[datetime], tz: tzinfo | None = None) -> datetime:
-    return kind.fromtimestamp(run.wall_clock(), tz)
+    """Like the real `now`, and unlike `today`, this ignores a `fromtimestamp` that a subclass defines."""
+    moment: datetime = vars(datetime)["fromtimestamp"](kind, run.wall_clock(), tz)
+    return moment
 
 
 _CONSTRUCTORS: dict[str, Callable[..., Any]] = {
     "now": _now,
-    "utcnow": lambda run, kind: _now(run, kind, UTC).replace(tzinfo=None),
+    "utcnow": lambda run, kind: datetime.replace(_now(run, kind, UTC), tzinfo=None),
     "today": lambda run, kind: kind.fromtimestamp(run.wall_clock()),
 }
 

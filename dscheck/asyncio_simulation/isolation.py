@@ -65,6 +65,7 @@ class Redirected:
     def __init__(self, simulated: Callable[..., Any], original: Callable[..., Any]) -> None:
         self._simulated = simulated
         self._original = original
+        self.__name__ = getattr(original, "__name__", type(original).__name__)
 
     def __call__(self, /, *args: Any, **kwargs: Any) -> Any:
         """Call the simulated function inside a run, and the original outside."""

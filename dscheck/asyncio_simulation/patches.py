@@ -15,7 +15,6 @@ from contextlib import ExitStack, contextmanager
 from functools import cache, partial, partialmethod, wraps
 from itertools import chain, starmap
 from multiprocessing.process import BaseProcess
-from operator import itemgetter
 from queue import SimpleQueue
 from types import BuiltinFunctionType, ModuleType
 from typing import Any
@@ -65,7 +64,7 @@ def patched() -> Iterator[None]:
         attributes = list(_attributes())
         undo.enter_context(assertion_hooks())
         for method, forward in _bound_methods.find(attributes):
-            undo.enter_context(diverted(method, partial(Redirected, forward)))
+            undo.enter_context(diverted(method, forward))
         undo.enter_context(replaced(asyncio.tasks, "set", Redirected(_set_of_awaitables, set)))
         for module, name, simulated in _functions():
             function = getattr(module, name, None)  # Not every platform has every function.
@@ -107,7 +106,7 @@ class _BoundMethods:
         self._marker: object = None  # A method from the last search, which the next `gc.freeze` will hide.
 
     def find(self, attributes: list[tuple[Any, str, Any]]) -> list[tuple[Any, Any]]:
-        """Return the methods, each with a call of its replacement as `Redirected` expects it."""
+        """Return the methods, each with a wrapper for `diverted` that calls its replacement."""
         replacements = {(owner, name): replacement for owner, name, replacement in attributes}
         # Frozen objects are searched once per freeze, because there can be very many. Even counting them is slow.
         visible = self._visible(replacements)
@@ -117,7 +116,7 @@ class _BoundMethods:
                 self._frozen = self._visible(replacements) if is_frozen else {}
             self._marker = threading.Lock().acquire
         return [
-            (method, partial(_call_bound, replacements[attribute], method.__self__))
+            (method, partial(_forwarding, replacements[attribute], method.__self__))
             for method, attribute in (self._frozen | visible).values()
         ]
 
@@ -141,8 +140,10 @@ def _class_of(receiver: Any) -> type:
     return receiver if issubclass(type(receiver), type) else type(receiver)
 
 
-def _call_bound(replacement: Any, receiver: object, _run: Cluster, /, *args: Any, **kwargs: Any) -> Any:
-    return replacement.__get__(receiver, _class_of(receiver))(*args, **kwargs)
+def _forwarding(replacement: Any, receiver: object, original: Callable[..., Any]) -> Callable[..., Any]:
+    """Wrap a bound method. Unlike with `Redirected`, any result is valid: a queue can hold `NotImplemented`."""
+    simulated = replacement.__get__(receiver, _class_of(receiver))
+    return lambda *args, **kwargs: (original if active_run() is None else simulated)(*args, **kwargs)
 
 
 _bound_methods = _BoundMethods()
@@ -200,7 +201,8 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
     yield from anyio_replacements()
     yield socket, "socket", _RedirectedSocket
     yield socket, "getaddrinfo", Redirected(_getaddrinfo, socket.getaddrinfo)
-    yield platform.uname_result, "node", property(Redirected(lambda run, _: run.host_name(), itemgetter(1)))
+    yield platform.uname_result, "node", property(Redirected(lambda run, _: run.host_name(), _stored_node))
+    yield platform.uname_result, "__iter__", _with_host_name(platform.uname_result.__iter__)
     yield asyncio.tasks._GatheringFuture, "set_exception", _fail_gather  # type: ignore[attr-defined]
     yield threading.Condition, "notify", _forbidden_with_waiters(threading.Condition.notify)
     policy: Any = getattr(asyncio.events, "_BaseDefaultEventLoopPolicy", None)  # its name since Python 3.14
@@ -229,6 +231,15 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
             methods += [(poller, name, what) for name in ("register", "poll", "control") if hasattr(poller, name)]
     for owner, name, what in methods:
         yield owner, name, _forbidden(getattr(owner, name), what)
+
+
+def _stored_node(system: tuple[str, ...]) -> str:
+    return tuple.__getitem__(system, 1)  # Indexing it would iterate, which can start a subprocess.
+
+
+def _with_host_name(iterate: Callable[[Any], Iterator[str]]) -> Callable[[Any], Iterator[str]]:
+    """Wrap the iteration of `platform.uname()`, which indexing and unpacking use too."""
+    return lambda system: (system.node if index == 1 else value for index, value in enumerate(iterate(system)))
 
 
 def _current_loop(run: Cluster, _policy: object) -> Any:
@@ -318,6 +329,11 @@ class _SocketFactory(type):
         if cls is _RedirectedSocket:
             return isinstance(instance, _REAL_SOCKET | Socket)
         return super().__instancecheck__(instance)
+
+    def __subclasscheck__(cls, kind: type) -> bool:
+        if cls is _RedirectedSocket:
+            return issubclass(kind, _REAL_SOCKET | Socket)
+        return super().__subclasscheck__(kind)
 
 
 class _RedirectedSocket(socket.socket, metaclass=_SocketFactory):
