@@ -1,5 +1,7 @@
 """Exports that overlap, repeat records, or were joined."""
 
+import json
+
 import pytest
 
 from tests.support.log_reading import one, refused
@@ -71,3 +73,60 @@ def test_a_stray_quote_in_a_header_hides_no_rows():
 
 def test_a_row_that_may_be_a_title_is_noted():
     assert "not a title" in " ".join(one("node,role\na,leader\nRun 2,\nnode,role\na,follower\n").notes)
+
+
+def wrapped(**members):
+    return lines([event(1), event(2, 1, message=json.dumps({"log": "elected"} | members))])
+
+
+def test_a_record_with_a_key_called_log_is_no_wrapper():
+    trace = one(wrapped(source="raft.go", fields={"role": "leader", "term": 2}))
+    assert [event.term for event in trace.events] == [1, 2]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        wrapped(stream="stdout", fields={"role": "leader"}),
+        wrapped(stream="stdout", lc=3),
+        lines([entry("A", 1, 0, _LINE_BREAK="pid-change"), entry("A", 2, 1, MESSAGE="0")]),
+        "b became leader\nnode,role\na,leader\n",
+    ],
+    ids=["nested", "clock", "split", "title"],
+)
+def test_unread_events_prevent_acceptance(text):
+    assert one(text).unparsed
+
+
+def test_the_additions_to_a_forwarded_line_are_quoted():
+    trace = one(wrapped(stream="stdout", node="b", kubernetes={"labels": {"role": "master"}}))
+    assert "node=b" in trace.unread_text.sentence()
+    assert not trace.unparsed
+
+
+@pytest.mark.parametrize("rule", ["----,----", ":--,--:", "====,===="])
+def test_a_rule_below_the_header_is_no_event(rule):
+    trace = one(f"node,role\n{rule}\na,leader\n")
+    assert (len(trace.events), trace.skipped) == (1, 1)
+
+
+@pytest.mark.parametrize(
+    ("row", "words"),
+    [("a, x", "Spaces"), ('a,"x\r\ny"', "several lines"), ("Total,3", "not a title"), ('a,"[1, 2]"', None)],
+)
+def test_changed_and_doubtful_cells_are_noted(row, words):
+    notes = " ".join(one(f"node,value\n{row}\n").notes)
+    assert words in notes if words else "Spaces" not in notes
+
+
+def test_merged_exports_are_assumed_not_to_overlap():
+    assert "repeats a record" in " ".join(one(lines([event(1)]), among_others=True).notes)
+
+
+def test_typed_fields_may_stand_beside_text():
+    assert one(wrapped(stream="stdout", role="leader", term=2, pid=7)).events[1].term == 2
+
+
+def test_custom_fields_have_no_types_whatever_the_message():
+    entries = [entry("A", at, at, KIND="invoke", F="write", VALUE="1", MESSAGE=text) for at, text in enumerate(["x", "{}"])]
+    assert [event.value for event in one(lines(entries)).events] == [1, 1]

@@ -40,6 +40,7 @@ _COMPLETE_EXPORT = (
     "The export is assumed to be complete, although a limit or a filter leaves no sign. A line without its own "
     "timestamp is assumed to have been collected without delay."
 )
+_DISJOINT_EXPORTS = "It is assumed that no export of a run repeats a record of another file."
 
 
 def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callable[[str, str], str | None]) -> Reader:
@@ -49,7 +50,8 @@ def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callabl
         has_pattern = options.pattern or mapping_of(options).pattern
         messages = partial(cloudwatch.lines, defaults=options.times) if lines is cloudwatch.lines else lines
         traces = (text_log.read if has_pattern else service_log.read)(source, options, why, name, messages)
-        return tuple(replace(trace, notes=(*trace.notes, _COMPLETE_EXPORT)) for trace in traces)
+        notes = (_COMPLETE_EXPORT, _DISJOINT_EXPORTS) if options.among_others else (_COMPLETE_EXPORT,)
+        return tuple(replace(trace, notes=(*trace.notes, *notes)) for trace in traces)
 
     return Reader(name, about, read, looks_like)
 

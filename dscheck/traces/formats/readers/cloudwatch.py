@@ -24,8 +24,8 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     message_lines,
     named_node,
 )
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, fields_beside_line
-from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, resembles_event
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, additions_to, fields_beside_line
+from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, may_hold_event, resembles_event
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser, parse_unix_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -49,6 +49,8 @@ _STATES = frozenset({"role", "hold", "kind"})
 _STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
 _SORTED = "The messages are sorted by time, assuming that no clock was set back, and that all zones are known or equal."
 _UNORDERED = "has an event whose order within its millisecond the export does not show"
+# What Fluent Bit adds about the container and the parts of a line.
+_METADATA = lazy_pattern(r"kubernetes|docker|_p|logtag|(?:container|ecs|ec2|partial)_\w+")
 _EVENT_LISTS = ("events", "logEvents", "results")
 # GetLogEvents returns at most 10,000 events or 1 MB, and always a token. A page ends before the event that would exceed
 # the size, hence the margin.
@@ -77,7 +79,8 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     is_in_utc = all(map(_IN_UTC.fullmatch, dates))
     times = dates if is_in_utc else _comparable(dates, defaults, source.name, skipped)
     if not is_in_utc and times != sorted(times):
-        ordered[0][1][ASSUMPTIONS] = (_SORTED,)
+        for _, envelope, _ in ordered:
+            envelope[ASSUMPTIONS] = (_SORTED,)
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
@@ -200,15 +203,27 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
     if stream := event.get("logStreamName") or event.get("logStream") or event.get("@logStream"):
         envelope[CONTAINER] = str(stream)
     text = message if isinstance(message, str) else json.dumps(message)
-    forwarded = object_or_none(text) if '"log"' in text else None  # Fluent Bit wraps the lines of containers
-    if forwarded is not None and isinstance(forwarded.get("log"), str) and forwarded.keys() & {"stream", "source"}:
-        if repeated := repeated_keys(text, forwarded):
-            skipped.doubt(place.line, f"gives `{min(repeated)}` two values")
-        text = forwarded["log"]
-        envelope = fields_beside_line(forwarded) | envelope
-        is_docker_part = forwarded.get("partial_message") == "true" and forwarded.get("partial_last") != "true"
-        envelope[IS_PART] = is_docker_part or "P" in (forwarded.get("_p"), forwarded.get("logtag"))
-    return place.line, envelope, text
+    return _without_wrapper(place.line, envelope, text, skipped)
+
+
+def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: SkippedLines) -> LoggedLine:
+    """Remove the object in which Fluent Bit forwards the line of a container, and account for its other members."""
+    wrapper = object_or_none(text) if '"log"' in text else None
+    if wrapper is None or not isinstance(wrapper.get("log"), str) or not wrapper.keys() & {"stream", "source"}:
+        return line, envelope, text
+    added = {key: value for key, value in additions_to(wrapper).items() if not _METADATA.fullmatch(key)}
+    read = fields_beside_line(wrapper)
+    unread = " ".join(f"{key}={value}" for key, value in added.items() if key not in read)
+    if may_hold_event(skipped.translated(unread)) and not may_hold_event(skipped.translated(wrapper["log"])):
+        if wrapper.keys() & {"stream", "source"} <= added.keys():  # No standard stream: the service wrote the object.
+            return line, envelope, text
+        skipped.doubt(line, f"has fields beside `log` that were not understood: {shortened(unread)}")
+    skipped.add_unread(line, unread)
+    if repeated := repeated_keys(text, wrapper):
+        skipped.doubt(line, f"gives `{min(repeated)}` two values")
+    is_docker_part = wrapper.get("partial_message") == "true" and wrapper.get("partial_last") != "true"
+    is_part = is_docker_part or "P" in (wrapper.get("_p"), wrapper.get("logtag"))
+    return line, read | envelope | {IS_PART: is_part}, wrapper["log"]
 
 
 def _time(time: Any, place: Place, *, is_generic: bool) -> str:

@@ -9,7 +9,7 @@ import csv
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import islice
+from itertools import islice, tee
 from typing import Any
 
 from dscheck.record import record
@@ -162,6 +162,10 @@ _Rows = Iterator[tuple[int, TextRecord]]
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
 _GROUPED = lazy_pattern(r"-?[1-9]\d{0,2}\.\d{3}", re.ASCII)  # the point may be a thousands separator
 
+_RULE = lazy_pattern(r":?[-=]{2,}:?|")  # a cell of the line that Markdown and SQL clients put below the header
+_QUOTED = lazy_pattern(r'"[^"]*+"')
+_SUMMARY = lazy_pattern(r"#.*|(?:grand |sub)?totals?|sum|count|summe|gesamt", re.IGNORECASE)  # in place of a node
+
 _TRUE = ("WAHR", "VRAI", "VERDADERO", "VERDADEIRO", "VERO", "WAAR", "PRAWDA")  # localized spreadsheet Booleans
 _FALSE = ("FALSCH", "FAUX", "FALSO", "ONWAAR", "FAŁSZ")
 _TRUTH = {**dict.fromkeys(_TRUE, "true"), **dict.fromkeys(_FALSE, "false")}
@@ -272,7 +276,7 @@ def _skip_title(head: str, table: Table, skipped: SkippedLines) -> None:
         if row is not None and _may_be_row(row, table):
             skipped.add_possible_event(number, "looks like a row, but is above the names of the columns")
         elif line.strip(f" {table.separator}") and not _FOR_EXCEL.fullmatch(line.strip(" ")):
-            skipped.add(number)
+            skipped.add_text(number, line)
 
 
 def _may_be_row(row: Table, table: Table) -> bool:
@@ -296,13 +300,12 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
     unnamed = [at for at, name in enumerate(table.names) if not name]
     titles = {*map(str.lower, table.names), *FIELDS, *(word for words in _EVENT_ALIASES.values() for word in words)}
     own = frozenset(name.lower() for name in table.names if name)
-    node = dict(zip(table.fields, table.names, strict=True)).get("node", "").lower()
+    of_node = dict(zip(table.fields, table.names, strict=True)).get("node", "")
+    node = of_node.lower()
     # A header of several lines is read again, strictly: a stray quote may have joined rows to it.
-    line = table.line - 1 if table.above > table.line else table.above
-    lines = islice(source.lines(), above := line, None)
-    reader = csv.reader(
-        (line + "\n" for _, line in lines), delimiter=table.separator, skipinitialspace=True, strict=True
-    )
+    above = line = table.line - 1 if table.above > table.line else table.above
+    lines, copies = tee(text + "\n" for _, text in islice(source.lines(), above, None))
+    reader = csv.reader(lines, delimiter=table.separator, skipinitialspace=True, strict=True)
     while True:
         start = line + 1
         try:
@@ -312,9 +315,15 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         if cells is None:
             return
         line = above + reader.line_num
+        written = next(copies) if line == start else "".join(islice(copies, line + 1 - start))
         if start == table.line:
             continue
-        if "spaces" not in notes and any(cell != cell.strip() != "" for cell in cells):
+        if ("--" in written or "==" in written) and all(_RULE.fullmatch(cell.strip()) for cell in cells):
+            skipped.add(start)
+            continue
+        if line > start and "lines" not in notes:
+            notes["lines"] = f"{Place(source.name, start)} is one row of several lines, whose line ends count as equal."
+        if "spaces" not in notes and _has_padding(written, cells, table.separator):
             notes["spaces"] = f"Spaces around cells are removed, as at {Place(source.name, start)}."
         cells = [cell.strip() for cell in cells]
         if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
@@ -338,7 +347,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
                 "quote cells that contain the separator, and keep the separators of empty cells at the end",
             )
         row = {name: _TRUTH.get(cell, cell) for name, cell in zip(table.names, cells, strict=False) if name and cell}
-        if named and len(row) == 1 and "title" not in notes and next(iter(row)).lower() == node:
+        if named and of_node in row and "title" not in notes and (len(row) == 1 or _SUMMARY.fullmatch(row[of_node])):
             notes["title"] = f"It is assumed that {Place(source.name, start)} is an event of a node, and not a title."
         if named and not _ERRORS.isdisjoint(cells):
             _refuse_errors(dict(zip(columns, cells, strict=False)), Place(source.name, start))
@@ -347,6 +356,15 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         if "unnamed" not in notes and (numbers := [str(at + 1) for at in unnamed if cells[at]]):
             notes["unnamed"] = f"Columns without a name are not read, such as column {numbers[0]}."
         yield start, TextRecord(row)
+
+
+def _has_padding(written: str, cells: Sequence[str], separator: str) -> bool:
+    """Return whether a cell has spaces around its text. The parser has already removed those that lead unquoted."""
+    if written[0] == " " or f"{separator} " in written:
+        unquoted = _QUOTED.sub('""', written).split(separator)
+        if any(cell.startswith(" ") and not cell.isspace() for cell in unquoted):
+            return True
+    return any(cell != cell.strip() != "" for cell in cells)
 
 
 def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozenset[str], node: str) -> bool | None:

@@ -176,7 +176,8 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         envelope = {name: values[0] for name, values in custom.items() if values} | origin
         if omitted:
             envelope[_OMITTED] = omitted
-        envelope[IS_PART] = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("_LINE_BREAK") == "line-max"
+        is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
+        envelope[IS_PART] = is_split or first.get("CONTAINER_PARTIAL_MESSAGE") == "true"
         yield (line, envelope, "\n".join(filter(None, messages))), first
 
 
