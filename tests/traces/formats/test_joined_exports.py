@@ -90,9 +90,14 @@ def test_a_record_with_a_key_called_log_is_no_wrapper():
         wrapped(stream="stdout", fields={"role": "leader"}),
         wrapped(stream="stdout", lc=3),
         lines([entry("A", 1, 0, _LINE_BREAK="pid-change"), entry("A", 2, 1, MESSAGE="0")]),
+        lines([event(1, role="follower", message='{"log":"x","stream":"stdout","role":"leader"}')]),
+        lines(
+            entry("A", at, at, KIND="invoke", F="write", MESSAGE=text)
+            for at, text in enumerate(["value=a b", '{"value":"a"}'])
+        ),
         "b became leader\nnode,role\na,leader\n",
     ],
-    ids=["nested", "clock", "split", "title"],
+    ids=["nested", "clock", "split", "conflict", "cut", "title"],
 )
 def test_unread_events_prevent_acceptance(text):
     assert one(text).unparsed
@@ -104,7 +109,7 @@ def test_the_additions_to_a_forwarded_line_are_quoted():
     assert not trace.unparsed
 
 
-@pytest.mark.parametrize("rule", ["----,----", ":--,--:", "====,===="])
+@pytest.mark.parametrize("rule", ["----,----", ":-:,--:", "====,===="])
 def test_a_rule_below_the_header_is_no_event(rule):
     trace = one(f"node,role\n{rule}\na,leader\n")
     assert (len(trace.events), trace.skipped) == (1, 1)
@@ -123,10 +128,16 @@ def test_merged_exports_are_assumed_not_to_overlap():
     assert "repeats a record" in " ".join(one(lines([event(1)]), among_others=True).notes)
 
 
+def test_strings_beside_a_forwarded_line_are_noted():
+    assert "like text" in " ".join(one(wrapped(stream="stdout", kind="invoke", f="write", value="1")).notes)
+
+
 def test_typed_fields_may_stand_beside_text():
     assert one(wrapped(stream="stdout", role="leader", term=2, pid=7)).events[1].term == 2
 
 
 def test_custom_fields_have_no_types_whatever_the_message():
-    entries = [entry("A", at, at, KIND="invoke", F="write", VALUE="1", MESSAGE=text) for at, text in enumerate(["x", "{}"])]
+    entries = [
+        entry("A", at, at, KIND="invoke", F="write", VALUE="1", MESSAGE=text) for at, text in enumerate(["x", "{}"])
+    ]
     assert [event.value for event in one(lines(entries)).events] == [1, 1]

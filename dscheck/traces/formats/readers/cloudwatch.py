@@ -48,6 +48,7 @@ _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
 _STATES = frozenset({"role", "hold", "kind"})
 _STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
 _SORTED = "The messages are sorted by time, assuming that no clock was set back, and that all zones are known or equal."
+_UNTYPED = 'The strings beside `log` are read like text, so "1" is assumed to equal 1.'
 _UNORDERED = "has an event whose order within its millisecond the export does not show"
 # What Fluent Bit adds about the container and the parts of a line.
 _METADATA = lazy_pattern(r"kubernetes|docker|_p|logtag|(?:container|ecs|ec2|partial)_\w+")
@@ -80,7 +81,7 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     times = dates if is_in_utc else _comparable(dates, defaults, source.name, skipped)
     if not is_in_utc and times != sorted(times):
         for _, envelope, _ in ordered:
-            envelope[ASSUMPTIONS] = (_SORTED,)
+            envelope[ASSUMPTIONS] = (*envelope.get(ASSUMPTIONS, ()), _SORTED)
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
@@ -219,8 +220,11 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
             return line, envelope, text
         skipped.doubt(line, f"has fields beside `log` that were not understood: {shortened(unread)}")
     skipped.add_unread(line, unread)
-    if repeated := repeated_keys(text, wrapper):
+    differing = [key for key, value in read.items() if str(envelope.get(key) or value).lower() != str(value).lower()]
+    if repeated := [*repeated_keys(text, wrapper), *differing]:
         skipped.doubt(line, f"gives `{min(repeated)}` two values")
+    if any(isinstance(read.get(key), str) for key in ("key", "value", "result")):
+        envelope[ASSUMPTIONS] = (_UNTYPED,)
     is_docker_part = wrapper.get("partial_message") == "true" and wrapper.get("partial_last") != "true"
     is_part = is_docker_part or "P" in (wrapper.get("_p"), wrapper.get("logtag"))
     return line, read | envelope | {IS_PART: is_part}, wrapper["log"]

@@ -162,7 +162,7 @@ _Rows = Iterator[tuple[int, TextRecord]]
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
 _GROUPED = lazy_pattern(r"-?[1-9]\d{0,2}\.\d{3}", re.ASCII)  # the point may be a thousands separator
 
-_RULE = lazy_pattern(r":?[-=]{2,}:?|")  # a cell of the line that Markdown and SQL clients put below the header
+_RULE = lazy_pattern(r"[:|,;\s]*+[-=][-=:+|,;\s]*+")  # the line that Markdown and SQL clients put below the header
 _QUOTED = lazy_pattern(r'"[^"]*+"')
 _SUMMARY = lazy_pattern(r"#.*|(?:grand |sub)?totals?|sum|count|summe|gesamt", re.IGNORECASE)  # in place of a node
 
@@ -318,7 +318,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         written = next(copies) if line == start else "".join(islice(copies, line + 1 - start))
         if start == table.line:
             continue
-        if ("--" in written or "==" in written) and all(_RULE.fullmatch(cell.strip()) for cell in cells):
+        if _RULE.fullmatch(written):
             skipped.add(start)
             continue
         if line > start and "lines" not in notes:

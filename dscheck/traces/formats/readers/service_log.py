@@ -186,6 +186,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             if key.startswith("@"):
                 record[key] = value
             else:  # a custom field of a collector, which the message may contradict
+                if lines is not plain_lines and key not in record and not isinstance(record, TextRecord):
+                    record.following = {**record.following, key: ""}  # Like a pair, it has no type.
                 record.add_default(key, value)
         last_record = number
         yield number, record

@@ -195,8 +195,9 @@ class Ambiguities:
 
         Prose often follows a name, so only a number counts as its continuation, as in `node=worker 2`.
         """
-        whole = () if logged.following else [(key, "") for key in self._value_keys if logged.get(key).__class__ is str]
-        for key, following in logged.following.items() or whole:
+        keys = () if logged.following and isinstance(logged, TextRecord) else self._value_keys
+        whole = [(key, "") for key in keys if logged.get(key).__class__ is str and key not in logged.following]
+        for key, following in (*logged.following.items(), *whole):
             if key == "key" and not self._cut_name:
                 self._compare_word(key, str(logged[key]), following[:1] if following[:1] in ".,;:" else "", "")
             is_name = following and (key in _NAMES or self._is_id(key, native))

@@ -287,7 +287,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             elif not (key in FIELDS or key in native_keys or "f" in record or kind in OPERATION_KINDS):
                 other[key] = None
             continue
-        untyped = is_text or (aliases.get(key, key) in pairs and isinstance(written, str))
+        untyped = (is_text or aliases.get(key, key) in pairs) and isinstance(written, str)
         if key == "group" or key not in native_keys:  # a group is typed like any other key
             fields = native if key == "group" else other
             fields[key] = typed("value", written) if untyped and written.isdecimal() else written
