@@ -117,7 +117,13 @@ def test_a_rule_below_the_header_is_no_event(rule):
 
 @pytest.mark.parametrize(
     ("row", "words"),
-    [("a, x", "Spaces"), ('a,"x\r\ny"', "several lines"), ("Total,3", "not a title"), ('a,"[1, 2]"', None)],
+    [
+        ("a, x", "Spaces"),
+        ('a," "', "Spaces"),
+        ('a,"x\r\ny"', "several lines"),
+        ("Total,3", "not a title"),
+        ('a,"[1, 2]"', None),
+    ],
 )
 def test_changed_and_doubtful_cells_are_noted(row, words):
     notes = " ".join(one(f"node,value\n{row}\n").notes)
@@ -126,6 +132,13 @@ def test_changed_and_doubtful_cells_are_noted(row, words):
 
 def test_merged_exports_are_assumed_not_to_overlap():
     assert "repeats a record" in " ".join(one(lines([event(1)]), among_others=True).notes)
+
+
+@pytest.mark.parametrize(
+    ("column", "cell"), [("lc", "5"), ("term", "5"), ("vc.a", "5"), ("vc", "[5]"), ("action", "go")]
+)
+def test_a_sparse_row_above_the_header_is_no_title(column, cell):
+    assert one(f"a,{cell},,,\nnode,{column},x,y,role\nb,,,,\n", unread=frozenset()).unparsed
 
 
 def test_strings_beside_a_forwarded_line_are_noted():

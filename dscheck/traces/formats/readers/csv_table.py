@@ -24,7 +24,7 @@ from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
-from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
+from dscheck.traces.formats.skipped_lines import STEP_KEY, SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.time_bases import UNIT_OF_TIME
 from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults, unix_unit
@@ -163,6 +163,7 @@ _NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
 _GROUPED = lazy_pattern(r"-?[1-9]\d{0,2}\.\d{3}", re.ASCII)  # the point may be a thousands separator
 
 _RULE = lazy_pattern(r"[:|,;\s]*+[-=][-=:+|,;\s]*+")  # the line that Markdown and SQL clients put below the header
+_COUNTER = lazy_pattern(r"(?<!\S)(?:term|h?lc|v[cv](?:\.\S+?)?)=(?:[\[{]|\d++(?!\S))")
 _QUOTED = lazy_pattern(r'"[^"]*+"')
 _SUMMARY = lazy_pattern(r"#.*|(?:grand |sub)?totals?|sum|count|summe|gesamt", re.IGNORECASE)  # in place of a node
 
@@ -273,19 +274,20 @@ def _skip_title(head: str, table: Table, skipped: SkippedLines) -> None:
     for number, line in enumerate(head.split("\n")[: table.line - 1], 1):
         skipped.watch_for_loss(number, line)
         row = _at([line], 0, table.separator)
-        if row is not None and _may_be_row(row, table):
+        if row is not None and _may_be_row(row, table, has_spec=skipped.has_spec):
             skipped.add_possible_event(number, "looks like a row, but is above the names of the columns")
         elif line.strip(f" {table.separator}") and not _FOR_EXCEL.fullmatch(line.strip(" ")):
             skipped.add_text(number, line)
 
 
-def _may_be_row(row: Table, table: Table) -> bool:
+def _may_be_row(row: Table, table: Table, *, has_spec: bool) -> bool:
     """Return whether a line fills most columns of a table, or those that make an event."""
     cells = {field: cell for field, cell in zip(table.fields, row.names, strict=False) if cell}
     if "node" in cells and len(cells) > 1:
         pairs = " ".join(f"{field}={cell}" for field, cell in cells.items())
         is_operation = "f" in cells and cells.get("call", "")[:1].isdigit()
-        if is_operation or resembles_event(pairs) or is_role(cells.get("role")):
+        is_step = _COUNTER.search(pairs) or (has_spec and STEP_KEY.search(pairs))
+        if is_operation or is_step or resembles_event(pairs) or is_role(cells.get("role")):
             return True
     return _fullness(row) == (True, len(table.names))
 
@@ -360,11 +362,9 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
 
 def _has_padding(written: str, cells: Sequence[str], separator: str) -> bool:
     """Return whether a cell has spaces around its text. The parser has already removed those that lead unquoted."""
-    if written[0] == " " or f"{separator} " in written:
-        unquoted = _QUOTED.sub('""', written).split(separator)
-        if any(cell.startswith(" ") and not cell.isspace() for cell in unquoted):
-            return True
-    return any(cell != cell.strip() != "" for cell in cells)
+    lead = f"{separator} "
+    is_led = written[0] == " " or (lead in written and lead in _QUOTED.sub('""', written))
+    return is_led or any(cell != cell.strip() for cell in cells)
 
 
 def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozenset[str], node: str) -> bool | None:
