@@ -287,7 +287,8 @@ def test_every_output_shows_the_note_of_an_accepted_trace(dscheck, form):
 # --- Inputs that say the same thing in another way ---
 
 HEADER = {"format": "dscheck-trace/1", "order": "total"}
-TOGGLE = {"node": "Lamp", "action": "toggle", "lc": 1}
+UNCLOCKED = {"node": "Lamp", "action": "toggle"}
+TOGGLE = {**UNCLOCKED, "lc": 1}
 
 
 def json_lines(*records):
@@ -618,7 +619,7 @@ def test_commands_that_use_one_instance_say_which_settings_they_do_not_apply(dsc
 
 
 def test_any_remark_in_the_reason_of_an_acceptance_is_an_assumption_whatever_its_wording(write):
-    (trace,) = api.verify([HEADER, TOGGLE], write("lamp.dsc", LAMP), "conformance").traces
+    (trace,) = api.verify([HEADER, UNCLOCKED], write("lamp.dsc", LAMP), "conformance").traces
     (finding,) = trace.answered
     assert trace.assumptions == ()
     for remark in ("; taken on trust", "\ntaken on trust"):
@@ -640,7 +641,7 @@ def test_an_accepted_trace_names_the_properties_that_only_leaves_out(write):
     spec = write(
         "lamp.dsc", VIOLATED + "invariant any: Lamp.lit or not Lamp.lit\ncheck part: only = {any} expect holds\n"
     )
-    (trace,) = api.verify([HEADER, TOGGLE], spec, check="part").traces
+    (trace,) = api.verify([HEADER, UNCLOCKED], spec, check="part").traces
     assert trace.assumptions == ("The setting `only` leaves these properties unchecked: `dark`.",)
 
 
@@ -655,7 +656,7 @@ def test_an_accepted_trace_names_the_properties_that_only_leaves_out(write):
 def test_an_accepted_trace_names_the_constraint_or_scenario_that_it_ignores(write, check, note):
     checks = "check few: constraint not Lamp.lit expect holds\ncheck later: from lit expect holds\n"
     spec = write("lamp.dsc", f"{LAMP}\nscenario lit:\n    Lamp toggle\n\n{checks}")
-    (trace,) = api.verify([HEADER, TOGGLE], spec, check=check).traces
+    (trace,) = api.verify([HEADER, UNCLOCKED], spec, check=check).traces
     assert trace.assumptions == (note,)
 
 

@@ -179,7 +179,7 @@ def node_notes(trace: Trace) -> Iterator[str]:
     unread = trace.unread_text.sentence()
     if trace.is_guessed or unread:
         yield f"{_REST_IS_HARMLESS} {unread}".rstrip()
-    if trace.is_guessed:
+    if trace.is_guessed and len(trace.events):
         yield f"Nodes found: {listed(nodes_in(trace.events), _MAX_LISTED)}."
     if trace.mentioned is None:
         return
