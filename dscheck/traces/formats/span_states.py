@@ -8,6 +8,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import pairwise
 from typing import Any
 
 from dscheck.traces.errors import shortened
@@ -73,6 +74,7 @@ _ACQUIRE = "acquire their lock when they end"
 _RELEASE = "release their lock when they start"
 _FAILED_RELEASE = "release their lock, although their status is an error"
 _SECTION = "hold their lock from start to end"
+_ENDS_ACQUIRE = "also end the acquire before them"
 _NO_STEP = "neither acquire nor release a lock"
 _ROLE_AT_END = "have their role only once they end"
 _ROLE_AT_START = "end any other role of their node, and set their own when they start"
@@ -222,6 +224,8 @@ class SpanStates:
                 if not succeeds(record):
                     continue
                 read[record.first] = _ACQUIRE
+                if record.first != record.last and record.span.end is None:
+                    self._assumptions["It is assumed that an acquire that has no end never got its lock."] = None
                 if lock in released or use_of(record) not in spanned or record.words & HOLDS:
                     self._set(record.last, lock=lock, hold=True)
                     explicit.setdefault(use_of(record), []).append((time_of(record.span, record.last), True))
@@ -241,8 +245,8 @@ class SpanStates:
         for record in mentions:
             self._read_as(read.get(record.first, _NO_STEP), record.name)
         parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if own else {}
-        own = self._with_entries(own, entries, parents) if entries else own
-        self._read_sections(own, [record for record in unclear if use_of(record) not in explicit], parents)
+        self._doubt_unclear([record for record in unclear if use_of(record) not in explicit], own, parents)
+        self._read_sections(self._with_entries(own, entries, parents) if entries else own, parents)
         holders = Counter(lock for _, lock in set(map(use_of, records)))
         key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
         if key is not None and max(holders.values(), default=0) == 1:
@@ -262,6 +266,7 @@ class SpanStates:
         if nested := _nested(entries, sections, parents):
             self._assumptions["It is assumed that an acquire nested in a section or acquire is no second one."] = None
         entered = set[Moment]()  # the roots whose acquire is known
+        closing = set[Moment]()  # the first section to end after each acquire
         passed = Counter[tuple[str, str]]()  # the number of sections that have ended
         for entry in sorted(entries, key=lambda entry: time_of(entry.span, entry.last)):
             use = use_of(entry)
@@ -284,9 +289,26 @@ class SpanStates:
                 continue
             if entry.first not in nested:
                 entered.add(roots[of_use[at].last])
+            if entry.first not in nested or time < of_use[at].span.start:
+                closing.add(of_use[at].last)
             if time < of_use[at].span.start:
                 of_use[at] = of_use[at]._replace(first=entry.last, span=replace(of_use[at].span, start=time))
-        return [section for of_use in by_use.values() for section in of_use]
+        return [section for of_use in by_use.values() for section in self._until_held(of_use, closing)]
+
+    def _until_held(self, sections: Sequence[Mention], closing: Container[Moment]) -> Iterator[Mention]:
+        """Continue an acquire through spans such as `write` to a `hold lock`, unless another acquire comes first."""
+        starts = [at for at, section in enumerate(sections) if at == 0 or section.last in closing]
+        for start, stop in pairwise((*starts, len(sections))):
+            run = sections[start:stop]
+            first = run[0]
+            at = next((at for at, section in enumerate(run) if section.words & HOLDS), None)
+            if first.last in closing and at is None:
+                self._read_as(_ENDS_ACQUIRE, first.name)
+            elif first.last in closing and at and end_of(first.span) < run[at].span.start:
+                first = min(run[:at], key=lambda section: section.span.start)
+                yield run[at]._replace(first=first.first, span=replace(run[at].span, start=first.span.start))
+                run = run[at + 1 :]
+            yield from run
 
     def _doubt_verb(self, records: Sequence[Mention], released: Container[str]) -> None:
         """Report a span such as `publish release` or `try payment`, which may name the work done under the lock.
@@ -318,23 +340,24 @@ class SpanStates:
                     f"Use a name such as `hold lock` or `{verb} lock`, and record the {opposite}s of its node."
                 )
 
-    def _read_sections(
-        self, records: Sequence[Mention], unclear: Sequence[Mention], parents: Mapping[str, str]
+    def _doubt_unclear(
+        self, unclear: Sequence[Mention], records: Sequence[Mention], parents: Mapping[str, str]
     ) -> None:
-        """Make each span a critical section, which includes the nested spans of its node and lock.
-
-        Args:
-            unclear: records that may or may not hold their lock, which is harmless only within a section.
-        """
-        sections = {(record.span.key, record.span.node, record.fields["lock"]) for record in records}
+        """Report a record that may or may not hold its lock, unless it lies within the section of an ancestor."""
+        sections = {(record.span.key, *use_of(record)): record.span for record in records}
         for record in unclear:
-            keys = (record.span.key, *_ancestors(record.span.key, parents)) if record.span.span_id else ()
-            if not any((key, *use_of(record)) in sections for key in keys):
+            keys = (record.span.key, *_ancestors(record.span.key, parents))
+            start, end = (time_of(record.span, moment) for moment in (record.first, record.last))
+            outer = filter(None, (sections.get((key, *use_of(record))) for key in keys))
+            if not any(span.start <= start and end <= end_of(span) for span in outer):
                 self.doubts.append(
                     f"The span {shortened(record.span.name)} ({record.span.place}) names a lock, but does not say "
                     "whether it holds it. Record acquires and releases, or use a name such as `hold lock`."
                 )
                 break
+
+    def _read_sections(self, records: Sequence[Mention], parents: Mapping[str, str]) -> None:
+        """Make each span a critical section, which includes the nested spans of its node and lock."""
         ambiguous = None
         for family in _families(records, parents):
             for first, last in _overlapping(family):

@@ -30,7 +30,7 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.span_attributes import REPEATED, STATE_FIELDS
-from dscheck.traces.formats.span_names import Moment
+from dscheck.traces.formats.span_names import Moment, has_failed
 from dscheck.traces.formats.span_record import Span
 from dscheck.traces.formats.span_states import UNIX_TIME, SpanStates
 from dscheck.wording import counted
@@ -297,6 +297,8 @@ def trace_of_spans(
             *notes,
             _assumed(unanswered, "sent no reply, since the client has several servers or an end is missing"),
         )
+    if unsure := _unsure_replies(spans, messages):
+        notes = (*notes, _assumed(unsure, "replied, although the client failed or is not the parent"))
     if unstarted := [span for span in spans if not span.start and not 0 < (span.end or 0) <= UNIX_TIME]:
         notes = (*notes, _assumed(unstarted, "began in 1970, since no start time is recorded"))
     if late:
@@ -369,18 +371,23 @@ def _deduplicate(spans: list[Span]) -> tuple[list[Span], int]:
     """Remove spans that were exported more than once, and return the rest and the number removed.
 
     Zipkin gives a client span and its server span the same id; the server span becomes a child of the client
-    span.
+    span. A span without an id gets a key of its own.
     """
     unique: dict[tuple[object, ...], Span] = {}
     clients = {span.key for span in spans if span.kind == "client"}
+    shared = {(span.key, span.node) for span in spans if span.kind == "server" and span.span_id and span.key in clients}
     for number, span in enumerate(spans):
         same: tuple[object, ...]
         same = (span.key, span.kind, span.node, span.name, span.start, span.end) if span.span_id else (number,)
         if same in unique and _content(unique[same]) != _content(span):
             same = (number,)  # the copies differ, and either may have the lock or the role
         copy = span
-        if span.kind == "server" and span.key in clients:
+        if span.kind == "server" and (span.key, span.node) in shared:
             copy = replace(span, key=f"{span.key}/server", causes=(span.key, *span.causes[bool(span.parent) :]))
+        elif span.parent and span.kind != "server" and (span.causes[0], span.node) in shared:
+            copy = replace(span, causes=(f"{span.causes[0]}/server", *span.causes[1:]))
+        if not span.span_id:
+            copy = replace(copy, key=f"{span.key}#{number}")
         if (first := unique.setdefault(same, copy)).causes != copy.causes:
             unique[same] = replace(first, causes=tuple(dict.fromkeys((*first.causes, *copy.causes))))
     return list(unique.values()), len(spans) - len(unique)
@@ -534,6 +541,17 @@ def _unheard(spans: list[Span], messages: _Messages) -> list[Span]:
     """Return the clients and producers without a receiver, whose message is either lost or not traced."""
     senders = (span for span in spans if span.kind in ("client", "producer") and _arrival(span) == "start")
     return [span for span in senders if (span.key, "start") not in messages] if messages else []
+
+
+def _unsure_replies(spans: list[Span], messages: _Messages) -> list[Span]:
+    """Return the servers whose client may have given up, or may not have waited for the response."""
+    clients = {span.key: span for span in spans if span.kind == "client"}
+
+    def is_unsure(span: Span) -> bool:
+        callers = (clients[key] for key in span.causes if key in clients)
+        return any(has_failed(client) or client.span_id not in (span.parent, span.span_id) for client in callers)
+
+    return [span for span in spans if span.kind == "server" and (span.key, "end") in messages and is_unsure(span)]
 
 
 def _receives(sender: Span, span: Span) -> bool:

@@ -67,3 +67,42 @@ def test_poll_without_an_end(verify):
 
 def test_total_order(verify):
     assert "that of the timestamps" in said(verify(HOLDS + EARLIER, order="total"))
+
+
+WRITE = span("a", "write", 3, 4)
+OUTER = hold(1, 9, spanId="01")
+SHARED_ID = span("b", "ask", 1, 12, {}, spanId="08", kind=3) + hold(2, 9, spanId="08", kind=2)
+NESTING = {
+    "work before a late section": (ACQUIRE + WRITE + span("a", "read", 5, 6) + hold(40, 50), "rejected"),
+    "work before the section": (ACQUIRE + WRITE + span("a", "read", 5, 6) + hold(7, 9), "accepted"),
+    "work and a second acquire": (ACQUIRE + WRITE + acquire(35, 36) + hold(40, 50), "accepted"),
+    "parent of another span without an id": (OUTER + hold(2, 3, parentSpanId="01") + hold(5, 6), "rejected"),
+    "child without an id": (OUTER + hold(2, 3, parentSpanId="01"), "accepted"),
+    "unclear within": (OUTER + span("a", "refresh token", 5, 9, spanId="02", parentSpanId="01"), "accepted"),
+    "unclear outlasts": (OUTER + span("a", "refresh token", 5, 50, spanId="02", parentSpanId="01"), "unknown"),
+    "child of a server with its client's id": (SHARED_ID + hold(3, 4, spanId="09", parentSpanId="08"), "accepted"),
+}
+
+
+@pytest.mark.parametrize(("text", "outcome"), NESTING.values(), ids=NESTING)
+def test_what_belongs_to_a_section(verify, text, outcome):
+    assert verify(text + HOLDS, skew=0).outcome == outcome
+
+
+def test_other_name_that_ends_an_acquire_is_noted(verify):
+    assert "end the acquire before them: 'write'" in said(verify(ACQUIRE + WRITE + acquire(5, 6) + hold(7, 9) + HOLDS))
+
+
+@pytest.mark.parametrize(
+    ("client", "server"),
+    [({"status": {"code": 2}}, {"parentSpanId": "08"}), ({}, {"links": [{"traceId": "01", "spanId": "08"}]})],
+)
+def test_reply_that_may_not_have_arrived(verify, client, server):
+    ask = span("a", "ask", 1, 9, {}, traceId="01", spanId="08", kind=3, **client)
+    answer = span("b", "do", 2, 8, {}, traceId="01", spanId="09", kind=2, **server)
+    assert "replied, although" in said(verify(ask + answer))
+    assert "replied, although" not in said(verify(CALL))
+
+
+def test_acquire_without_an_end(verify):
+    assert "has no end" in said(verify(ACQUIRE + RELEASE + acquire(10, 0) + OTHER))
