@@ -104,6 +104,9 @@ class TraceRecorder:
             header["nodes"] = list(map(text_of_name, nodes))
         elif nodes is not None:
             warnings.warn(f"nodes={nodes!r} is ignored; pass a list of names", stacklevel=2)
+        for field in ("words", "processes"):
+            if isinstance(header.get(field), Mapping):
+                header[field] = {text_of_name(key): value for key, value in header[field].items()}
         self._zeros = zeros_in(header, Place(name, 1))
         fields = (*_PARSED_FIELDS, "lease") if isinstance(header.get("lease"), str) else _PARSED_FIELDS
         parsed = _parsed_header({field: header.pop(field) for field in fields if field in header})

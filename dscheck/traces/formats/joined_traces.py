@@ -6,7 +6,7 @@ agree.
 """
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import chain, pairwise
@@ -338,7 +338,7 @@ def _shared_settings(part: Part) -> Iterator[tuple[str, Any]]:
     yield from ((f"init.{name}", value) for name, value in header.initial.items())
     for name, value in header.other.items():
         kind = HEADER_FIELDS[name].kind if name in HEADER_FIELDS and value is not None else ""
-        if kind.endswith("by name"):
+        if kind.endswith("by name") and isinstance(value, Mapping):
             yield from ((f"{name}.{key}", entry) for key, entry in value.items())
         elif kind not in ("", "texts") and name not in _OF_ONE_FILE:
             yield name, value

@@ -91,6 +91,8 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
     The keys of nested objects, and positions in arrays, are joined by dots.
     """
     surplus = text.count('":') + text.count(" :") + text.count("\t:") - len(parsed)
+    if "\r" in text:
+        surplus += text.count("\r:")
     objects = [parsed]
     while surplus > 0 and objects:
         objects = [value for outer in objects for value in outer.values() if value.__class__ is dict]

@@ -4,11 +4,11 @@ Its sequence numbers order its events unless they restart. Then they order each 
 Vector clocks that restart are ambiguous, so they are dropped in favour of the messages.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import PackedEvents, kinds_of, times_of
+from dscheck.traces.events.packed_events import ABSENT, PackedEvents, kinds_of, times_of
 
 _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflow
 
@@ -55,10 +55,11 @@ def resolve_restarts(
             interrupted.append(name)
         is_recorded = np.array([name in of_file for of_file in numbered])[file[own]]
         # Timestamps say more about the order of files than default numbers do.
-        is_mixed = is_recorded.any() and not is_recorded.all() and timed[own].all()
-        is_refuted = is_mixed and _falls_between_files(own[np.argsort(seq[own])], times, file)
+        is_mixed = is_recorded.any() and not is_recorded.all()
+        with_time = own[timed[own]]
+        is_refuted = is_mixed and _falls_between_files(with_time[np.argsort(seq[with_time])], times, file)
         if not (is_refuted or _has_duplicates(seq[own])):
-            if rotated and _falls_between_files(own, seq, file):
+            if (rotated or is_mixed) and _falls_between_files(own, seq, file):
                 inverted.append(name)
             continue
         restarted.append(name)
@@ -70,8 +71,12 @@ def resolve_restarts(
             falling.append(name)
         steps = _steps([seq[part] for part in parts], rotated=rotated)
         must_pair = not (by_time or rotated) and bool(of_operation[own].any())
-        if (by_time or not rotated) and name not in wrapping and timed[own].all():
-            starts = [_start_times(times[part], of_operation[part] & must_pair, invokes[part]) for part in parts]
+        has_times = timed[own].all() if must_pair else timed[own].any()
+        if (by_time or not rotated) and name not in wrapping and has_times:
+            starts = [
+                _start_times(filled, of_operation[part] & must_pair, invokes[part])
+                for part, filled in zip(parts, _filled_times(parts, times, timed), strict=True)
+            ]
             ranks = np.argsort(np.concatenate(starts), kind="stable")
             if not (must_pair and _falls_between_files(order[ranks], times, file)):
                 order, steps = order[ranks], steps[ranks]
@@ -124,6 +129,16 @@ def _steps(files: Sequence[Numbers], *, rotated: bool) -> Numbers:
         advances += [np.maximum(1, numbers[:1] - previous), np.diff(numbers)]
     steps = np.concatenate(advances)
     return np.minimum(np.where(steps < 0, np.concatenate(files), steps), _MAX_STEP)
+
+
+def _filled_times(parts: Sequence[Numbers], times: Numbers, timed: Marks) -> Iterator[Numbers]:
+    """Yield the timestamps of each file, with its first in place of missing ones, or else the last of the previous."""
+    latest = ABSENT
+    for part in parts:
+        known = times[part][timed[part]]
+        filled = np.where(timed[part], times[part], known[0] if len(known) else latest)
+        latest = int(filled.max())
+        yield filled
 
 
 def _start_times(times: Numbers, of_operation: Marks, invokes: Marks) -> Numbers:

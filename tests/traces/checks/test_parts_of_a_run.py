@@ -412,3 +412,65 @@ def test_merging_leaves_the_callers_traces_unchanged(tmp_path: Path, name: str) 
     assert dscheck.verify(traces[0], initial=0).exit_code() == 1
     assert traces == [reader.trace, writer.trace]
     assert dscheck.verify(traces, initial=0).ok
+
+
+@pytest.mark.parametrize("untimed", [(), (0,), (1,), (2,), (3,), (1, 2)])
+@pytest.mark.parametrize("first_seq", [None, 3])
+@pytest.mark.parametrize(("later_term", "exit_code"), [(1, 1), (6, 0)])
+def test_a_missing_timestamp_does_not_keep_the_others_from_ordering_files(
+    untimed: tuple[int, ...], first_seq: int | None, later_term: int, exit_code: int
+) -> None:
+    lines = [
+        {"node": "a", "role": "follower", "term": term, "ts": None if at in untimed else at}
+        for at, term in enumerate((5, 5, later_term, later_term))
+    ]
+    leader = {"node": "b", "role": "leader", "term": 5, "ts": 0}
+    files = [read([lines[0] | {"seq": first_seq}, lines[1], leader], "old"), read(lines[2:], "new")]
+    for order in (files, files[::-1]):
+        assert dscheck.verify(order, merge=True).exit_code() == exit_code
+
+
+def test_a_file_without_timestamps_follows_the_previous_argument() -> None:
+    def file(term: int, time: int | None) -> Trace:
+        return read([{"node": "a", "role": "leader", "term": term, "ts": time}, {"node": "b"}], f"term{term}")
+
+    assert dscheck.verify([file(1, None), file(4, 9), file(2, 5), file(3, None)], merge=True).ok
+    assert dscheck.verify([file(1, 9), file(3, 5), file(4, None)], merge=True).exit_code() == 1
+
+
+def test_default_numbers_that_put_a_later_file_first_are_named() -> None:
+    files = [read([{"node": "a", "seq": 2}], "x"), read([{"node": "a"}], "y")]
+    assert "assumed not to restart" in " ".join(dscheck.verify(files, merge=True).traces[0].notes)
+
+
+@pytest.mark.parametrize(
+    "line", ['{"node":"b","role":"leader","role"\r:"follower","term":1}', 'x {"format" : "dscheck-trace/1"}']
+)
+def test_space_before_a_colon_hides_no_doubt(line: str) -> None:
+    text = f'{{"node":"a","role":"leader","term":1}}\n{line}\n{{"node":"b","role":"follower"}}\n'
+    assert dscheck.verify(read_source(source_of(text, "t"), "native")[0]).exit_code() == 3
+
+
+@pytest.mark.parametrize("streams", [False, True])
+@pytest.mark.parametrize("header", [{"tags": {1, 2}}, {"words": {1: "leader"}}])
+def test_a_recorders_header_need_not_be_json(tmp_path: Path, header: dict[str, Any], streams: bool) -> None:
+    with dscheck.TraceRecorder(stream_to=tmp_path / "t" if streams else None, **header) as recorder:
+        recorder.leader("a", 1)
+        recorder.role("b", "1", 1)
+    recorder.save(tmp_path / "saved")
+    for source in (recorder, tmp_path / "saved"):
+        assert dscheck.verify(source).exit_code() == ("words" in header)
+
+
+def test_an_invalid_header_in_memory_is_an_error_in_a_merged_run() -> None:
+    recorder = dscheck.TraceRecorder(set=5)
+    recorder.event("a")
+    assert dscheck.verify([recorder, read([{"node": "b"}])], merge=True).exit_code() == 2
+
+
+@pytest.mark.parametrize("nodes", [[], ["a"], ["a", "b"]])
+def test_shiviz_names_a_node_that_its_header_omits(nodes: list[str]) -> None:
+    pattern = r"(?<host>\w+) (?<clock>\S+) (?<event>\w+) (?<dscheck>.*)"
+    text = f'{pattern}\n\na {{"a":1}} e {json.dumps({"format": HEADER | {"nodes": nodes}})}\nb {{"b":1}} e {{}}\n'
+    (trace,) = read_source(source_of(text, "t"), "shiviz")
+    assert any("does not name b" in note for note in trace.notes) == (nodes == ["a"])

@@ -89,6 +89,7 @@ _SINGLE_VALUED = frozenset(
     {*FIELDS, *GROUP_SYNONYMS, REPORTED_LEADER, "message", "observes", "other", "step", "step_of"}
 )
 _GLUED_RECORD = re.compile(r'[^\s=]\{"')  # as when a record is written before another line is complete
+_END_OF_KEY = re.compile(r'":|\{\s*"\w+"\s+:')
 _WITH_VALUES = ("key", "value", "args", "vars", "vars_before")
 _BY_NAME = frozenset({"vc", "vv", "vv_context", "siblings", "args", "processes", "words"})
 
@@ -196,7 +197,7 @@ class _NativeReader:
                 damaged = (number, line)
             elif stack_traces.includes(line) and not _ends_in_record(line):
                 self._skipped.add_stack_trace(number, line)
-            elif '":' in line:
+            elif _END_OF_KEY.search(line):
                 self._skipped.add_damaged(number, line)
             else:
                 self._skipped.add_text(number, line)

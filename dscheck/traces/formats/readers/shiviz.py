@@ -148,6 +148,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             header = reader.header or replace(header_of(named, "per-node", options), unit=timing.unit)
             header = mapping.header(header, order=options.order)
             header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(named)))))
+            if declared and (omitted := sorted(set(nodes_in(named)).difference(declared))):
+                assumed = (*assumed, f"The header does not name {omitted[0]}, which is taken for another node.")
             if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
                 header = replace(header, gaps=True)
                 assumed = (*assumed, _FIRST_EVENTS_MISSING)

@@ -48,7 +48,8 @@ def header_record(header: TraceHeader) -> dict[str, Any]:
         record["spec"] = header.spec
     if header.initial:
         record["init"] = encode(dict(header.initial))
-    record.update({name: value for name, value in header.other.items() if name not in OF_HEADER})
+    other = {name: value for name, value in header.other.items() if name not in OF_HEADER}
+    record.update(json.loads(json.dumps(other, default=encode)))  # A program may pass values such as sets.
     if is_from_recorder(header):  # It keeps a 0 in place of bounds, which the reader must doubt too.
         record.update({name: 0 for name in ("clock", "delay") if header.other.get(name) == 0})
     return record
