@@ -16,8 +16,9 @@ from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 
 _FRACTION = re.compile(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?")
-_VALUE = re.compile(r'(?<![\w.-])(?:value|result)=("(?:[^"\\]++|\\.)*+"|\S*+(?: (?![\w.]++=)\S++)*+)')
-_KEY = re.compile(r'(?<![\w.-])key=("?\w++"?)')
+_PAIR = r'(?<![\w.-])(?i:{})=("(?:[^"\\]++|\\.)*+"|\S*+(?: (?![\w.]++=)\S++)*+)'
+_VALUE = re.compile(_PAIR.format("value|result"))
+_KEY = re.compile(r'(?<![\w.-])(?i:key)=("?\w++"?)')
 _ANY_TEXT = "text"  # the noun of differences that are usually harmless, such as `None` and `nil`
 NAME = "name"  # the noun of an entry in the other direction: for a text, the name that was read from it
 _TYPED_FIELDS = {"key": "`key`", "value": "`value`", "result": "`value`"}
@@ -49,6 +50,8 @@ class Spellings:
         """Take pairs of a record's key and the native field that is read from it."""
         renamed = ((key, _TYPED_FIELDS[field]) for key, field in sources if field in _TYPED_FIELDS)
         self._sources = [*_TYPED_FIELDS.items(), *renamed]
+        keys = {key for key, noun in self._sources if noun == "`value`"} - _TYPED_FIELDS.keys()
+        self._mapped_value = re.compile(_PAIR.format("|".join(map(re.escape, sorted(keys))))) if keys else None
         self.first: dict[tuple[str, Hashable], tuple[str, Place]] = {}
         self.notes: tuple[str, ...] = ()
 
@@ -69,6 +72,8 @@ class Spellings:
         """Add the values of a record without types, in which `1.1` and `1.10` may be two versions."""
         if "kind" in native or "f" in native:
             whole = _VALUE.findall(str(cells[TEXT])) if TEXT in cells else [cells.get("value")]
+            if not whole and self._mapped_value:
+                whole = self._mapped_value.findall(str(cells[TEXT]))
             if len(whole) == 1 and whole[0] is not None:
                 self.problem(_ANY_TEXT, frozen(native.get("value", native.get("result"))), str(whole[0]), place)
             if not isinstance(native.get("key"), str) and (key := _KEY.search(str(cells.get(TEXT, "")))):

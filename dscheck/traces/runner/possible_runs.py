@@ -1,5 +1,6 @@
 """Finds separately checked files that could be one run, because they share a lock, key or term at the same time."""
 
+import re
 from collections.abc import Hashable, Iterator, Sequence
 from itertools import compress
 
@@ -11,12 +12,14 @@ from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, n
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.exclusion.sections import acquires_and_releases
 from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.service_logs.key_values import pairs_in, unescaped
 from dscheck.traces.formats.time_bases import MINUTE, may_be_a_zone_apart, time_bases_of, time_range
 from dscheck.traces.formats.timestamps import DAY, LOCAL, NO_YEAR, SECONDS, may_include_leap_day
 
 _Subject = tuple[str, Hashable]  # `lock`, `key` or `term`, and its name or number
 _UNNAMED_OBJECT: _Subject = ("key", None)
 _NO_TERM: _Subject = ("term", None)
+_MAY_END_EARLY = re.compile(r"[,;)\]}]")
 _MIN_PAUSE = MINUTE  # between two runs
 
 
@@ -86,7 +89,11 @@ def outline_of(trace: Trace) -> RunOutline | None:
 
 
 def _bare(name: str) -> str:
-    """Return a name as a text log without quotes would give it."""
+    """Return a name as a text log without quotes would give it, however often it was escaped."""
+    if "\\" in name:
+        name = unescaped(re.sub(r"\\+", r"\\", name))
+    if _MAY_END_EARLY.search(name) and " " not in name and not name.startswith(("'", '"')):
+        name = next(pairs_in(f"lock={name}"))[1] or name
     name = name.rstrip(".,;:")
     return str(typed("lock", name.lower() if name in ("True", "False") else name))
 

@@ -9,7 +9,7 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
+from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, unescaped
 from dscheck.traces.formats.service_logs.leader_claims import may_lead, mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import (
     LEVEL_KEYS,
@@ -42,7 +42,8 @@ _TERM_WON = lazy_pattern(
     re.IGNORECASE,
 )
 # Names whose reading depends on quotes or on the layout of the line.
-_FRAGILE_NAME = lazy_pattern(r"\\|[.,;:]\Z|\A(?:-?\d+[.,]0|True|False)\Z")
+_FRAGILE_NAME = lazy_pattern(r"""[\\'")\]}]|[^ -~]|[,;]\w++=|[.,;:]\Z|\A(?:-?\d+[.,]0|True|False)\Z""")
+_REST_OF_WORD = lazy_pattern(r"[,;]\S++|[)\]}]\S*+")  # where a value is taken to end without a space
 _NUMBER = lazy_pattern(r"#?\d+(?!\S)")
 # What JavaScript prints for any object, and what loggers print for a value that they withhold.
 _PLACEHOLDER = lazy_pattern(r"\[(?:object Object|Object|Array|Circular|Redacted|REDACTED|FILTERED)\]")
@@ -117,6 +118,8 @@ class Ambiguities:
             if is_step and any(key in logged.repeated for key in self._action_keys):
                 return "may be two events, because it gives their action twice"
             if problem := self._cut_value(logged, native, place) or self._respelled_name(logged, place):
+                return problem
+            if logged.written and (problem := self._joined_escapes(logged, native, place)):
                 return problem
             if logged.line and not self._cut_time:
                 self._examine_time(logged, native, place)
@@ -218,16 +221,30 @@ class Ambiguities:
         return ""
 
     def _respelled_name(self, logged: LogRecord, place: Place) -> str:
-        """Find a name that is read in two ways, such as `a.` and `"a."`, or two escapes that are read as one name."""
+        """Find a name that is read in two ways, such as `a.` and `"a."`, or with and without its escapes."""
         for key in _name_keys(tuple(logged), self._mapped_names, is_partial=self._is_partial):
-            name = logged[key]
-            if not isinstance(name, str) or not _FRAGILE_NAME.search(written := logged.written.get(key, name)):
+            if not isinstance(name := logged[key], str):
+                continue
+            written = logged.written.get(key, name)
+            if (rest := logged.following.get(key)) and _REST_OF_WORD.fullmatch(rest):
+                written += rest
+            if not _FRAGILE_NAME.search(written):
                 continue
             read = typed("lock", name) if isinstance(logged, TextRecord) or key in logged.following else name
-            problem = self._spellings.problem(NAME, written, read, place)
-            if not problem and key in logged.written and "\\" in read:
-                problem = self._spellings.problem(f"escaped `{key}`", read, written.rstrip(".,;:"), place)
-            if problem:
+            is_undecoded = key in logged.written and "\\" in read
+            for text in (written, unescaped(written)) if is_undecoded else (written,):
+                if problem := self._spellings.problem(NAME, text, read, place):
+                    return problem
+        return ""
+
+    def _joined_escapes(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> str:
+        """Find two texts that are read as one, because only one of them has valid escapes of JSON."""
+        for key, written in logged.written.items():
+            if "\\" not in written or not isinstance(read := logged.get(key), str) or "\\" not in read:
+                continue
+            if (self._is_read(key) or read in native.values()) and (
+                problem := self._spellings.problem("escaped text", read, written.rstrip(".,;:"), place)
+            ):
                 return problem
         return ""
 

@@ -26,6 +26,7 @@ _SPANS = lazy_pattern(r"(?:[\w.-]++(?:\{(?:[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")
 # Quoted values are passed over.
 _PADDED_VALUE = lazy_pattern(rf"(?<==)(?:{_QUOTED})|\b(node|role|state|term|epoch) ?= ++(?=[\w.-]++(?!=))")
 _NO_STRING = lazy_pattern(r"-?\d[\d.eE+-]*|true|false|null")
+_ESCAPE = lazy_pattern(r"""\\(?:x[\da-f]{2}|u[\da-f]{4}|U000[\da-f]{5}|[abfnrtv\\'"])""")
 _AFTER_QUOTE = " \t,;:.)]}>"
 _MAX_BRACKETED = 2000  # characters
 _LITERALS = {"": None, "None": None, "null": None, "nil": None, "<nil>": None, "True": "true", "False": "false"}
@@ -90,10 +91,8 @@ def pairs_in(
             pair = _PAIR.search(text, end)
             if text[end : end + 1].isspace():
                 following = text[end : brackets.end_of_words(pair.start()) if pair else None].strip()
-            elif is_after_space and pair is not None and pair.start() == end + 1:
+            elif (is_after_space and pair is not None and pair.start() == end + 1) or brackets.is_unmatched(end):
                 following = text[end : end + _MAX_BRACKETED].split(maxsplit=1)[0]  # value=cn=a,ou=b
-            elif brackets.is_unmatched(end):
-                following = text[end]
         if word.endswith(":") or (pair is None and word.endswith((",", ";"))):
             following = f"{word[-1]} {following}".strip()
         whole, word = word, word.rstrip(",;:")
@@ -149,6 +148,11 @@ class _Brackets:
     def end_of_words(self, next_key: int) -> int:
         """Return where the words before a key end. They include a bracket that it begins: `value=Order (id=7)`."""
         return min(self._closed_at.get(next_key - 1, next_key - 1) + 1, next_key + _MAX_BRACKETED)
+
+
+def unescaped(text: str) -> str:
+    """Decode the escapes of Python and Go. A value is not read in this way, since a logger may escape nothing."""
+    return _ESCAPE.sub(lambda escape: escape[0].encode().decode("unicode_escape"), text)
 
 
 def _unquoted(value: str) -> str:

@@ -43,6 +43,7 @@ _ALIASES = {
     "msg": ("msgid", "messageid"),
     "value": ("result",),
 }
+_OWN_KEYS = {"role": "role", "term": "term", "timestamp": "ts"}  # These take precedence, unless they are null.
 _DOTTED_FIELDS = (*SPEC_VALUES, "vc.", "vv.")
 _MESSAGE_KINDS = ("send", "recv")
 _ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")
@@ -224,6 +225,8 @@ def aliases_in(record: Mapping[str, Any]) -> dict[str, str]:
     """Return, for each field that the record has under another name, that name."""
     aliases: dict[str, str] = {}
     for field, keys in _alias_candidates(tuple(record)).items():
+        if field in _OWN_KEYS and record.get(_OWN_KEYS[field]) is not None:
+            continue
         for key in _best_times(record, keys) if field == "timestamp" and len(keys) > 1 else keys:
             if record[key] is not None and _holds_field(record, key, field, aliases):
                 aliases[field] = key
@@ -259,12 +262,12 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
 @lru_cache(maxsize=1024)
 def _alias_candidates(keys: tuple[str, ...]) -> dict[str, list[str]]:
     """Return the keys that may hold each field, best first. A log has few distinct sets of keys."""
-    present = {"timestamp" if key == "ts" else key for key in keys if key in ("role", "term", "ts")}
+    others = [key for key in reversed(keys) if key not in _OWN_KEYS.values()]
     candidates = {
-        field: [key for alias in aliases for key in reversed(keys) if normalized(key) == alias]
+        field: [key for alias in aliases for key in others if normalized(key) == alias]
         for field, aliases in _ALIASES.items()
     }
-    return {field: names for field, names in candidates.items() if names and field not in present}
+    return {field: names for field, names in candidates.items() if names}
 
 
 def native_record(record: Mapping[str, Any]) -> dict[str, Any]:

@@ -29,7 +29,7 @@ def in_json(node, lock, start, end):
 
 
 @pytest.mark.parametrize("division", ["one file", "merged", "separate"])
-@pytest.mark.parametrize("lock", ["example.com.", "jobs:", "a,", "1.0", "True"])
+@pytest.mark.parametrize("lock", ["example.com.", "jobs:", "a,", "1.0", "True", "cn=a,ou=b", "a)-b", "f(a))"])
 def test_a_lock_has_one_name_in_both_layouts(verified, lock, division):
     text = bare("a", lock, 1, 10) + bare("b", lock, 20, 30)
     objects = in_json("c", lock, 2, 5) + in_json("d", lock, 40, 50)
@@ -92,3 +92,52 @@ def test_a_field_is_listed_as_unread_although_it_was_null_at_first(verified):
 def test_the_name_in_a_span_is_not_taken_for_that_of_its_event(verified):
     lines = [f"job{{lock=x, id=1}}: {line}" for line in bare("a", "y", 1, 2) + bare("b", "y", 3, 4)]
     assert verified(lines + bare("a", "x,", 5, 6)).outcome == "accepted"
+
+
+@pytest.mark.parametrize("division", ["one file", "merged", "separate"])
+@pytest.mark.parametrize(
+    ("written", "lock"),
+    [(r'''"it\'s"''', "it's"), (r"'Global\\new'", r"Global\new"), (r"'a\tb'", "a\tb"), (r'"a\x01"', "a\x01")],
+)
+def test_the_escapes_of_python_and_go_make_no_second_lock(verified, written, lock, division):
+    text = bare("a", written, 1, 10) + bare("b", written, 20, 30)
+    objects = in_json("c", lock, 2, 5) + in_json("d", lock, 40, 50)
+    logs = [text + objects] if division == "one file" else [text, objects]
+    assert verified(*logs, **({"merge": True} if division == "merged" else {})).outcome == "unknown"
+    assert verified(text).outcome == verified(objects).outcome == "accepted"
+
+
+WRITE_AND_READ = "node=a kind=invoke f=write {0}={1}\nnode=a kind=ok\nnode=a kind=invoke f=read\nnode=a kind=ok {0}={2}"
+SEND_AND_RECEIVE = "node=a kind=send peer=b {0}={1}\nnode=b kind=recv peer=a {0}={2}"
+
+
+@pytest.mark.parametrize(
+    ("log", "key", "mapping"),
+    [
+        (SEND_AND_RECEIVE, "msg_id", None),
+        (SEND_AND_RECEIVE, "msg", None),
+        (WRITE_AND_READ, "Value", None),
+        (WRITE_AND_READ, "v", "value = v"),
+    ],
+)
+def test_two_escapes_are_not_one_id_or_value(verified, log, key, mapping):
+    assert verified([log.format(key, r'"\x00"', r'"\\x00"')], mapping=mapping).outcome == "unknown"
+    assert verified([log.format(key, r'"\x00"', r'"\x00"')], mapping=mapping).outcome == "accepted"
+
+
+@pytest.mark.parametrize(("key", "mapping"), [("Value", None), ("v", "value = v")])
+def test_two_spellings_of_a_value_get_a_note_under_any_key(verified, key, mapping):
+    report = verified([WRITE_AND_READ.format(key, "True", "true")], mapping=mapping)
+    assert "are assumed to be equal" in " ".join(str(report).split())
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "node=a role=follower term=None current_term=1",
+        '{"node":"a","role":"follower","term":null,"new_term":1}',
+        "node=b role=None state=leader term=2",
+    ],
+)
+def test_a_null_field_leaves_its_alias_in_force(verified, line):
+    assert verified([LEADER, "node=c role=leader term=3", line]).outcome == "rejected"
