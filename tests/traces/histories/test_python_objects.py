@@ -4,7 +4,7 @@ import random
 import sys
 import threading
 from collections import Counter, OrderedDict, deque
-from functools import cache
+from functools import cache, partial, wraps
 from importlib import invalidate_caches
 from types import SimpleNamespace
 
@@ -690,3 +690,74 @@ def test_a_name_of_a_method_that_is_no_operation_does_not_silently_select_anothe
     model = type("Box", (), {"is_empty": lambda self: True, "isEmpty": other})
     finding = finding_of(sequential_trace(("a", "isEmpty", None, True)), model)
     assert "`isEmpty` is taken for `is_empty`, not for `isEmpty`." in finding.reason
+
+
+def only_for_a(method):
+    @wraps(method)
+    def guarded(self, *arguments, caller="a", **named):
+        assert caller == "a"
+        return method(self, *arguments, **named)
+
+    return guarded
+
+
+def logged(method):
+    return wraps(method)(lambda *arguments, **named: method(*arguments, **named))
+
+
+class Guarded:
+    def enter(self, caller="a") -> None:
+        assert caller == "a"
+
+
+@pytest.mark.parametrize(
+    "enter",
+    [
+        only_for_a(lambda self: None),
+        logged(only_for_a(lambda self: None)),
+        forwarding(cache(Guarded.enter)),
+        forwarding(partial(Guarded.enter)),
+        lambda self, inner=Guarded.enter: inner(self),
+    ],
+)
+def test_an_acceptance_says_that_a_layer_of_a_method_does_not_receive_the_caller(enter):
+    finding = finding_of(sequential_trace(("b", "enter", None, None)), type("Door", (), {"enter": enter}))
+    assert "hides its parameter `caller`" in finding.reason
+
+
+def test_an_acceptance_says_that_an_override_with_only_positional_arguments_hides_the_caller():
+    class Door(Guarded):
+        def enter(self, room, *rest):
+            return super().enter(*rest)
+
+    assert "hides its parameter `caller`" in finding_of(sequential_trace(("b", "enter", 1, None)), Door).reason
+
+
+class Shelves:
+    def add(self, key, item, caller) -> None:
+        pass
+
+    def put(self, key, item, days=0) -> None:
+        pass
+
+    def swap(self, key, old, new) -> None:
+        pass
+
+
+@pytest.mark.parametrize(
+    ("function", "argument", "is_said"),
+    [
+        ("add", {"key": "x", "item": 1}, True),
+        ("add", {"caller": "a", "item": 1}, True),
+        ("add", ["x", 1], True),
+        ("add", ["x", 1, "a"], True),
+        ("put", ["x", 1], True),
+        ("add", {"item": 1, "colour": 2}, False),
+        ("add", ["y", 1], False),
+        ("add", ["x", 1, 2], False),
+        ("swap", ["x", 1], False),
+    ],
+)
+def test_an_acceptance_says_that_the_arguments_may_repeat_the_key_or_the_caller(function, argument, is_said):
+    finding = finding_of(sequential_trace(("a", function, argument, None, "x")), Shelves)
+    assert (finding.outcome, "may repeat" in finding.reason) == ("accepted", is_said)

@@ -1,5 +1,6 @@
 """Finds the operations of a Python class, and binds recorded arguments to their parameters."""
 
+import gc
 import inspect
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -19,7 +20,7 @@ class Method:
     Attributes:
         signature: its parameters, without `self`.
         is_void: it is annotated as returning None, so that an acknowledgement is its only valid result.
-        hidden: the parameters `key` and `caller`, if a decorator or an override has removed them from the signature.
+        hidden: the parameters `key` and `caller`, if the signature lacks them, but a decorator or a base has them.
     """
 
     name: str
@@ -36,7 +37,7 @@ def methods_of(model: type) -> dict[str, Method]:
         if isinstance(function, FunctionType) and not name.startswith("_"):
             signature = inspect.signature(function)
             without_self = signature.replace(parameters=list(signature.parameters.values())[1:])
-            forwards = any(one.kind is one.VAR_KEYWORD for one in signature.parameters.values())
+            forwards = any(one.kind in (one.VAR_POSITIONAL, one.VAR_KEYWORD) for one in signature.parameters.values())
             inherited = [vars(base).get(name) for base in model.__mro__ if forwards]
             inner = {*_wrapped_parameters([function, *inherited], name)} - signature.parameters.keys()
             hidden = tuple(sorted(inner & {"key", "caller"}))
@@ -45,17 +46,24 @@ def methods_of(model: type) -> dict[str, Method]:
 
 
 def _wrapped_parameters(todo: list[Any], name: str) -> Iterator[str]:
-    """Yield the parameters of some methods, and of those that decorators without `functools.wraps` have replaced."""
+    """Yield the parameters of some methods, of their decorators, and of the methods that these have replaced."""
     seen = set()
     while todo:
-        if isinstance(function := todo.pop(), FunctionType) and function not in seen:
-            seen.add(function)
-            parameters = list(inspect.signature(function).parameters)
-            if function.__name__ == name or parameters[:1] == ["self"]:
-                yield from parameters
-            for cell in function.__closure__ or ():
-                with suppress(ValueError):  # The cell may be empty.
-                    todo.append(cell.cell_contents)
+        if not callable(function := todo.pop()) or isinstance(function, type) or id(function) in seen:
+            continue
+        seen.add(id(function))
+        if not isinstance(function, FunctionType):  # A cache or a `partial` may hold the method.
+            for part in gc.get_referents(function):
+                todo += part.values() if type(part) is dict else [part]
+            continue
+        code = function.__code__  # After `functools.wraps`, the signature is that of another function.
+        parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
+        if function.__name__ == name or parameters[:1] == ("self",) or "__wrapped__" in vars(function):
+            yield from parameters
+        todo += (*vars(function).values(), *(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values())
+        for cell in function.__closure__ or ():
+            with suppress(ValueError):  # The cell may be empty.
+                todo.append(cell.cell_contents)
 
 
 def call_of(method: Method, operation: Operation) -> Call:
@@ -64,8 +72,7 @@ def call_of(method: Method, operation: Operation) -> Call:
     Equal calls are interchangeable, but a model can tell 1 from 1.0, and the orders of a map apart.
     """
     parameters = method.signature.parameters
-    context = {"key": operation.key, "caller": operation.process}
-    arguments = {name: value for name, value in context.items() if name in parameters and value is not None}
+    arguments = _context_of(method, operation)
     others = [name for name, one in parameters.items() if name not in arguments and one.kind is not one.VAR_KEYWORD]
     takes_any_name = len(arguments) + len(others) < len(parameters)
     recorded: Any = operation.argument
@@ -95,6 +102,12 @@ def call_of(method: Method, operation: Operation) -> Call:
     return Call(method.name, given, Unknown.RESULT if method.is_void else result_of(operation))
 
 
+def _context_of(method: Method, operation: Operation) -> dict[str, Any]:
+    """Return the parameters that are filled from other fields than the recorded argument."""
+    context = {"key": operation.key, "caller": operation.process}
+    return {name: value for name, value in context.items() if name in method.signature.parameters and value is not None}
+
+
 def binding_caveats(named: Mapping[str, Method], operations: Sequence[Operation], *, is_keyed: bool) -> Iterator[str]:
     """Yield a sentence for each parameter that may not receive what was meant. `is_keyed`: some method has `key`."""
     doubts: dict[str, str] = {}  # the first for each method
@@ -102,7 +115,7 @@ def binding_caveats(named: Mapping[str, Method], operations: Sequence[Operation]
     for operation in operations:
         method = named[operation.function.lower()]
         for name in method.hidden:
-            yield f"A wrapper of `{method.name}` hides its parameter `{name}`; use `functools.wraps`."
+            yield f"A wrapper of `{method.name}` hides its parameter `{name}`; declare it in both."
         if is_keyed and operation.key is not None and "key" not in method.signature.parameters:
             yield f"`{method.name}` does not receive its `key`, and all keys share one object."
         key = method.signature.parameters.get("key")
@@ -127,6 +140,8 @@ def _doubtful_argument(method: Method, operation: Operation) -> str:
     recorded = operation.argument
     if not isinstance(recorded, tuple | Map):
         return ""
+    if repeated := _repeated_parameter(method, operation, recorded):
+        return f"{text_of(recorded)} may repeat the `{repeated}` of `{method.name}`, but fills only other parameters."
     others = [one for name, one in method.signature.parameters.items() if name not in ("key", "caller")]
     has_option = any(one.kind is one.KEYWORD_ONLY and one.default is not one.empty for one in others[1:2])
     if len(recorded) > 1 and not (has_option and isinstance(recorded, tuple)):
@@ -139,6 +154,24 @@ def _doubtful_argument(method: Method, operation: Operation) -> str:
     elif whole is None and others:
         return f"`{method.name}` takes {text_of(recorded)} for its arguments, not for one value."
     return ""
+
+
+def _repeated_parameter(method: Method, operation: Operation, recorded: tuple[Any, ...] | Map) -> str | None:
+    """Return `key` or `caller` if it is filled already, and the arguments of the call may include it too."""
+    context, parameters = _context_of(method, operation), method.signature.parameters
+    for name in context:
+        if isinstance(recorded, Map):
+            if name in recorded and recorded.keys() <= parameters.keys():
+                return name
+            continue
+        for names in (list(parameters), [one for one in parameters if one == name or one not in context]):
+            given = dict(zip(names, recorded, strict=False))
+            agrees = name in given and all(str(given.get(one, own)) == str(own) for one, own in context.items())
+            if agrees and len(given) == len(recorded):
+                with suppress(TypeError):
+                    method.signature.bind(**context | given)
+                    return name
+    return None
 
 
 def _wrong_arguments(method: Method, operation: Operation) -> ValueError:
