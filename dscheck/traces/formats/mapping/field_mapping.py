@@ -73,6 +73,11 @@ class Rule:
         """Whether its source is `seconds(…)`."""
         return "= seconds(" in self.lines[0].text
 
+    @property
+    def is_concatenation(self) -> bool:
+        """Whether its source has several terms. In a format without types, `null` is then a text like any other."""
+        return " + " in self.lines[0].text
+
     @cached_property
     def paths(self) -> list[str]:
         """The paths in its source."""
@@ -212,10 +217,10 @@ class FieldMapping:
 
     def _keep_value(self, of: Mapping[str, Any], place: Place | None = None, *, of_texts: bool = False) -> bool | None:
         """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
-        of = _with_nulls(of) if of_texts else of
+        with_nulls = _with_nulls(of) if of_texts else of
         for rule in reversed(self.keep):
             try:
-                value = rule.value(of, "", place)
+                value = rule.value(of if with_nulls is of or rule.is_concatenation else with_nulls, "", place)
             except ValueError as error:
                 raise self._error(rule, error, place) from None
             if value.__class__ is str:  # tables and text have no other Booleans
@@ -259,6 +264,7 @@ class FieldMapping:
             is_whole_result = is_whole and rule.name == "value" and rule.kind not in (None, "invoke")
             name = "result" if is_whole_result else rule.name
             as_logged = with_nulls is of or (name.partition(".")[0] in _NULLABLE_FIELDS and name not in given)
+            as_logged = as_logged or (rule.is_concatenation and (bool(rule.table) or name not in given))
             try:
                 value = rule.value(of if as_logged else with_nulls, node, place)
             except ValueError as error:

@@ -96,3 +96,11 @@ def test_a_header_constant_keeps_its_quotes_in_text():
     log, start = written("text", [("z", "x", "init", 5), ("a", "leader", "read", 5)])
     rules = 'keep = t\n  read -> true\nrole = r\nheader.init.x = u\nheader.init.y = "5"'
     assert one(log, mapping=start + rules).header.initial == {"x": 5, "y": "5"}
+
+
+@pytest.mark.parametrize("form", ["csv", "text", "shiviz"])
+def test_a_concatenation_has_the_text_null(form):
+    log, start = written(form, [("a", "won", 2, None)])
+    rules = 'keep = r + " " + u\nrole = r + " " + u\n  won * -> leader\naction = r + "/" + u'
+    trace = one(log, mapping=start + rules)
+    assert [(event.role, event.action) for event in trace.events] == [("leader", "won/null")]
