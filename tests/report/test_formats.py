@@ -10,6 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import dscheck
+from dscheck.report.diagrams.picture import figures_of
 from dscheck.report.errors import NoSuchResult
 from dscheck.report.exports.dot import graph_as_dot
 from dscheck.report.exports.github import escaped_message, escaped_property
@@ -344,6 +345,13 @@ def test_shiviz_output_has_valid_clocks_and_is_accepted(name, tmp_path, samples)
     report = dscheck.verify(file, checks="causality")
     assert report.ok, report
     assert {trace.format for trace in report.traces} == {"shiviz"}
+
+
+def test_shiviz_output_names_a_counterexample_without_steps(samples, monkeypatch):
+    (figure, *_) = figures_of(samples["broken"])
+    empty = replace(figure, name="stuck", diagram=replace(figure.diagram, events=(), arrows=()))
+    monkeypatch.setattr("dscheck.report.exports.shiviz.figures_of", lambda _: [figure, empty])
+    assert "=== stuck: " in report_as_shiviz(samples["broken"])
 
 
 def test_vector_clocks_grow_along_messages():

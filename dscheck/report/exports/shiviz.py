@@ -18,7 +18,7 @@ def report_as_shiviz(report: Report | TraceReport) -> str:
     Raises:
         NothingToDraw: the report has no diagram.
     """
-    return "".join(shiviz.write([_trace(picture) for picture in figures_of(report)]))
+    return "".join(shiviz.write([_trace(picture) for picture in figures_of(report)], allows_empty=True))
 
 
 def _trace(picture: Figure) -> Trace:

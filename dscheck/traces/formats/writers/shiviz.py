@@ -21,11 +21,14 @@ _SHOWN = {"node", "seq", "vc", "action", "src"}
 _DELIMITER = r"^=== (?<trace>.*) ===$"
 
 
-def write(traces: Sequence[Trace], clocks: Callable[[Trace], Trace] = lambda trace: trace) -> Iterator[str]:
+def write(
+    traces: Sequence[Trace], clocks: Callable[[Trace], Trace] = lambda trace: trace, *, allows_empty: bool = False
+) -> Iterator[str]:
     """Yield the lines of a ShiViz log.
 
     Args:
         clocks: adds vector clocks to a trace that lacks them.
+        allows_empty: an execution without events may be written as only a title, since it has no verdict to keep.
 
     Raises:
         TraceError: an event still has no vector clock, or one of several executions has no event.
@@ -35,7 +38,7 @@ def write(traces: Sequence[Trace], clocks: Callable[[Trace], Trace] = lambda tra
     yield (_DELIMITER if len(traces) > 1 else "") + "\n"
     for number, trace in enumerate(traces, 1):
         if len(traces) > 1:
-            if not trace.events:  # A reader would not see it.
+            if not (trace.events or allows_empty):  # A reader would not see it.
                 raise TraceError(Place(trace.name, 0), "ShiViz cannot hold an execution without events", "remove it")
             yield f"=== {_one_line(trace.name) or number} ===\n"
         for position, (event, drawn) in enumerate(zip(trace.events, clocks(trace).events, strict=True)):
