@@ -22,7 +22,8 @@ STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
 REPEATED = "@repeated"  # the attribute that lists the keys with several values
 
 _FLAG = r"(?:.*\.)?(?:has|is|no|uses?|needs)(?:-lock|Lock)\Z"  # Its value is yes or no, rather than a name.
-_LOCK = rf"(?!{_FLAG})(?:(?:.*[\W_])?(?:lock|mutex)|.*[a-z\d](?:Lock|Mutex))"
+_NOT_HELD = r".*(?:ForLock|-for-lock|[Oo]ptimistic(?:Lock|-lock))\Z"  # a time of waiting, or a version
+_LOCK = rf"(?!{_FLAG}|{_NOT_HELD})(?:(?:.*[\W_])?(?:lock|mutex)|.*[a-z\d](?:Lock|Mutex))"
 _ELECTION = r"(?:(?:raft|election|leader|node|cluster)[._])?"  # `db.role` and `user.role` describe someone else
 # Where several attributes give one field, the first expression wins.
 _ATTRIBUTES = (

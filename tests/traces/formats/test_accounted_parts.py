@@ -386,3 +386,16 @@ def test_repeated_header_is_no_event(verify):
 def test_reversed_journals_of_two_units(verify):
     rows = (2, "x", "a", "follower", 2), (1, "x", "a", "follower", 1), (4, "y", "b", "leader", 4), (3, "y", "b", "x", 3)
     assert "share no node" in said(verify(journal_of_units("node", *rows)))
+
+
+def test_prose_names_no_node_of_two_streams(verify):
+    followers = (logged(stream, 9, "following the leader node: a") for stream in "bc")
+    roles = logged("a", 1, "role=leader term=1"), logged("b", 2, "role=follower term=1")
+    assert verify(lines(*roles, *followers)).outcome == "accepted"
+
+
+@pytest.mark.parametrize("key", ["timeWaitingForLock", "wait-for-lock", "db.optimisticLock"])
+def test_attribute_of_a_lock_that_is_not_held(verify, key):
+    report = verify(CALL + span("a", "put", 10, 30, {key: "5"}) + span("b", "put", 20, 40, {key: "5"}), skew=0)
+    assert report.outcome == "accepted"
+    assert key in said(report)

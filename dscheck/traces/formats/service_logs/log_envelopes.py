@@ -44,7 +44,7 @@ NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but th
 _ONCE = frozenset({"hold", "kind", "f", "action"})  # These record a step, which further lines must not repeat.
 _ERRORS = ("stderr P ", "stderr F ")
 _DOCKER_ERRORS = '"stream":"stderr"'
-_NODE = lazy_pattern(r"""\bnode(?:_id|_name)?["']?[=:] ?["']?([^\s"',}]+)""")
+_NODE = lazy_pattern(r"""\bnode(?:_id|_name)?(?:=|["']: ?)["']?([^\s"',}]+)""")
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's

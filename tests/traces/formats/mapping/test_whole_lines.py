@@ -90,3 +90,10 @@ def test_the_time_at_which_syslog_received_a_line_is_not_its_own(prefix, tmp_pat
         ]
 
     assert verify(as_files({"a": log("a", 0, 10, 19), "b": log("b", 20, 13, 15)}), tmp_path).outcome == "rejected"
+
+
+@pytest.mark.parametrize("method", ["GET", "PUT", "POST"])
+def test_the_method_of_a_request_is_no_zone(method):
+    acquired = "I0314 10:00:02.500000       1 leaderelection.go:250] successfully acquired lease ns/x"
+    first, second = one(f"{acquired}\n2025/03/14 10:00:03 {method} /healthz 200\n", mapping="kubernetes").events
+    assert 0 < second.time - first.time <= 10**9
