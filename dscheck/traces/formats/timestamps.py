@@ -240,10 +240,15 @@ def date_in_nanoseconds(value: Any) -> int:
     Raises:
         ValueError: the value is not a date.
     """
-    found = parse_date(value) if isinstance(value, str) else None
+    return required_date(value).time
+
+
+def required_date(value: Any, zone: str | None = None, year: int | None = None) -> Timestamp:
+    """Like `parse_date`, but raise ValueError for a value that is not a date."""
+    found = parse_date(value, zone, year) if isinstance(value, str) else None
     if found is None:
         raise ValueError(f"{shortened(str(value))} is not a date such as 2023-12-01 16:10:34.000911")
-    return found.time
+    return found
 
 
 def seconds_in_nanoseconds(value: Any) -> int:

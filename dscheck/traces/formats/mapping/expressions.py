@@ -8,6 +8,7 @@ import re
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import field
+from functools import partial
 from typing import Any
 
 from dscheck.record import mutable
@@ -18,8 +19,12 @@ from dscheck.traces.formats.header_fields import (
 )
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.timestamps import (
+    NO_DEFAULTS,
+    UTC,
     Seconds,
+    TimeDefaults,
     date_in_nanoseconds,
+    required_date,
     seconds_in_nanoseconds,
 )
 
@@ -27,9 +32,11 @@ ABSENT: Any = object()
 NULL: Any = object()  # what a path finds where the record has null
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
-_HEXADECIMAL = re.compile(r"hex\(((?:0x)?[0-9a-fA-F]{1,16})\)")
+_HEXADECIMAL = re.compile(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
 _JSON_OBJECT = re.compile(r'[\s\[]*\{\s*"')
 _SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
+_PLUS = re.compile(r'"(?:[^"\\]|\\.)*"|( \+ )')
+_QUOTED_VALUE = re.compile(r'(.*)(->)(\s*"[^"]*")')
 _GROUP = re.compile(r"\\([1-9])(?!\d)|\\g<([1-9])>")
 _MAX_EXAMPLES = 3
 Term = Callable[[Mapping[str, Any], str], Any]
@@ -54,6 +61,8 @@ class MappingLine:
         drops_null: for a rule, it has found a null, which it treats as absent.
         retyped: for a rule, the first string that became a number, a Boolean or null although that may change it.
         invalid_json: for a rule, a string that its path enters, and that only begins like a JSON object.
+        times: for a rule, the zone and the year that `date` adds where it returns a number.
+        incomplete_date: the first date that they leave open.
     """
 
     number: int
@@ -66,6 +75,8 @@ class MappingLine:
     drops_null: bool = field(default=False, compare=False)
     retyped: str = field(default="", compare=False)
     invalid_json: str = field(default="", compare=False)
+    times: TimeDefaults = field(default=NO_DEFAULTS, compare=False)
+    incomplete_date: str = field(default="", compare=False)
 
     def drop(self, value: Dropped, place: Place) -> None:
         """Account for a value that the rule in this line drops."""
@@ -92,7 +103,12 @@ def expression(text: str, place: Place, line: MappingLine, *, is_time: bool = Fa
     function = _FUNCTION.fullmatch(text)
     if is_time and function and function[1] != "own" and " + " not in text:
         return _timestamp(function[1], _path(function[2], place, line))
-    return _joined([_term(word.strip(), place, line) for word in text.split(" + ")])
+    return _joined([_term(word, place, line) for word in _terms_in(text)])
+
+
+def _terms_in(text: str) -> list[str]:
+    """Split an expression at each `+` between spaces and outside quotes."""
+    return [term.strip() for term in _PLUS.sub(lambda found: "\n" if found[1] else found[0], text).split("\n")]
 
 
 def first_key(text: str) -> str:
@@ -103,7 +119,7 @@ def first_key(text: str) -> str:
 
 def paths_in(text: str) -> list[str]:
     """Return the paths in the terms of an expression, without quotes. A single string in quotes is a constant."""
-    terms = map(str.strip, text.split(" + "))
+    terms = _terms_in(text)
     return [_FUNCTION.sub(r"\2", term).replace('"', "") for term in terms if not re.fullmatch('"[^"]*"', term)]
 
 
@@ -161,13 +177,20 @@ def _term(text: str, place: Place, line: MappingLine) -> Term:
         look_up = _path(function[2], place, line)
         if function[1] == "own":
             return lambda of, node: _own(look_up(of, node), node)
-        convert = date_in_nanoseconds if function[1] == "date" else seconds_in_nanoseconds
+        convert = partial(_date, line) if function[1] == "date" else seconds_in_nanoseconds
         return lambda of, node: found if (found := look_up(of, node)) in (ABSENT, NULL) else convert(found)
     try:
         value = DECODER.decode(text)
     except (ValueError, RecursionError):
         return _path(text, place, line)
     return lambda _, __: value
+
+
+def _date(line: MappingLine, value: Any) -> int:
+    found = required_date(value, line.times.zone, line.times.year)
+    if found.scale != UTC or found.period:
+        line.incomplete_date = line.incomplete_date or value
+    return found.time
 
 
 def _own(vector: Any, node: str) -> Any:
@@ -239,9 +262,14 @@ def _substitution(written: str) -> Callable[[re.Match[str]], Any]:
     return substituted
 
 
+def split_at_arrow(text: str) -> tuple[str, ...]:
+    """Partition a translation at its last arrow outside a quoted value."""
+    return quoted.groups() if (quoted := _QUOTED_VALUE.fullmatch(text)) else text.rpartition("->")
+
+
 def pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, bool]:
     """Split `PATTERN -> VALUE`, and say whether the pattern is written as a regular expression."""
-    pattern, arrow, written = text.rpartition("->")
+    pattern, arrow, written = split_at_arrow(text)
     pattern = pattern.strip()
     written = written.strip()
     if not arrow or not pattern:

@@ -17,6 +17,7 @@ from dscheck.traces.events.event import REPORTED_LEADER, OrderKind, Place, Trace
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import (
     check_setting,
+    constant,
     header_with,
 )
 from dscheck.traces.formats.mapping.expressions import (
@@ -224,7 +225,8 @@ class FieldMapping:
             except ValueError as error:
                 raise self._error(rule, error, place) from None
             if value.__class__ is str:  # tables and text have no other Booleans
-                return value.lower() != "false" and not (of_texts and rule.table and value == "0")
+                text = value.strip().lower()
+                return text != "false" and not (of_texts and rule.table and constant(text) == 0)
             if value is not ABSENT and value is not None:
                 return value != 0 if rule.table else value is not False
         return None

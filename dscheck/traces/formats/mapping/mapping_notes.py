@@ -10,7 +10,7 @@ from dataclasses import replace
 from dscheck.spelling import closest
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER
-from dscheck.traces.formats.mapping.expressions import MappingLine
+from dscheck.traces.formats.mapping.expressions import MappingLine, split_at_arrow
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping, Rule
 from dscheck.traces.formats.mapping.named_mappings import shipped_lines
 from dscheck.wording import counted
@@ -35,6 +35,9 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
         notes = (*notes, f"In {mapping.file}, values such as {drops}.")
     for rule in (rule for rule in mapping.rules if rule.lines[0].retyped):
         notes = (*notes, f"{mapping.file}:{rule.line}: the string {rule.lines[0].retyped}, and assumed to equal it.")
+    for line in (rule.lines[0] for rule in rules if rule.lines[0].incomplete_date):
+        reading = "A date without a zone is assumed to be in UTC, and one without a year in a fixed year"
+        notes = (*notes, f"{mapping.file}:{line.number}: {shortened(line.incomplete_date)} is incomplete. {reading}.")
     # Null is a value of a variable. For an operation, it differs from absence only if another value then applies.
     values = [rule for rule in mapping.rules if rule.name == "value"]
     values = values if mapping.is_partial and "value" not in mapping.fields else values[1:]
@@ -61,7 +64,7 @@ def mapping_doubts(mapping: FieldMapping) -> Iterator[str]:
     for line in (rule.lines[0] for rule in (*mapping.rules, *mapping.keep) if rule.lines[0].invalid_json):
         yield f"has invalid JSON where {mapping.file}:{line.number} reads a string: {shortened(line.invalid_json)}"
     for line in (line for rule in (*mapping.rules, *mapping.keep) for line in rule.lines[1:] if line.fits):
-        if _COMMENT.match(line.text.rpartition("->")[2].strip()):
+        if _COMMENT.match(split_at_arrow(line.text)[2].strip()):
             remedy = "give a comment a line of its own, or quote the value"
             yield f"gets a value from {mapping.file}:{line.number} that includes the text after `#`; {remedy}"
 

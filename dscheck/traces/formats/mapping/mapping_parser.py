@@ -29,6 +29,7 @@ from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,
+    TimeDefaults,
 )
 
 _SETTINGS = {
@@ -58,7 +59,8 @@ def mapping_of(options: ReadOptions) -> FieldMapping:
             known = hint(options.mapping, mapping_names(), f"the named mappings are {', '.join(mapping_names())}")
             raise TraceError(Place(options.mapping_file, 0), f"no mapping is called `{options.mapping}`", known)
         return parse_mapping(named_mapping_text(options.mapping), f"the mapping `{options.mapping}`")
-    own = parse_mapping(options.mapping, options.mapping_file) if options.mapping is not None else FieldMapping()
+    text = options.mapping
+    own = parse_mapping(text, options.mapping_file, options.times) if text is not None else FieldMapping()
     if options.system is None:
         return own
     named = mapping_of(ReadOptions(mapping=options.system))
@@ -79,8 +81,8 @@ def skips_unmatched(options: ReadOptions) -> bool:
     return with_mapped_settings(options).unmatched == "skip"
 
 
-def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:
-    """Parse a mapping file."""
+def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEFAULTS) -> FieldMapping:
+    """Parse a mapping file. The `given` options take precedence over its settings for the dates in its rules."""
     rules: list[Rule] = []
     settings: dict[str, Any] = {"file": file, "settings": ()}
     for number, line in enumerate(_dedented(text), 1):
@@ -118,6 +120,7 @@ def parse_mapping(text: str, file: str = "mapping") -> FieldMapping:
             rules.append(_rule(name, value, place))
     groups: dict[str, list[Rule]] = {"": [], "keep": [], "header": []}
     for rule in rules:
+        rule.lines[0].times = given.over(settings.get("times", NO_DEFAULTS))
         if rule.name.startswith("header."):
             groups["header"].append(replace(rule, name=rule.name.removeprefix("header.")))
         else:

@@ -427,7 +427,7 @@ class MappedReader:
 
     def _parse_times(self, native: dict[str, Any], place: Place) -> None:
         whole_operation = is_operation(native)
-        if "timestamp" in native and "ts" not in native and not whole_operation:
+        if "timestamp" in native and "ts" not in native and "ts" not in self.mapping.fields and not whole_operation:
             if (time := self._times.optional(native["timestamp"], place, native["node"])) is not None:
                 native["ts"] = time
                 del native["timestamp"]

@@ -14,8 +14,10 @@ from dscheck.traces.formats.service_logs.leadership_ends import ending_notes
 from dscheck.traces.formats.service_logs.log_fields import (
     LEVEL_KEYS,
     NESTED_FIELDS,
+    ZONE_KEYS,
     Mapped,
     aliases_in,
+    normalized,
     other_spellings,
 )
 from dscheck.traces.formats.service_logs.log_lines import (
@@ -121,6 +123,8 @@ class GuessedReading:
             read.add(REPORTED_LEADER)
         read.update(key for key, known in other_spellings(tuple(logged), self._mapped_keys) if known in read)
         replaceable = {*self._mapping.fields, *aliases_in(logged), "node", "timestamp", "other"}
+        if "ts" in self._mapping.fields:  # A rule reads its date without the zone in another key.
+            replaceable.update(key for key in logged if normalized(key) in ZONE_KEYS)
         suspects = replaceable.union(native.get("other", ()))
         unused = (key for key in logged if key in suspects or key.startswith("@"))
         return [key for key in unused if key not in read and not _is_level(key, logged[key])]
