@@ -81,6 +81,11 @@ def only_mentions_lock(record: Mention) -> bool:
     return is_of_lock and not record.words.isdisjoint(ONLY_MENTIONS)
 
 
+def only_holds(record: Mention) -> bool:
+    """Whether the name says only that the lock is held. `write with retry` and `hold seat` may name work under it."""
+    return not record.words.isdisjoint(HOLDS) and record.words <= HOLDS | _NAMES_OF_LOCKS
+
+
 def has_other_object(record: Mention) -> bool:
     """Whether a verb such as `release` has words with it that do not name the lock, as in `connection released`."""
     rest = record.words - ACQUIRES - RELEASES

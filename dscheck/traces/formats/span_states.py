@@ -42,6 +42,7 @@ from dscheck.traces.formats.span_names import (
     is_release,
     is_vague,
     may_change_role,
+    only_holds,
     only_mentions_lock,
     succeeds,
     time_of,
@@ -246,6 +247,7 @@ class SpanStates:
             self._read_as(read.get(record.first, _NO_STEP), record.name)
         parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if own else {}
         self._doubt_unclear([record for record in unclear if use_of(record) not in explicit], own, parents)
+        self._doubt_section(own, parents)
         self._read_sections(self._with_entries(own, entries, parents) if entries else own, parents)
         holders = Counter(lock for _, lock in set(map(use_of, records)))
         key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
@@ -301,10 +303,10 @@ class SpanStates:
         for start, stop in pairwise((*starts, len(sections))):
             run = sections[start:stop]
             first = run[0]
-            at = next((at for at, section in enumerate(run) if section.words & HOLDS), None)
-            if first.last in closing and at is None:
-                self._read_as(_ENDS_ACQUIRE, first.name)
-            elif first.last in closing and at and end_of(first.span) < run[at].span.start:
+            _, _, at = min((not only_holds(one), one.words.isdisjoint(HOLDS), at) for at, one in enumerate(run))
+            if first.last in closing and not only_holds(run[at]):
+                self._read_as(_ENDS_ACQUIRE, run[at].span.name)  # Its `first` may be an event of another span.
+            if first.last in closing and at and end_of(first.span) < run[at].span.start:
                 first = min(run[:at], key=lambda section: section.span.start)
                 yield run[at]._replace(first=first.first, span=replace(run[at].span, start=first.span.start))
                 run = run[at + 1 :]
@@ -358,18 +360,22 @@ class SpanStates:
 
     def _read_sections(self, records: Sequence[Mention], parents: Mapping[str, str]) -> None:
         """Make each span a critical section, which includes the nested spans of its node and lock."""
-        ambiguous = None
         for family in _families(records, parents):
             for first, last in _overlapping(family):
                 self._set(first.first, lock=first.fields["lock"], hold=True)
                 self._set(last.last, lock=last.fields["lock"], hold=False)
-                if "lock" in first.words and first.words.isdisjoint(HOLDS) and "hold" not in first.fields:
-                    ambiguous = ambiguous or first.span
-        if ambiguous is not None:
-            self.doubts.append(
-                f"The span {shortened(ambiguous.name)} ({ambiguous.place}) may hold its lock or only acquire it. "
-                "Record the releases too or, if the span is the critical section, pass a mapping with `hold = true`."
-            )
+
+    def _doubt_section(self, records: Sequence[Mention], parents: Mapping[str, str]) -> None:
+        """Report a span such as `lock` that has no ancestor with its lock, or that begins a section."""
+        for family in _families(records, parents):
+            for one in (family[0], *(first for first, _ in _overlapping(family))):
+                if "lock" in one.words and one.words.isdisjoint(HOLDS) and "hold" not in one.fields:
+                    self.doubts.append(
+                        f"The span {shortened(one.name)} ({one.span.place}) may hold its lock or only acquire it. "
+                        "Record the releases too or, if the span is the critical section, pass a mapping with "
+                        "`hold = true`."
+                    )
+                    return
 
     def _read_roles(self, records: Sequence[Mention]) -> None:
         roles = [record.fields["role"] for record in records if "role" in record.fields]

@@ -106,3 +106,28 @@ def test_reply_that_may_not_have_arrived(verify, client, server):
 
 def test_acquire_without_an_end(verify):
     assert "has no end" in said(verify(ACQUIRE + RELEASE + acquire(10, 0) + OTHER))
+
+
+@pytest.mark.parametrize("name", ["write", "write with retry", "update section", "hold seat"])
+@pytest.mark.parametrize("entry", [ACQUIRE, span("a", "job", 1, 2, {}, [(2, "lock acquired", JOBS)])])
+def test_work_ends_an_acquire_only_with_a_note(verify, entry, name):
+    work = entry + span("a", name, 3, 4) + HOLDS
+    assert verify(work + hold(40, 50), skew=0).outcome == "rejected"
+    assert verify(work + hold(5, 6), skew=0).outcome == "accepted"
+    assert f"end the acquire before them: '{name}'" in said(verify(work + acquire(35, 36) + hold(40, 50), skew=0))
+
+
+def test_acquire_continues_to_a_longer_name_of_a_section(verify):
+    assert verify(ACQUIRE + WRITE + HOLDS + span("a", "run with lock", 40, 50), skew=0).outcome == "rejected"
+    assert "before them: 'run with lock'" in said(verify(ACQUIRE + span("a", "run with lock", 3, 4) + HOLDS, skew=0))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        ACQUIRE + span("a", "lock", 3, 4) + hold(5, 9),
+        span("a", "lock", 3, 9, spanId="01") + span("a", "write", 2, 4, spanId="02", parentSpanId="01"),
+    ],
+)
+def test_span_named_lock_is_unclear_beside_other_sections(verify, text):
+    assert verify(text + HOLDS, skew=0).outcome == "unknown"
