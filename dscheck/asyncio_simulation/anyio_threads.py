@@ -56,5 +56,7 @@ async def _run_as_job(
                     except StopIteration as error:  # A future cannot hold it.
                         raise RuntimeError("coroutine raised StopIteration") from error
 
-            return await loop.run_in_executor(UNLIMITED, job)
+            # As in anyio, this variable forms a cycle with an exception, which keeps the variables of a failed job.
+            future = loop.run_in_executor(UNLIMITED, job)
+            return await future
     return None

@@ -164,6 +164,7 @@ class _Job:
     name: str = ""  # that of the packet which brings it to its pool
     latest: float = 0.0  # the time until which its result can be delayed
     is_cancellation_known: bool = False  # The executor learns of it from a callback, one iteration later.
+    worker: _Worker | None = None  # its thread, once that is decided
 
 
 @mutable
@@ -209,6 +210,8 @@ class Jobs:
         job = _Job(
             partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals, calling_place()
         )
+        if pool is self._unlimited and not is_pure and self._table.alive:
+            job.worker = self._anyio_worker(job)
         if self._table.early_timers:
             job.is_cancellation_known = True
         else:
@@ -276,59 +279,78 @@ class Jobs:
         if pool is self._pools[None] and pool.running > _MIN_DEFAULT_WORKERS:
             caveats.add(f"a default executor with fewer than {DEFAULT_WORKERS} threads, as on a machine with few cores")
         if job.is_pure and pool.initialize is None:
-            self._execute(pool, job, None)
+            self._execute(pool, job)
             return
         caveats.add("thread switches inside an executor job, except while it sleeps or finds a lock taken")
-        # anyio reuses its latest thread. Those of a `ThreadPoolExecutor` queue up for work, but it promises no order,
-        # and starts another if the last one has not yet reported that it is idle.
-        has_rival = pool is not self._unlimited and bool(pool.idle) and pool.running < pool.size
-        index = int(has_rival and self._choose(job, "the thread for", "reuse", "change") == "change")
-        if index == len(pool.idle):
-            suffix = "" if pool is self._unlimited else f"_{pool.running - 1 + index}"
-            self._workers.append(_Worker(self._table, pool.thread_name_prefix + suffix, job.blocked_signals))
-            pool.idle.append(self._workers[-1])
-        worker = pool.idle.pop(-1 if pool is self._unlimited else index)
-        if pool is self._unlimited:
-            recent = [other for other in pool.idle if self._table.network.now - other.idle_since < _MAX_IDLE_SECONDS]
-            if recent != pool.idle:
-                note_corner(_THREAD_END, job.place)
-            pool.idle = recent
-        worker.task = partial(self._execute, pool, job, worker)
+        worker = job.worker = job.worker or self._pool_worker(pool, job)
+        worker.task = partial(self._execute, pool, job)
         worker.resume()
 
-    def _execute(self, pool: _Pool, job: _Job, worker: _Worker | None) -> None:
+    def _new_worker(self, name: str, job: _Job) -> _Worker:
+        self._workers.append(_Worker(self._table, name, job.blocked_signals))
+        return self._workers[-1]
+
+    def _anyio_worker(self, job: _Job) -> _Worker:
+        """Take the thread that became idle last. Unlike an executor, anyio does so when it submits the job."""
+        pool = self._unlimited
+        worker = pool.idle.pop() if pool.idle else self._new_worker(pool.thread_name_prefix, job)
+        recent = [other for other in pool.idle if self._table.network.now - other.idle_since < _MAX_IDLE_SECONDS]
+        if recent != pool.idle:
+            note_corner(_THREAD_END, job.place)
+        pool.idle = recent
+        return worker
+
+    def _pool_worker(self, pool: _Pool, job: _Job) -> _Worker:
+        # The threads of a `ThreadPoolExecutor` queue up for work, but it promises no order, and starts another if the
+        # last one has not yet reported that it is idle.
+        has_rival = bool(pool.idle) and pool.running < pool.size
+        index = int(has_rival and self._choose(job, "the thread for", "reuse", "change") == "change")
+        if index < len(pool.idle):
+            return pool.idle.pop(index)
+        return self._new_worker(f"{pool.thread_name_prefix}_{pool.running - 1 + index}", job)
+
+    def _execute(self, pool: _Pool, job: _Job) -> None:
         try:
-            if worker is not None and not worker.is_initialized and pool.initialize is not None:
-                worker.is_initialized = True
+            if job.worker is not None and not job.worker.is_initialized and pool.initialize is not None:
+                job.worker.is_initialized = True
                 _initialize(pool.initialize)
             result = job.function()
         except BaseException as error:  # noqa: BLE001 - it belongs to the task that awaits the job
             # `run_in_executor` translates some exceptions, whereas anyio does not.
-            finish = partial(self._finish, job.future, None, error if pool is self._unlimited else _translated(error))
+            self._report(pool, job, None, error if pool is self._unlimited else _translated(error))
+            del job  # The traceback keeps this frame, and a cycle through the future would keep the job's variables.
         else:
-            finish = partial(self._finish, job.future, result, None)
+            self._report(pool, job, result, None)
+
+    def _report(self, pool: _Pool, job: _Job, result: object, error: BaseException | None) -> None:
+        finish = partial(self._finish, job.future, result, error)
         self._retire(pool, job)
         now = self._table.network.now
         verbs = ("deliver", "delay", "postpone") if job.latest > now else ("deliver", "delay")
         if (verb := self._choose(job, "the result of", *verbs)) != "deliver":
-            late = self._send(partial(self._return, pool, worker, finish))
+            late = self._send(partial(self._return, pool, job, finish))
             late.held = True
             late.latest = max(job.latest, now)
             late.earliest = late.latest if verb == "delay" else now
         else:
-            self._return(pool, worker, finish)
+            self._return(pool, job, finish)
 
     def _retire(self, pool: _Pool, job: _Job) -> None:
         pool.unfinished -= 1
         if job.future.done() and not job.is_pure:
             note_corner("the race between an executor job and the cancellation or resolution of its future", job.place)
 
-    def _return(self, pool: _Pool, worker: _Worker | None, finish: Callable[[], None]) -> None:
+    def _return(self, pool: _Pool, job: _Job, finish: Callable[[], None] = lambda: None) -> None:
+        if job.worker is not None and pool is not self._unlimited:
+            pool.idle.append(job.worker)
+        elif job.worker is not None and self._table.alive:  # anyio learns of it on the loop, along with the result.
+            job.future.get_loop().call_soon_threadsafe(self._mark_idle, job.worker)
         finish()
-        if worker is not None:
-            worker.idle_since = self._table.network.now
-            pool.idle.append(worker)
         self._start_next(pool)
+
+    def _mark_idle(self, worker: _Worker) -> None:
+        worker.idle_since = self._table.network.now
+        self._unlimited.idle.append(worker)
 
     def _start_next(self, pool: _Pool) -> None:
         """Pass the place of a finished job to the oldest waiting one, so that no later job overtakes it."""
@@ -342,7 +364,7 @@ class Jobs:
     def _take_over(self, pool: _Pool, job: _Job) -> None:
         if self._is_skipped(job):  # The loop can react to a result before the thread takes its next job.
             self._retire(pool, job)
-            self._start_next(pool)
+            self._return(pool, job)
         else:
             self._start(pool, job)
 

@@ -163,6 +163,18 @@ def test_anyio_ends_spare_threads_and_translates_stop_iteration():
     dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), bound=0, samples=2)
 
 
+def test_anyio_gives_a_job_its_thread_when_it_is_submitted():
+    async def main(node=None):
+        first, second = [
+            await asyncio.gather(*(anyio.to_thread.run_sync(threading.get_ident) for _ in range(12))) for _ in range(2)
+        ]
+        assert len(set(first)) == 12
+        assert set(second) == set(first)
+
+    asyncio.run(main())
+    dscheck.assert_explored(lambda world: world.node("a", main, finishes=True), bound=0, samples=4)
+
+
 def test_an_anyio_job_does_not_inherit_the_name_of_the_async_library():
     name = pytest.importorskip("sniffio").current_async_library_cvar
 

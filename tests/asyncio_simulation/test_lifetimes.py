@@ -6,6 +6,7 @@ import queue
 import socket
 import threading
 import time
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
@@ -89,6 +90,23 @@ def test_a_retrieved_exception_keeps_a_generator_open_only_as_long_as_on_a_real_
         assert await is_closed() == real
 
     explore_node(main, bound=0, samples=0)
+
+
+def test_a_retrieved_exception_frees_the_variables_of_its_job():
+    def fail(references):
+        resource = set()
+        references.append(weakref.ref(resource))
+        raise ValueError
+
+    async def main(node=None):
+        references = []
+        with suppress(ValueError):
+            await asyncio.to_thread(fail, references)
+        while references[0]() is not None:  # A real thread needs a moment to let go.
+            await asyncio.sleep(0.01)
+
+    asyncio.run(asyncio.wait_for(main(), 10))
+    explore_node(lambda node: asyncio.wait_for(main(), 1), bound=0, samples=0)
 
 
 @pytest.mark.parametrize("has_own_executor", [False, True])
