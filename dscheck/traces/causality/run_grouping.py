@@ -312,6 +312,9 @@ def _names_in_clocks(events: Sequence[Event]) -> Iterator[str]:
             yield from getattr(events[int(at)], field)
     for at in marks_of(events, "dot").nonzero()[0]:
         yield from (events[int(at)].dot or ())[:1]
+    for at in marks_of(events, "siblings").nonzero()[0]:
+        for sibling in events[int(at)].siblings or ():
+            yield from sibling if isinstance(sibling, Mapping) else sibling[:1]
 
 
 def _sent(events: Sequence[Event], messages: Container[str | None]) -> Iterator[Event]:

@@ -34,8 +34,10 @@ class Unused(Enum):
     NO_OWN_ENTRY = "has no new entry that only this write accounts for, and is assumed to be a new version"
     NOT_SENT = "is not compared with the send, which records no version of that key"
     NOT_RECEIVED = "includes a write that the node had neither seen nor received, and is assumed to be right"
-    BEYOND_CONTEXT = "includes more than the dot, its context and what the node holds, which siblings need not keep"
+    BEYOND_CONTEXT = "includes more than the versions that the node holds or sends, which siblings need not keep"
     OTHER_CONTEXT = "does not fit the `vv` beside it, and is not compared with it"
+    NOT_TRANSITIVE = "includes a write but not all that its writer had read, and is taken as recorded"
+    STALE = "lacks what its node held, and is assumed to be a stale read, because no version names that node"
 
 
 def disagreements(call: Event, end: Event) -> Iterator[str]:

@@ -9,7 +9,7 @@ from bisect import bisect_right
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import pairwise
+from itertools import accumulate, pairwise
 from typing import NamedTuple
 
 from dscheck.traces.causality.columns import Columns
@@ -36,7 +36,6 @@ from dscheck.traces.causality.versions import (
     is_kept,
     is_merge_of,
     is_newer,
-    maximal,
     sibling_fault,
     supersedes,
 )
@@ -164,10 +163,9 @@ class _Versions:
         self._invocations = invocations
         self._completions = {call: end for end, call in invocations.items()}
         self._gaps = gaps
-        self._replicas = {
-            node for event in versioned.values() for node in (*(event.version or ()), *(event.dot or ())[:1])
-        }
-        self._held: dict[tuple[str, _Key], HeldVersions] = {}  # what a node last reported
+        self._replicas = {node for event in versioned.values() for node, _ in _all_entries(event)}
+        # The greatest number of each replica that a node has reported, with a version and an event that show it.
+        self._held: dict[tuple[str, _Key], dict[str, tuple[int, Version, Event]]] = {}
         # The maximal versions that a node has stored, written, read or received, each with an event that shows it.
         self._seen: dict[tuple[str, _Key], list[tuple[Version, Event]]] = {}
         self._contexts: dict[tuple[str, _Key], list[tuple[Version, Event]]] = {}  # likewise for contexts that it read
@@ -182,6 +180,7 @@ class _Versions:
         self._written: set[_Key] = set()
         self._plainly_written: set[_Key] = set()  # the keys that have a write with neither a dot nor a context
         self._last_writes: dict[tuple[_Key, str], list[tuple[tuple[int, int], ...]]] = {}
+        self._read_so_far: dict[tuple[_Key, str], list[Mapping[str, int]]] = {}  # by each prefix of a replica's writes
         self._row = columns.row
         self._by_entry: dict[tuple[_Key, Dot], int] = {}  # the writes without a dot, by the entry that each adds
         self._missing: dict[tuple[_Key, Dot], Event] = {}  # the writes that only gaps explain, and who includes them
@@ -250,6 +249,8 @@ class _Versions:
                 if number == following and one != other and self._other_end(one) != other:
                     self._note(Unused.NO_OWN_ENTRY, "vv", self._events[one if self._events[other].dot else other])
             self._last_writes[key, node] = list(self._last_of_each_writer(writes))
+            contexts = (self._sibling((node, number), key).vector for number, _ in writes)
+            self._read_so_far[key, node] = list(accumulate(contexts, _merged))
 
     def find_missing_writes(self, in_program_order: Iterable[int]) -> None:
         """With gaps, collect what the trace says about the contexts of the writes that it lacks.
@@ -339,13 +340,30 @@ class _Versions:
         if index not in self._is_write and event.kind != "recv" and names_a_write(event.function):
             if self._other_end(index) not in self._is_write:
                 self._note(Unused.NO_VERSION, "vv_context" if event.siblings is None else "siblings", event)
+        elif event.version is not None and event.dot is not None:
+            if event.context is not None or index not in self._is_write:  # Otherwise the vector is the context.
+                seen = [entry for entry, _ in self._seen[event.node, key]]
+                if event.kind == "send" and event.siblings is None:  # Its receiver gets nothing else.
+                    seen = [Version(read_before(event, event.dot), event.dot)]
+                if not self._is_known(key, Version(event.version), [self._as_written(key, one) for one in seen]):
+                    self._note(Unused.BEYOND_CONTEXT, "vv", event)
         elif event.version is not None and event.context is not None:
             vector, context = Version(event.version), Version(event.context)
-            if event.dot is not None:
-                if not self._is_known(key, vector, [entry for entry, _ in self._seen[event.node, key]]):
-                    self._note(Unused.BEYOND_CONTEXT, "vv", event)
-            elif not (at_most(vector, context) or (at_most(context, vector) and not returns_context(event))):
+            if not (at_most(vector, context) or (at_most(context, vector) and not returns_context(event))):
                 self._note(Unused.OTHER_CONTEXT, "vv_context", event)
+        vectors = [("vv", event.version), ("vv_context", event.context)]
+        vectors += [("siblings", entry) for entry in event.siblings or () if isinstance(entry, Mapping)]
+        for field, counts in vectors:
+            if counts and not self._is_closed(key, counts):
+                self._note(Unused.NOT_TRANSITIVE, field, event)
+
+    def _is_closed(self, key: _Key, vector: Mapping[str, int]) -> bool:
+        """Return whether a vector includes the contexts of its writes. On a cycle of contexts, one does not."""
+        for replica, count in vector.items():
+            at = bisect_right(self._numbers.get((key, replica), []), (count, len(self._row))) - 1
+            if at >= 0 and any(n > vector.get(node, 0) for node, n in self._read_so_far[key, replica][at].items()):
+                return False
+        return True
 
     def learn(self, node: str, event: Event) -> None:
         """Note that a node has seen the writes that an event names, so that they do not count as its own later."""
@@ -357,7 +375,6 @@ class _Versions:
         """Check the versions of an event against those that its node held and received."""
         self.count += 1
         key = frozen(event.key)
-        held = self._held.get((event.node, key))
         version = self._resolved(event, key)
         write = index in self._is_write
         fault = (
@@ -378,8 +395,8 @@ class _Versions:
         seen = self._seen.setdefault((event.node, key), [])
         if event.context is not None and not write:
             _include(self._contexts.setdefault((event.node, key), []), Version(event.context), event)
+        stored = tuple(self._sibling(entry, key) for entry in event.siblings or ())
         if event.siblings is not None:
-            stored = tuple(self._sibling(entry, key) for entry in event.siblings)
             had = [HeldVersions(cause, (entry,)) for entry, cause in seen]
             vectors = (nonzero(one.vector) for one in stored if self._merges and one.dot is None)
             had += filter(None, (self._merges.get((event.node, key, vector)) for vector in vectors))
@@ -407,26 +424,44 @@ class _Versions:
                 known = [one for held in (*had, *arriving) for one in held.versions]
                 if not all(any(at_most(one, other) for other in known) for one in stored):
                     self._unexplained.append(event)
-            self._held[event.node, key] = HeldVersions(event, stored)
             for entry, cause in seen if unrecorded and key in self._plainly_written else ():
                 _include(self._contexts.setdefault((event.node, key), []), entry, cause)  # No sibling stands for it.
             seen[:] = [(entry, event) for entry in stored]
             self._learn_contexts(event.node, key, stored, event)
         elif version is not None:
-            plain = event.dot is None and event.context is None
-            if plain and not write and held is not None and event.node in self._replicas:
-                for entry in held.versions:
-                    if not is_kept(entry, version):
-                        return _not_above(BACKWARDS, event, version, held.event, entry)
-            kept = () if plain or held is None else held.versions
-            self._held[event.node, key] = HeldVersions(event, maximal([*kept, version]))
+            is_lone = event.dot is None and event.context is None and not write
+            if is_lone and (fault := self._lone_vector_fault(event, key, version)) is not None:
+                return fault
             parts = [self._as_written(key, entry) for entry, _ in seen] if names_a_read(event.function) else []
             if self._summarises(version, parts, key):
                 self._merges[event.node, key, nonzero(version.vector)] = HeldVersions(event, (version,))
             else:
                 _include(seen, version, event, partial(self._as_written, key))
         self._learn_contexts(event.node, key, () if version is None else (version,), event)
+        # The vector beside the dot of a delivery may only repeat what the sender holds.
+        is_echo = sent is not None and sent.event.version == event.version
+        own = [*filter(None, [version])] if event.siblings is None else []
+        self._hold(event, key, [*stored, *own, Version({} if is_echo else event.version or {})])
         self._note_remainder(index, event, key)
+        return None
+
+    def _hold(self, event: Event, key: _Key, versions: Iterable[Version]) -> None:
+        """Note that the node of an event holds some versions."""
+        held = self._held.setdefault((event.node, key), {})
+        for version in versions:
+            for node, number in (*version.vector.items(), *filter(None, [version.dot])):
+                if node not in held or number >= held[node][0]:
+                    held[node] = number, version, event
+
+    def _lone_vector_fault(self, event: Event, key: _Key, version: Version) -> Fault | None:
+        """Check that the vector of a replica includes all that it has held."""
+        for node, (number, entry, cause) in self._held.get((event.node, key), {}).items():
+            if version.knows((node, number)):
+                continue
+            if event.node in self._replicas:
+                return _not_above(BACKWARDS, event, version, cause, entry)
+            if not names_a_read(event.function):
+                self._note(Unused.STALE, "vv", event)
         return None
 
     def _returned(self, index: int, event: Event, *, writes: bool) -> Mapping[str, int] | None:
@@ -671,6 +706,12 @@ def _adds_context(later: Event, earlier: Event) -> bool:
     """Whether the later of two events of one write defines its context. `vv_context` takes precedence over `vv`."""
     had, has = (Version(read_before(event, event.dot) if event.dot else {}) for event in (earlier, later))
     return (later.context is not None or earlier.context is None) and supersedes(has, had)
+
+
+def _merged(one: Mapping[str, int], other: Mapping[str, int]) -> Mapping[str, int]:
+    """Return the greater entries of two vectors."""
+    greater = {node: number for node, number in one.items() if number > other.get(node, 0)}
+    return {**other, **greater} if greater else other
 
 
 def _include(

@@ -5,7 +5,7 @@ D. S. Parker et al.: Detection of mutual inconsistency in distributed systems. I
 N. Preguiça et al.: Dotted version vectors: logical clocks for optimistic replication. arXiv 1011.5808, 2010.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from dscheck.record import record
 from dscheck.traces.event_descriptions import entries, placed, witness
@@ -78,16 +78,6 @@ def is_newer(version: Version, dot: Dot) -> bool:
     if version.dot is None:
         return version.vector.get(replica, 0) > number
     return Version(version.vector).knows(dot) or (version.dot[0] == replica and version.dot[1] > number)
-
-
-def maximal(versions: Iterable[Version]) -> tuple[Version, ...]:
-    """Return the distinct versions that no other supersedes, which are those that a store must keep."""
-    kept: list[Version] = []
-    for version in versions:
-        if not any(at_most(version, other) for other in kept):
-            kept = [other for other in kept if not at_most(other, version)]
-            kept.append(version)
-    return tuple(kept)
 
 
 SUPERSEDED = "superseded sibling"

@@ -1,5 +1,6 @@
 """However the version fields are laid out, a broken rule is rejected, and a field that no rule covers is named."""
 
+import json
 import random
 
 import pytest
@@ -65,6 +66,23 @@ RULED = {
         [stores(C1) | {"op": 1}, *operation({"op": 1}, {"op": 1, "dot": C1})],
         "rejected",
     ),
+    "a lone vector drops the one beside a dot": (
+        [*CONCURRENT, SEND | {"node": "a", "dot": A1, "vv": BOTH}, {"node": "a", "vv": {"a": 1}}],
+        "rejected",
+    ),
+    "a lone vector drops the one beside a context": (
+        [*CONCURRENT, put("c", C1, vv={"a": 1, "c": 1}, vv_context={}), {"node": "c", "vv": {"c": 1}}],
+        "rejected",
+    ),
+    "a lone vector drops a superseded version": (
+        [
+            *CONCURRENT,
+            put("c", C1, vv_context={"a": 1}),
+            put("c", ("c", 2), vv_context={"c": 1}),
+            {"node": "c", "vv": {"c": 2}},
+        ],
+        "rejected",
+    ),
     "a completion repeats the context": (operation({"dot": C1}, {"vv_context": {}, "siblings": [C1]}), "accepted"),
     "it returns one that lacks a sibling": (
         [
@@ -109,6 +127,19 @@ NAMED = {
         SEND | {"node": "b", "dot": B1},
         DELIVERY | {"dot": ("p", 1)},
     ],
+    "`vv` of 1 event, first at records:5, includes more": [
+        stores(A1, B1) | {"node": "a"},
+        SEND | {"dot": A1, "vv": BOTH},
+        DELIVERY | {"siblings": [A1]},
+    ],
+    "first at records:4, includes more than": [MERGED | {"dot": A1, "siblings": [A1]}],
+    "`vv` of 1 event, first at records:5, lacks what": [{"node": "p", "vv": BOTH}, {"node": "p", "vv": {"a": 1}}],
+    "`vv_context` of 2 events, first at records:4, includes a write but not": [
+        put("c", C1, vv_context={"p": 2}),
+        put("p", ("p", 1), vv_context={"c": 2}),
+        put("c", ("c", 2)),
+        put("p", ("p", 2)),
+    ],
     "is assumed to be skipped": [put("c", vv={"c": 1}), {"node": "p", "vv": {"c": 2}}, put("c", vv={"c": 3})],
     'assumed to write no version: ""': [{"node": "a", "f": "", "dot": A1}],
     "assumed to write no version: incr": [stores(A1) | {"f": "incr"}],
@@ -143,7 +174,19 @@ def test_a_write_that_began_early_hides_no_later_one(header, is_invoked):
     assert result.outcome == "rejected"
 
 
+def test_a_node_that_only_siblings_name_is_a_replica():
+    assert result_of([stores(C1), {"node": "c", "vv": {}}], gaps=True).outcome == "rejected"
+
+
 def test_a_sibling_that_an_unknown_sender_may_have_sent_is_not_rejected():
     sends = [SEND | {"dot": A1}, SEND | {"node": "b", "dot": B1}]
     (finding,) = result_of([*CONCURRENT, *sends, DELIVERY, put("c", C1, siblings=[A1, C1])], gaps=False).findings
     assert (finding.outcome, finding.kind) == ("unknown", "ambiguous send")
+
+
+@pytest.mark.parametrize("sibling", [A1, {"a": 1}])
+def test_a_sibling_joins_the_files_of_a_run(tmp_path, sibling):
+    for node, event in {"a": put("a", A1), "b": {"node": "b", "siblings": [sibling]}}.items():
+        (tmp_path / f"{node}.jsonl").write_text(f'{json.dumps(event)}\n{{"node": "{node}2"}}\n', "utf-8")
+    result = dscheck.verify(sorted(tmp_path.iterdir()), checks="causality")
+    assert [trace.outcome for trace in result.traces] == ["accepted"]

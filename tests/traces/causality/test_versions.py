@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 import dscheck
 from dscheck.clocks import Siblings, VersionVector
-from dscheck.traces.causality.versions import Version, at_most, maximal, supersedes
+from dscheck.traces.causality.versions import Version, at_most, supersedes
 from dscheck.traces.checks import causality
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import TraceFinding, TraceOutcome
@@ -194,14 +194,6 @@ def test_versions_are_ordered_by_the_writes_in_them(versions: list[Version]) -> 
             below = writes(one) <= writes(other) if one.dot is None else one.dot in writes(other)
             assert at_most(one, other) == below
             assert supersedes(other, one) == (below and not at_most(other, one))
-
-
-@given(st.lists(PLAIN, max_size=5))
-def test_maximal_versions_are_the_undominated_ones(versions: list[Version]) -> None:
-    kept = {frozenset(writes(version)) for version in maximal(versions)}
-    every = [frozenset(writes(version)) for version in versions]
-    assert kept == {one for one in every if not any(one < other for other in every)}
-    assert len(maximal(versions)) == len(kept)
 
 
 # --- each kind by hand -----------------------------------------------------------------------------
