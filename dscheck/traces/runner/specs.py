@@ -319,6 +319,8 @@ class TraceSpecs:
             }
             fields = (name for name, value in applied.items() if value)
             notes += [f"The header's `{name}` is for {owner}, but applies to the model." for name in fields]
+        elif owner is None and header_value(trace.header, "check") and not self._options.spec_check:
+            notes.append("The header names no spec, so its `check` is taken for one of the model.")
         if names := [
             f"`{one.name}`" for one in system.properties if KINDS[one.kind].is_monitored or one.kind == "bound"
         ]:

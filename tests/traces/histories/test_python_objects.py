@@ -761,3 +761,59 @@ class Shelves:
 def test_an_acceptance_says_that_the_arguments_may_repeat_the_key_or_the_caller(function, argument, is_said):
     finding = finding_of(sequential_trace(("a", function, argument, None, "x")), Shelves)
     assert (finding.outcome, "may repeat" in finding.reason) == ("accepted", is_said)
+
+
+class Built:
+    def __new__(cls):
+        return object.__new__(BuiltGuarded)
+
+    def enter(self) -> None: ...
+
+
+class BuiltGuarded(Guarded, Built):
+    pass
+
+
+class Switching:
+    def close(self) -> None:
+        self.__class__ = Guarded
+
+    def enter(self) -> None: ...
+
+
+class Shadowed:
+    def __init__(self):
+        self.enter = lambda key="x": None
+
+    def enter(self) -> None: ...
+
+
+class Harmless(Shadowed):
+    def __init__(self):
+        self.enter = deque().clear
+
+
+@pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
+@pytest.mark.parametrize(
+    ("model", "functions", "missed"),
+    [
+        (Built, ["enter"], "caller"),
+        (Switching, ["enter", "close", "enter"], "caller"),
+        (Shadowed, ["enter"], "key"),
+        (Harmless, ["enter"], None),
+    ],
+)
+def test_an_acceptance_says_that_an_instances_own_method_misses_a_parameter(model, functions, missed, check):
+    trace = sequential_trace(*(("b", function, None, None) for function in functions))
+    [finding] = dscheck.verify(trace, checks=check, model=model).traces[0].answered
+    said = finding.reason.partition("An instance replaces `enter` ")[2]
+    assert (finding.outcome, said) == ("accepted", f"by a method whose `{missed}` is not filled." if missed else "")
+
+
+def test_an_acceptance_says_that_a_hidden_key_of_an_unused_method_leaves_the_keys_independent():
+    class Store(Account):
+        @forwarding
+        def put(self, key): ...
+
+    trace = sequential_trace((*PAID, "x"), ("b", "look", None, None, "y"))
+    assert "`put` hides its parameter `key`" in finding_of(trace, Store).reason

@@ -794,3 +794,10 @@ def test_the_settings_of_conformance_are_noted_with_or_without_a_model(
     options = {"model": str(SPECS / "bank_account.dsc")} if has_model else {"checks": "conformance"}
     report = verify(records, **options)
     assert (report.exit_code(), note in " ".join(report.traces[0].notes)) == (0, is_said), str(report)
+
+
+@pytest.mark.parametrize(("header", "is_said"), [({}, True), ({"model": "m.dsc"}, False), ({"spec": "m.dsc"}, False)])
+def test_a_check_of_no_named_spec_is_said_to_configure_the_model(header, is_said, tmp_path):
+    calls = [("a", "tick", None, None)] * 2
+    code, report = verified(tmp_path, TICKS, calls, {"check": "two", **header}, model="m.dsc")
+    assert (code, "`check` is taken for one of the model" in report) == (0, is_said), report

@@ -24,6 +24,7 @@ class Method:
     """
 
     name: str
+    function: FunctionType
     signature: inspect.Signature
     is_void: bool
     hidden: tuple[str, ...]
@@ -41,8 +42,17 @@ def methods_of(model: type) -> dict[str, Method]:
             inherited = [vars(base).get(name) for base in model.__mro__ if forwards]
             inner = {*_wrapped_parameters([function, *inherited], name)} - signature.parameters.keys()
             hidden = tuple(sorted(inner & {"key", "caller"}))
-            methods[name] = Method(name, without_self, signature.return_annotation in (None, "None"), hidden)
+            methods[name] = Method(name, function, without_self, signature.return_annotation in (None, "None"), hidden)
     return methods
+
+
+def replacement_caveat(method: Method, replacement: Any) -> str:
+    """Return a sentence if what an instance has in place of a method expects a `key` or `caller` that it never gets."""
+    parameters = set(_wrapped_parameters([replacement], method.name))
+    with suppress(TypeError, ValueError):  # A built-in function may have no signature.
+        parameters.update(inspect.signature(replacement).parameters)
+    missed = parameters.intersection(("key", "caller")).difference(method.signature.parameters)
+    return f"An instance replaces `{method.name}` by a method whose `{min(missed)}` is not filled." if missed else ""
 
 
 def _wrapped_parameters(todo: list[Any], name: str) -> Iterator[str]:
@@ -112,10 +122,13 @@ def binding_caveats(named: Mapping[str, Method], operations: Sequence[Operation]
     """Yield a sentence for each parameter that may not receive what was meant. `is_keyed`: some method has `key`."""
     doubts: dict[str, str] = {}  # the first for each method
     has_keys = any(operation.key is not None for operation in operations)
+    used = {named[operation.function.lower()].name for operation in operations}
+    for method in named.values():
+        for name in method.hidden:  # Even the `key` of an unused method would make all keys one object.
+            if method.name in used or (name == "key" and has_keys and not is_keyed):
+                yield f"A wrapper of `{method.name}` hides its parameter `{name}`; declare it in both."
     for operation in operations:
         method = named[operation.function.lower()]
-        for name in method.hidden:
-            yield f"A wrapper of `{method.name}` hides its parameter `{name}`; declare it in both."
         if is_keyed and operation.key is not None and "key" not in method.signature.parameters:
             yield f"`{method.name}` does not receive its `key`, and all keys share one object."
         key = method.signature.parameters.get("key")

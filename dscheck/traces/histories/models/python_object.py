@@ -21,7 +21,7 @@ from dscheck.traces.histories.models.object_type import (
     is_acknowledgement,
     spellings,
 )
-from dscheck.traces.histories.models.python_methods import binding_caveats, call_of, methods_of
+from dscheck.traces.histories.models.python_methods import binding_caveats, call_of, methods_of, replacement_caveat
 from dscheck.traces.histories.models.python_states import InstanceStates
 from dscheck.traces.histories.models.python_surroundings import Surroundings
 from dscheck.traces.histories.models.python_values import matches, thawed, unordered_example
@@ -47,6 +47,7 @@ class PythonObject(ObjectType):
         self.updates = frozenset(name for name, method in self._named.items() if method.is_void)
         self.result_classes: dict[object, set[str]] = {}  # of the data classes and enum members that matched, by form
         self.lossy_value: str | None = None  # describes something that the class receives or returns in another form
+        self.replaced_method = ""  # a sentence on a method that an instance has in place of that of the class
         self._model = model
         self._states = InstanceStates(model)
         self._surroundings: Surroundings | None = None
@@ -100,7 +101,10 @@ class PythonObject(ObjectType):
         arguments: Any = call.argument
         name = f"{self._model.__name__}.{method.name}"
         try:
-            returned = getattr(instance, method.name)(**{name: thawed(value) for name, value, _ in arguments})
+            bound = getattr(instance, method.name)
+            if getattr(bound, "__func__", None) is not method.function:
+                self.replaced_method = self.replaced_method or replacement_caveat(method, bound)
+            returned = bound(**{name: thawed(value) for name, value, _ in arguments})
         except _REFUSALS:
             return False
         except (MemoryError, ModelError):
