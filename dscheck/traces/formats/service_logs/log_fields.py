@@ -158,7 +158,10 @@ def lift_nested_fields(record: LogRecord) -> bool:
     for key in NESTED_FIELDS:
         if key in record and (nested := nested_object(record[key])):
             for name, value in nested.items():
-                record.add_default(name, _as_text(name, value) if isinstance(record, TextRecord) else value)
+                if not isinstance(record, TextRecord):
+                    record.add_default(name, value)
+                elif name in record or _fits(name, value):  # Otherwise the object is listed as unread.
+                    record.add_default(name, _as_text(name, value))
                 if record.conflicts and (values := record.conflicts.get(f"{key}.{name}")):
                     record.conflicts[name] = values
             if isinstance(nested, LogRecord):
@@ -170,6 +173,14 @@ def lift_nested_fields(record: LogRecord) -> bool:
                 if name != "name":
                     record.add_context(name, value)
     return len(record) > size
+
+
+def _fits(key: str, value: Any) -> bool:
+    """Return whether a member of an object in a text line can be the native field of its name, if there is one."""
+    text = _as_text(key, value)
+    if text is None or key not in FIELDS or key == "kind":
+        return True
+    return any(map(str.isdecimal, text)) if key == "ts" else is_valid(key, typed(key, text))
 
 
 def _as_text(key: str, value: Any) -> str | None:
