@@ -221,7 +221,7 @@ class FileEdges:
         messages: for `messages = in-order`, the number of events with each kind and message.
         node_key: the source of the node in a service log.
         constants: if that is the file name, the keys that could name a node but have only one value.
-        numbered: the nodes that record `seq`.
+        numbered: for each node that records `seq`, the default numbers of its events that do not.
     """
 
     first_line: str = ""
@@ -232,7 +232,7 @@ class FileEdges:
     messages: Counter[tuple[str, str]] = field(default_factory=Counter)
     node_key: str = ""
     constants: Mapping[str, Any] = field(default_factory=dict)
-    numbered: frozenset[str] = frozenset()
+    numbered: Mapping[str, Sequence[int]] = field(default_factory=dict)
 
 
 @record

@@ -292,7 +292,7 @@ class EventBuilder:
     """Converts the records of one execution to events, and supplies missing sequence numbers and operation ids.
 
     Attributes:
-        numbered_nodes: the nodes that recorded `seq`.
+        numbered_nodes: as `FileEdges.numbered`.
         unknown: the first location of each field that is not native.
     """
 
@@ -300,7 +300,7 @@ class EventBuilder:
         self.times = TimestampParser(".", times)
         self._times_are_whole = False
         self._unit = unit
-        self.numbered_nodes: set[str] = set()
+        self.numbered_nodes: dict[str, list[int]] = {}
         self._has_ids = False
         self._id_notes: tuple[str, ...] = ()
         self.unknown: dict[str, Place] = {}
@@ -347,8 +347,10 @@ class EventBuilder:
             event_draft.seq = self._last.get(node, 0) + 1
             if event_draft.seq > _LARGEST:
                 raise TraceError(place, "the next sequence number exceeds 64 bits", "record smaller values in `seq`")
-        else:
-            self.numbered_nodes.add(node)
+            if node in self.numbered_nodes:
+                self.numbered_nodes[node].append(event_draft.seq)
+        elif node not in self.numbered_nodes:
+            self.numbered_nodes[node] = list(range(1, self._last.get(node, 0) + 1))
         self._last[node] = event_draft.seq
         if event_draft.op is not None:
             self._has_ids = True
@@ -366,19 +368,23 @@ class EventBuilder:
     def complete_columns(self, columns: EventColumns) -> EventColumns | None:
         """Do for many events what `event` does for one. Return None, and change nothing, if that is not possible."""
         templates = columns.templates
-        if self._nodes and not self._nodes.issuperset(template.node for template in templates.table):
+        nodes = {template.node for template in templates.table}
+        if self._nodes and not self._nodes.issuperset(nodes):
             return None
         if not self._times_are_whole and (columns.time != ABSENT).any():
             return None
         if not self._id_notes and "#" in "".join(ids := columns.operations.table):
-            nodes = {template.node for template in templates.table}
-            if any(node in nodes and number.isdigit() for node, _, number in (op.rpartition("#") for op in ids)):
+            parts = (op.rpartition("#") for op in ids)
+            if any(node in nodes and number.isdigit() for node, _, number in parts):
                 return None
+        has_seq = bool(columns.seq[0] != ABSENT)
+        if any((node in self.numbered_nodes) != has_seq for node in nodes if node in self._last):
+            return None
         completed = numbered(columns, self._last, self.pairing)
         if completed is None:
             return None
-        if columns.seq[0] != ABSENT:
-            self.numbered_nodes.update(template.node for template in templates.table)
+        if has_seq:
+            self.numbered_nodes |= {node: [] for node in nodes if node not in self.numbered_nodes}
         self._has_ids |= bool(columns.operations.table)
         new = {name for template in templates.table for name in template.other}.difference(self.unknown, FIELDS)
         if new:

@@ -108,8 +108,10 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
 def _repetitions(members: Iterable[tuple[Any, Any]], prefix: str) -> Iterator[tuple[str, tuple[Any, Any]]]:
     first: dict[Any, Any] = {}
     for key, value in members:
-        if first.setdefault(key, value) is not value and frozen(first[key]) != frozen(value):
-            yield f"{prefix}{key}", (first[key], value)
+        earlier = first.setdefault(key, value)
+        # Equality confuses 1 with true, and `frozen` confuses the members of an object with an array.
+        if earlier is not value and (earlier != value or frozen(earlier) != frozen(value)):
+            yield f"{prefix}{key}", (earlier, value)
         elif isinstance(value, tuple | list):
             yield from _repetitions(value if isinstance(value, tuple) else enumerate(value), f"{prefix}{key}.")
 

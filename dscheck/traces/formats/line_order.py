@@ -103,7 +103,7 @@ def in_order_of_time(
         events, builder = builder.in_order(packed(events).reordered(np.argsort(times_of(events), kind="stable")))
         unsorted = _first_numbered(events, numbered, -1)
         return events, builder, (SORTED, _NOT_SORTED.format(unsorted.node, unsorted.place)) if unsorted else (SORTED,)
-    may_reverse = header.order == "per-node" and not (numbered and numbered.issuperset(nodes_in(events)))
+    may_reverse = header.order == "per-node" and not (numbered and numbered.keys() >= set(nodes_in(events)))
     if may_reverse and not keeps_direction and newest_first(events) and _first_numbered(events, numbered, 1) is None:
         return *builder.in_order(packed(events).reordered(np.arange(len(events))[::-1])), (NEWEST_FIRST,)
     return events, builder, ()

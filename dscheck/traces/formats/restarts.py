@@ -4,7 +4,7 @@ Its sequence numbers order its events unless they restart. Then they order each 
 Vector clocks that restart are ambiguous, so they are dropped in favour of the messages.
 """
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.history import OPERATION_KINDS
@@ -16,7 +16,7 @@ _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflo
 def resolve_restarts(
     events: PackedEvents,
     sizes: Sequence[int],
-    numbered: Sequence[Collection[str]],
+    numbered: Sequence[Mapping[str, Sequence[int]]],
     nodes: Collection[str],
     wrapping: Collection[str],
     *,
@@ -28,7 +28,7 @@ def resolve_restarts(
     Args:
         events: the concatenated files.
         sizes: the number of events in each file.
-        numbered: for each file, the nodes that record `seq`.
+        numbered: `FileEdges.numbered` of each file.
         nodes: those that appear in several files.
         wrapping: those of them whose timestamps may start again in another file, and so do not order the files.
         by_time: the user asked to sort by timestamp.
@@ -53,17 +53,20 @@ def resolve_restarts(
         lacks_id = invokes[calls] & (events.codes("op")[calls] <= 0)
         if rotated and (lacks_id[:-1] & lacks_id[1:] & (np.diff(file[calls]) != 0)).any():
             interrupted.append(name)
-        is_recorded = np.array([name in of_file for of_file in numbered])[file[own]]
+        has_numbers = np.array([name in of_file for of_file in numbered])[file[own]]
+        is_default = [np.isin(seq[part], numbered[file[part[0]]].get(name, ())) for part in in_files]
+        is_recorded = has_numbers & ~np.concatenate(is_default)
         # Timestamps say more about the order of files than default numbers do.
         is_mixed = is_recorded.any() and not is_recorded.all()
-        with_time = own[timed[own]]
-        is_refuted = is_mixed and _falls_between_files(with_time[np.argsort(seq[with_time])], times, file)
+        is_refuted = is_mixed and _is_against_times(own[timed[own]], seq, times, file)
+        if is_refuted and has_numbers.all():
+            is_refuted = not _is_against_times(own[timed[own] & is_recorded], seq, times, file)
         if not (is_refuted or _has_duplicates(seq[own])):
             if (rotated or is_mixed) and _falls_between_files(own, seq, file):
                 inverted.append(name)
             continue
         restarted.append(name)
-        if rotated and _has_duplicates(seq[own[is_recorded]]):
+        if rotated and _has_duplicates(seq[own[has_numbers]]):
             repeating.append(name)
         parts = _in_numbered_order(in_files, seq)
         order = np.concatenate(parts)
@@ -146,6 +149,11 @@ def _start_times(times: Numbers, of_operation: Marks, invokes: Marks) -> Numbers
     operations = np.flatnonzero(of_operation)
     is_inside = np.append(~invokes[operations], False)[np.searchsorted(operations, np.arange(len(times)))]
     return np.maximum.accumulate(np.where(is_inside, times[0], times))
+
+
+def _is_against_times(positions: Numbers, seq: Numbers, times: Numbers, file: Numbers) -> bool:
+    """Return whether the sequence numbers of some timed events order their files otherwise than the timestamps."""
+    return _falls_between_files(positions[np.argsort(seq[positions])], times, file)
 
 
 def _falls_between_files(order: Numbers, times: Numbers, file: Numbers) -> bool:

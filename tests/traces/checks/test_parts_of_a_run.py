@@ -474,3 +474,47 @@ def test_shiviz_names_a_node_that_its_header_omits(nodes: list[str]) -> None:
     text = f'{pattern}\n\na {{"a":1}} e {json.dumps({"format": HEADER | {"nodes": nodes}})}\nb {{"b":1}} e {{}}\n'
     (trace,) = read_source(source_of(text, "t"), "shiviz")
     assert any("does not name b" in note for note in trace.notes) == (nodes == ["a"])
+
+
+@pytest.mark.parametrize(("later_term", "exit_code"), [(1, 1), (5, 0)])
+def test_timestamps_place_the_events_before_the_first_seq_of_a_file(later_term: int, exit_code: int) -> None:
+    def follower(term: int, time: int, seq: int | None) -> dict[str, Any]:
+        return {"node": "a", "role": "follower", "term": term, "ts": time, "seq": seq}
+
+    leader = {"node": "b", "role": "leader", "term": 5, "ts": 1}
+    old = read([HEADER | {"gaps": True}, follower(1, 1, 2), follower(5, 2, 3), leader], "old")
+    new = read([follower(later_term, 5, None), follower(6, 6, 5)], "new")
+    for files in ([old, new], [new, old]):
+        assert dscheck.verify(files, merge=True).exit_code() == exit_code
+
+
+def test_recorded_numbers_outweigh_timestamps_after_a_default_number() -> None:
+    first = read([{"node": "a", "ts": 8}, {"node": "a", "seq": 2, "role": "leader", "term": 5, "ts": 9}], "x")
+    second = read([{"node": "a", "seq": 3, "role": "leader", "term": 1, "ts": 1}, {"node": "b", "ts": 1}], "y")
+    assert dscheck.verify([first, second], merge=True, checks=["single-leader"]).exit_code() == 1
+
+
+@pytest.mark.parametrize(
+    ("fields", "is_doubted"),
+    [
+        ('"kind":"ok","result":false,"result":null', True),
+        ('"kind":"ok","revision":1,"revision":2', True),
+        ('"version":1,"version":2', False),
+        ('"value":{},"value":[]', True),
+        ('"value":[{"a":1}],"value":[[["a",1]]]', True),
+        ('"value":{"a":1},"value":{"a":1}', False),
+    ],
+)
+def test_two_values_of_what_a_history_reads_are_reported(fields: str, is_doubted: bool) -> None:
+    (trace,) = read_source(source_of(f'{{"node":"a",{fields}}}\n', "t"), "native")
+    assert bool(trace.unparsed) == is_doubted
+
+
+@pytest.mark.parametrize(("last_term", "exit_code"), [(1, 1), (5, 0)])
+def test_timestamps_place_an_event_without_seq_after_one_with_it(last_term: int, exit_code: int) -> None:
+    leader = {"node": "a", "role": "leader"}
+    one = read(
+        [HEADER | {"gaps": True}, leader | {"term": 1, "seq": 2, "ts": 1}, leader | {"term": last_term, "ts": 9}]
+    )
+    other = read([leader | {"term": 5, "seq": 4, "ts": 5}, {"node": "b", "ts": 1}], "other")
+    assert dscheck.verify([one, other], merge=True).exit_code() == exit_code

@@ -193,3 +193,19 @@ def test_two_values_of_a_dropped_field_are_reported(field, monkeypatch):
     monkeypatch.setattr(bulk_reading, "BULK_FROM", 1)
     text = f'{{"node":"a","{field}":1}}\n' * 6 + f'{{"node":"a","{field}":1,"{field}":2}}\n'
     assert f"gives `{field}` two values" in str(outcome(text.encode(), 10_000, "native", ReadOptions(unread=UNREAD)))
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        '{"a":1,"a":2}',
+        '[{"b":{"a":1,"ab":{"a":1},"a":2}}]',
+        r'{"a":1,"\u0061":2}',
+        "{" + "".join(f'"b{number}":0,' for number in range(70)) + '"a":1,"a":2}',
+    ],
+    ids=["flat", "nested", "escaped", "wide"],
+)
+def test_two_values_inside_a_dropped_field_are_reported(value, monkeypatch):
+    monkeypatch.setattr(bulk_reading, "BULK_FROM", 1)
+    text = '{"node":"a","message":{"a":1}}\n' * 6 + f'{{"node":"a","message":{value}}}\n'
+    assert "a` two values" in str(outcome(text.encode(), 10_000, "native", ReadOptions(unread=UNREAD)))

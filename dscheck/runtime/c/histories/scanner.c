@@ -109,7 +109,9 @@ static const char *json_field(struct line *line, uint32_t column, const char *at
     int64_t ignored;
     if (!claim(line, column))
         return NULL;
-    if ((*at == 'n' && column != COLUMN_STEP) || column == COLUMN_NONE)
+    if (column == COLUMN_NONE) /* Python never sees it, so it could not report a repeated name. */
+        return json_unambiguous_value(at);
+    if (*at == 'n' && column != COLUMN_STEP)
         return json_value(at);
     if (column == COLUMN_CLOCK)
         return json_clock(line, at);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #define MAX_DEPTH 32
+#define MAX_COMPARED_NAMES 64
 #define MAX_INTEGER_DIGITS 19
 #define MAX_NUMBER_LENGTH 40
 #define MAX_EXPONENT_DIGITS 2 /* together with the length, this keeps a number finite */
@@ -82,10 +83,25 @@ static const char *json_number(const char *start)
     return at && at - start <= MAX_NUMBER_LENGTH ? at : NULL;
 }
 
-static const char *json_nested(const char *at, int depth);
-
-static const char *json_collection(const char *at, int depth)
+/* Add a name, with its quotes, to those of an object. False if it may be among them, as any with an escape may. */
+static bool add_name(const char **names, int *count, const char *name, const char *end)
 {
+    size_t length = (size_t)(end - name);
+    if (*count == MAX_COMPARED_NAMES || memchr(name, '\\', length))
+        return false;
+    for (int index = 0; index < *count; index++)
+        if (!memcmp(names[index], name, length)) /* An earlier name is followed by at least this one. */
+            return false;
+    names[(*count)++] = name;
+    return true;
+}
+
+static const char *json_nested(const char *at, int depth, bool distinct_names);
+
+static const char *json_collection(const char *at, int depth, bool distinct_names)
+{
+    const char *names[MAX_COMPARED_NAMES];
+    int name_count = 0;
     bool is_object = *at == '{';
     char closing = is_object ? '}' : ']';
     at = json_space(at + 1);
@@ -93,11 +109,13 @@ static const char *json_collection(const char *at, int depth)
         return at + 1;
     while (depth < MAX_DEPTH) {
         if (is_object) {
-            at = json_string(at);
-            if (!at || !(at = literal(json_space(at), ":")))
+            const char *end = json_string(at);
+            if (!end || (distinct_names && !add_name(names, &name_count, at, end)))
+                return NULL;
+            if (!(at = literal(json_space(end), ":")))
                 return NULL;
         }
-        at = json_nested(json_space(at), depth + 1);
+        at = json_nested(json_space(at), depth + 1, distinct_names);
         if (!at)
             return NULL;
         at = json_space(at);
@@ -108,14 +126,14 @@ static const char *json_collection(const char *at, int depth)
     return NULL;
 }
 
-static const char *json_nested(const char *at, int depth)
+static const char *json_nested(const char *at, int depth, bool distinct_names)
 {
     switch (*at) {
     case '"':
         return json_string(at);
     case '[':
     case '{':
-        return json_collection(at, depth);
+        return json_collection(at, depth, distinct_names);
     case 'n':
         return literal(at, "null");
     case 't':
@@ -129,7 +147,12 @@ static const char *json_nested(const char *at, int depth)
 
 const char *json_value(const char *at)
 {
-    return json_nested(at, 0);
+    return json_nested(at, 0, false);
+}
+
+const char *json_unambiguous_value(const char *at)
+{
+    return json_nested(at, 0, true);
 }
 
 /* --- EDN ---------------------------------------------------------------------------------------------------------- */

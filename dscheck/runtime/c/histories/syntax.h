@@ -44,6 +44,8 @@ const char *decimal_integer(const char *at, int64_t *value);
 const char *json_string(const char *at);
 /* A valid value whose strings are as above, and whose numbers and nesting are of moderate size. */
 const char *json_value(const char *at);
+/* Such a value in which no object repeats a name. */
+const char *json_unambiguous_value(const char *at);
 
 /* A keyword, including its colon. */
 const char *edn_keyword(const char *at);

@@ -56,6 +56,7 @@ from dscheck.traces.formats.json_text import (
 from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.formats.mapping.unused_settings import with_unused_settings
+from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, no_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.log_fields import is_from_logger, message_text
@@ -215,7 +216,9 @@ class _NativeReader:
         else:
             self.add(record, number)
         for key in repeated:
-            if str(record.get("format")).startswith(FORMAT_FAMILY) or key.partition(".")[0] in _SINGLE_VALUED:
+            name = key.partition(".")[0]
+            of_history = name in CHECKED_OTHER_FIELDS and str(record.get("kind")) in OPERATION_KINDS
+            if of_history or name in _SINGLE_VALUED or str(record.get("format")).startswith(FORMAT_FAMILY):
                 self._skipped.doubt(number, f"gives `{key}` two values")
 
     def add_tagged(self, record: dict[str, Any], number: int, *, may_be_lossy: bool = True) -> None:
@@ -317,7 +320,7 @@ class _NativeReader:
         # Plain integers are exact in this format.
         bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
         trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))
-        edges = FileEdges(numbered=frozenset(self._builder.numbered_nodes))
+        edges = FileEdges(numbered=self._builder.numbered_nodes)
         trace = replace(trace, declared_nodes=declared.nodes, edges=edges)
         if self._header is None and self._drafts_mapping:
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))

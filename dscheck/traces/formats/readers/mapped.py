@@ -185,7 +185,7 @@ class MappedReader:
             spellings=self._spellings.first,
             claims=() if self._claims.records_elections else tuple(claims[:1]),
             unread_time=self._unread_times.first_fall(),
-            edges=replace(self._edges(), numbered=frozenset(self._builder.numbered_nodes)),
+            edges=replace(self._edges(), numbered=self._builder.numbered_nodes),
             unread_text=self.skipped.unread_text if self._has_chatter else UnreadText(),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
         )

@@ -157,7 +157,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             trace = Trace(
                 name, NAME, why, header, named, notes, time_bases=timing.bases, spellings=reader.spellings.first
             )
-            edges = FileEdges(numbered=frozenset(reader.builder.numbered_nodes))
+            edges = FileEdges(numbered=reader.builder.numbered_nodes)
             trace = replace(trace, has_header=reader.header is not None, edges=edges, declared_nodes=declared)
             traces.append(reader.skipped.attach_to(with_unread_zeros(trace, reader.zeros)))
     if not traces:
