@@ -168,9 +168,10 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         for older, newer in pairwise(traces)
         if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
     ]
-    events, assumed, overlap = _events(traces, several, wrapping, by_time=by_time, rotated=rotated)
+    events, assumed, overlap, numbered = _events(traces, several, wrapping, by_time=by_time, rotated=rotated)
     notes = (*notes, *assumed)
     unread["overlap"] = unread["overlap"] or overlap
+    unread["edges"] = replace(unread["edges"], numbered=unread["edges"].numbered | numbered)
     header = replace(header, nodes=tuple(nodes))
     whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)
     if continued and has_falling_times(whole):
@@ -266,11 +267,11 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
 
 def _events(
     traces: list[Trace], several: Collection[str], wrapping: Collection[str], *, by_time: bool, rotated: bool
-) -> tuple[Sequence[Event], tuple[str, ...], str]:
+) -> tuple[Sequence[Event], tuple[str, ...], str, dict[str, list[int]]]:
     """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
 
     Returns:
-        The events, notes on the nodes that are in `several` files, and the value of `Trace.overlap`.
+        The events, and what `resolve_restarts` returns for the nodes that are in `several` files.
     """
     timed = by_time or not any(
         rotated or kinds_of(trace.events, _CALLS).any() or not marks_of(trace.events, "time").all() for trace in traces
@@ -282,10 +283,10 @@ def _events(
     while traces:
         events.absorb(packed(traces.pop(0).events))
     resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated)
-    notes, overlap = resolve(events, sizes, numbered, several, wrapping) if several else ((), "")
+    notes, overlap, defaults = resolve(events, sizes, numbered, several, wrapping) if several else ((), "", {})
     if timed:
         events.arrange(np.argsort(np.concatenate(latest), kind="stable"))
-    return events, notes, overlap
+    return events, notes, overlap, defaults
 
 
 def _header(parts: Sequence[Part]) -> TraceHeader:

@@ -22,7 +22,7 @@ def resolve_restarts(
     *,
     by_time: bool,
     rotated: bool,
-) -> tuple[tuple[str, ...], str]:
+) -> tuple[tuple[str, ...], str, dict[str, list[int]]]:
     """Renumber the events of the nodes whose sequence numbers restart, and drop vector clocks that restart.
 
     Args:
@@ -35,7 +35,8 @@ def resolve_restarts(
         rotated: the files are the rotations of one log, oldest first.
 
     Returns:
-        Notes, and a sentence if timestamps contradict the order that the operations of a node were given.
+        Notes, a sentence if timestamps contradict the order that the operations of a node were given, and the new
+        entries of `FileEdges.numbered` for these nodes.
     """
     names, node = events.nodes()
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
@@ -43,6 +44,7 @@ def resolve_restarts(
     file = np.repeat(np.arange(len(sizes)), sizes)
     restarted, overlapping, falling, inverted, interrupted, repeating = [], [], [], [], [], []
     clocks_restart = False
+    unrecorded: dict[str, Numbers] = {}
     for own in _runs(np.argsort(node, kind="stable"), node):
         if (name := names[node[own[0]]]) not in nodes:
             continue
@@ -56,6 +58,8 @@ def resolve_restarts(
         has_numbers = np.array([name in of_file for of_file in numbered])[file[own]]
         is_default = [np.isin(seq[part], numbered[file[part[0]]].get(name, ())) for part in in_files]
         is_recorded = has_numbers & ~np.concatenate(is_default)
+        if has_numbers.any():
+            unrecorded[name] = own[~is_recorded]
         # Timestamps say more about the order of files than default numbers do.
         is_mixed = is_recorded.any() and not is_recorded.all()
         is_refuted = is_mixed and _is_against_times(own[timed[own]], seq, times, file)
@@ -100,7 +104,8 @@ def resolve_restarts(
     if clocks_restart:
         events.forget_clocks()
         notes = (*notes, "Vector clocks restart in another file and are ignored; messages determine the order.")
-    return notes, f"The files of {_shown(overlapping)} cannot be ordered by timestamp." if overlapping else ""
+    overlap = f"The files of {_shown(overlapping)} cannot be ordered by timestamp." if overlapping else ""
+    return notes, overlap, {name: seq[positions].tolist() for name, positions in unrecorded.items()}
 
 
 def _runs(positions: Numbers, column: Numbers) -> list[Numbers]:

@@ -78,11 +78,8 @@ def _renumbered(counts: Counter[tuple[str, str]], event: Event) -> Event:
 
 def joined_edges(traces: Sequence[Trace]) -> FileEdges:
     """Return what a later comparison with other files needs to know of these."""
-    numbered = [trace.edges.numbered for trace in traces]
     return FileEdges(
         times=tuple(time for trace in traces for time in trace.edges.times),
         messages=sum((trace.edges.messages for trace in traces), Counter()),
-        numbered={
-            node: [number for one in numbered for number in one.get(node, ())] for node in set().union(*numbered)
-        },
+        numbered={node: defaults for trace in traces for node, defaults in trace.edges.numbered.items()},
     )

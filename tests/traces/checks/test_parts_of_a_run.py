@@ -518,3 +518,17 @@ def test_timestamps_place_an_event_without_seq_after_one_with_it(last_term: int,
     )
     other = read([leader | {"term": 5, "seq": 4, "ts": 5}, {"node": "b", "ts": 1}], "other")
     assert dscheck.verify([one, other], merge=True).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(("term", "exit_code"), [(1, 1), (5, 0)])
+def test_default_numbers_of_rotations_yield_to_timestamps(tmp_path: Path, term: int, exit_code: int) -> None:
+    leader = {"node": "a", "role": "leader"}
+    files = {
+        "x.jsonl.2": [HEADER | {"gaps": True}, leader | {"term": 1, "ts": 1}],
+        "x.jsonl.1": [leader | {"term": term, "ts": 5}],
+        "x.jsonl": [leader | {"term": 6, "ts": 6, "seq": 7}],
+        "y.jsonl": [leader | {"term": 5, "ts": 3, "seq": 3}, {"node": "b", "ts": 1}],
+    }
+    for name, lines in files.items():
+        (tmp_path / name).write_text("".join(json.dumps(line) + "\n" for line in lines))
+    assert dscheck.verify([tmp_path / name for name in files], merge=True).exit_code() == exit_code
