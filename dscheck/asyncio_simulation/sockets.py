@@ -266,7 +266,7 @@ class Socket:
 
     @_with_real_arguments
     def bind(self, address: Address) -> None:
-        _require_address(address)
+        address = _parsed_address(address)
         self._require_open()
         if self._port:
             if self.is_hung_up and self._remote is not None:  # Whether it has kept its port depends on its past.
@@ -369,7 +369,7 @@ class Socket:
 
     def _route(self, address: Address) -> tuple[Host, Address, Address]:
         """Return the host of a destination and the addresses of both ends. Bind this socket if necessary."""
-        _require_address(address)
+        address = _parsed_address(address)
         self._require_open()
         if not self._port:
             self.bind(("", 0))
@@ -770,12 +770,14 @@ def _buffer_cost(datagram: bytes) -> int:
     return 2 * len(datagram) + _DATAGRAM_OVERHEAD_BYTES
 
 
-def _require_address(address: Any) -> None:
-    """Raise the errors of `socket` for a malformed address, such as a list that was decoded from JSON."""
+def _parsed_address(address: Any) -> Address:
+    """Return an address with its host as text. Raise the errors of `socket` for a malformed one, such as a list."""
     if not (isinstance(address, tuple) and len(address) == 2 and isinstance(address[0], str | bytes | bytearray)):
         raise TypeError(f"AF_INET address must be a tuple (host, port), not {address!r}")
-    if not 0 <= operator.index(address[1]) < 1 << 16:
+    host, port = address[0], operator.index(address[1])
+    if not 0 <= port < 1 << 16:
         raise OverflowError("port must be 0-65535.")
+    return host if isinstance(host, str) else host.decode(errors="replace"), port
 
 
 def os_error(code: int) -> OSError:

@@ -34,6 +34,13 @@ def subclasses_of_socket():
         return [issubclass(kind, socket.socket) for kind in (ssl.SSLSocket, type(sock), socket.socket, int)]
 
 
+def hosts_given_as_bytes():
+    with socket.socket(type=socket.SOCK_DGRAM) as sender, socket.socket(type=socket.SOCK_DGRAM) as receiver:
+        receiver.bind((b"127.0.0.1", 0))
+        sender.connect((bytearray(b"127.0.0.1"), receiver.getsockname()[1]))
+        return receiver.getsockname()[0], sender.getpeername()[0]
+
+
 def item_that_is_not_implemented():
     ITEMS.put(NotImplemented)
     return take_item(False)
@@ -54,6 +61,7 @@ def names_of_functions():
     [
         moments_of_a_subclass,
         subclasses_of_socket,
+        hosts_given_as_bytes,
         item_that_is_not_implemented,
         host_name_by_position,
         names_of_functions,
