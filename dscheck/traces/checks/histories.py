@@ -619,8 +619,6 @@ def with_result_classes(finding: TraceFinding, trace: Trace, model: ObjectType) 
     if variable:
         caveat = f"The model has changed {variable}, which all keys, orders and checks share."
         finding = replace(finding, reason=f"{finding.reason} {caveat}")
-    if model.replaced_method:
-        finding = replace(finding, reason=f"{finding.reason} {model.replaced_method}")
     finding = with_lossy_value(finding, model.lossy_value)
     if not model.result_classes:
         return finding

@@ -1,6 +1,7 @@
 """A plain Python class serves as the sequential specification of a history."""
 
 import random
+import re
 import sys
 import threading
 from collections import Counter, OrderedDict, deque
@@ -45,6 +46,10 @@ class Account:
 def finding_of(trace, model, **options):
     [result] = dscheck.verify(trace, checks="linearizability", model=model, **options).traces
     return result.findings[0]
+
+
+def without_callers(reason):
+    return re.sub(r" `caller` is not passed to [^.]*\.", "", reason)
 
 
 PAID = ("a", "deposit", 3, "ok")
@@ -371,7 +376,7 @@ def test_an_acceptance_says_that_a_method_does_not_receive_the_key():
         def close(self, key): ...
 
     trace = sequential_trace((*PAID, "x"), ("b", "look", None, 3, "y"))
-    assert "`deposit` does not receive its `key`" in finding_of(trace, Keyed).reason
+    assert "`key` is not passed to `deposit`, `look`. The 2 keys share one instance." in finding_of(trace, Keyed).reason
 
 
 @pytest.mark.parametrize("method", [lambda self, *items, **options: None, lambda self, item=0, /, **options: None])
@@ -395,7 +400,7 @@ def test_an_acceptance_says_that_a_decorator_hides_the_caller(wrap):
         def open(self, caller="owner"):
             return caller == "owner"
 
-    assert "hides its parameter `caller`" in finding_of(sequential_trace(("thief", "open", None, True)), Door).reason
+    assert "`caller` is not passed to `open`" in finding_of(sequential_trace(("thief", "open", None, True)), Door).reason
 
 
 class Tally:
@@ -450,7 +455,7 @@ class LoggedGate(Gate):
 @pytest.mark.parametrize("function", ["enter", "twice"])
 def test_an_acceptance_says_that_any_wrapper_hides_the_caller(function):
     trace = sequential_trace(("thief", function, None, True))
-    assert "hides its parameter `caller`" in finding_of(trace, LoggedGate).reason
+    assert f"`caller` is not passed to `{function}`" in finding_of(trace, LoggedGate).reason
 
 
 @pytest.mark.parametrize(
@@ -532,7 +537,7 @@ class Shelf:
 )
 def test_an_acceptance_says_which_reading_of_a_call_it_took(function, argument, text):
     finding = finding_of(sequential_trace(("a", function, argument, True)), Shelf)
-    assert finding.reason.endswith(f"is linearizable.{text}"), finding.reason
+    assert without_callers(finding.reason).endswith(f"is linearizable.{text}"), finding.reason
 
 
 def test_an_acceptance_says_that_the_value_of_an_info_event_is_no_argument():
@@ -626,7 +631,8 @@ def test_an_acceptance_names_a_parameter_that_was_filled_by_a_guess(call, text):
         def get(self, key):
             return None
 
-    assert finding_of(sequential_trace(("a", *call)), Store).reason.endswith(f"is linearizable.{text}")
+    finding = finding_of(sequential_trace(("a", *call)), Store)
+    assert without_callers(finding.reason).endswith(f"is linearizable.{text}")
 
 
 @pytest.mark.parametrize(("key", "is_said"), [("x", True), (None, False)])
@@ -722,7 +728,7 @@ class Guarded:
 )
 def test_an_acceptance_says_that_a_layer_of_a_method_does_not_receive_the_caller(enter):
     finding = finding_of(sequential_trace(("b", "enter", None, None)), type("Door", (), {"enter": enter}))
-    assert "hides its parameter `caller`" in finding.reason
+    assert "`caller` is not passed to `enter`" in finding.reason
 
 
 def test_an_acceptance_says_that_an_override_with_only_positional_arguments_hides_the_caller():
@@ -730,7 +736,7 @@ def test_an_acceptance_says_that_an_override_with_only_positional_arguments_hide
         def enter(self, room, *rest):
             return super().enter(*rest)
 
-    assert "hides its parameter `caller`" in finding_of(sequential_trace(("b", "enter", 1, None)), Door).reason
+    assert "`caller` is not passed to `enter`" in finding_of(sequential_trace(("b", "enter", 1, None)), Door).reason
 
 
 class Shelves:
@@ -788,26 +794,15 @@ class Shadowed:
     def enter(self) -> None: ...
 
 
-class Harmless(Shadowed):
-    def __init__(self):
-        self.enter = deque().clear
-
-
 @pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
 @pytest.mark.parametrize(
     ("model", "functions", "missed"),
-    [
-        (Built, ["enter"], "caller"),
-        (Switching, ["enter", "close", "enter"], "caller"),
-        (Shadowed, ["enter"], "key"),
-        (Harmless, ["enter"], None),
-    ],
+    [(Built, ["enter"], "caller"), (Switching, ["enter", "close", "enter"], "caller"), (Shadowed, ["enter"], "key")],
 )
 def test_an_acceptance_says_that_an_instances_own_method_misses_a_parameter(model, functions, missed, check):
-    trace = sequential_trace(*(("b", function, None, None) for function in functions))
-    [finding] = dscheck.verify(trace, checks=check, model=model).traces[0].answered
-    said = finding.reason.partition("An instance replaces `enter` ")[2]
-    assert (finding.outcome, said) == ("accepted", f"by a method whose `{missed}` is not filled." if missed else "")
+    trace = sequential_trace(*(("b", function, None, None, "y") for function in functions))
+    [result] = dscheck.verify(trace, checks=check, model=model).traces
+    assert (result.outcome, f"`{missed}` is not passed to `enter`" in result.assumptions[0]) == ("accepted", True)
 
 
 def test_an_acceptance_says_that_a_hidden_key_of_an_unused_method_leaves_the_keys_independent():
@@ -816,4 +811,27 @@ def test_an_acceptance_says_that_a_hidden_key_of_an_unused_method_leaves_the_key
         def put(self, key): ...
 
     trace = sequential_trace((*PAID, "x"), ("b", "look", None, None, "y"))
-    assert "`put` hides its parameter `key`" in finding_of(trace, Store).reason
+    assert "Each of the 2 keys has its own instance." in finding_of(trace, Store).reason
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_an_acceptance_names_exactly_the_methods_that_ran_without_the_key_or_the_caller(seed):
+    chance = random.Random(seed)
+    missed = {"key": set(), "caller": set()}
+
+    def method(name):
+        def run(self, **given):
+            for parameter in missed.keys() - given.keys():
+                missed[parameter].add(name)
+
+        shapes = [lambda self: 0, lambda self, key: 0, lambda self, caller: 0, lambda self, key, caller: 0]
+        return chance.choice([forwarding, logged, logged])(wraps(chance.choice(shapes))(run))
+
+    model = type("Model", (), {name: method(name) for name in "fgh"})
+    calls = [(chance.choice("ab"), chance.choice("fgh"), None, None, key) for key in "xyx"]
+    finding = finding_of(sequential_trace(*calls), model)
+    for parameter, names in missed.items():
+        said = finding.reason.partition(f"`{parameter}` is not passed to ")[2].partition(".")[0]
+        assert set(said.split("`")[1::2]) == names
+    assert ("has its own instance" in finding.reason) is (finding.counts["objects"] == 2)
+    assert ("share one instance" in finding.reason) is (finding.counts["objects"] == 1)

@@ -1,6 +1,5 @@
 """Finds the operations of a Python class, and binds recorded arguments to their parameters."""
 
-import gc
 import inspect
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -20,14 +19,11 @@ class Method:
     Attributes:
         signature: its parameters, without `self`.
         is_void: it is annotated as returning None, so that an acknowledgement is its only valid result.
-        hidden: the parameters `key` and `caller`, if the signature lacks them, but a decorator or a base has them.
     """
 
     name: str
-    function: FunctionType
     signature: inspect.Signature
     is_void: bool
-    hidden: tuple[str, ...]
 
 
 def methods_of(model: type) -> dict[str, Method]:
@@ -38,42 +34,8 @@ def methods_of(model: type) -> dict[str, Method]:
         if isinstance(function, FunctionType) and not name.startswith("_"):
             signature = inspect.signature(function)
             without_self = signature.replace(parameters=list(signature.parameters.values())[1:])
-            forwards = any(one.kind in (one.VAR_POSITIONAL, one.VAR_KEYWORD) for one in signature.parameters.values())
-            inherited = [vars(base).get(name) for base in model.__mro__ if forwards]
-            inner = {*_wrapped_parameters([function, *inherited], name)} - signature.parameters.keys()
-            hidden = tuple(sorted(inner & {"key", "caller"}))
-            methods[name] = Method(name, function, without_self, signature.return_annotation in (None, "None"), hidden)
+            methods[name] = Method(name, without_self, signature.return_annotation in (None, "None"))
     return methods
-
-
-def replacement_caveat(method: Method, replacement: Any) -> str:
-    """Return a sentence if what an instance has in place of a method expects a `key` or `caller` that it never gets."""
-    parameters = set(_wrapped_parameters([replacement], method.name))
-    with suppress(TypeError, ValueError):  # A built-in function may have no signature.
-        parameters.update(inspect.signature(replacement).parameters)
-    missed = parameters.intersection(("key", "caller")).difference(method.signature.parameters)
-    return f"An instance replaces `{method.name}` by a method whose `{min(missed)}` is not filled." if missed else ""
-
-
-def _wrapped_parameters(todo: list[Any], name: str) -> Iterator[str]:
-    """Yield the parameters of some methods, of their decorators, and of the methods that these have replaced."""
-    seen = set()
-    while todo:
-        if not callable(function := todo.pop()) or isinstance(function, type) or id(function) in seen:
-            continue
-        seen.add(id(function))
-        if not isinstance(function, FunctionType):  # A cache or a `partial` may hold the method.
-            for part in gc.get_referents(function):
-                todo += part.values() if type(part) is dict else [part]
-            continue
-        code = function.__code__  # After `functools.wraps`, the signature is that of another function.
-        parameters = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
-        if function.__name__ == name or parameters[:1] == ("self",) or "__wrapped__" in vars(function):
-            yield from parameters
-        todo += (*vars(function).values(), *(function.__defaults__ or ()), *(function.__kwdefaults__ or {}).values())
-        for cell in function.__closure__ or ():
-            with suppress(ValueError):  # The cell may be empty.
-                todo.append(cell.cell_contents)
 
 
 def call_of(method: Method, operation: Operation) -> Call:
@@ -118,19 +80,27 @@ def _context_of(method: Method, operation: Operation) -> dict[str, Any]:
     return {name: value for name, value in context.items() if name in method.signature.parameters and value is not None}
 
 
-def binding_caveats(named: Mapping[str, Method], operations: Sequence[Operation], *, is_keyed: bool) -> Iterator[str]:
-    """Yield a sentence for each parameter that may not receive what was meant. `is_keyed`: some method has `key`."""
+def context_caveats(named: Mapping[str, Method], operations: Sequence[Operation], *, is_keyed: bool) -> Iterator[str]:
+    """Yield sentences on which calls lack their caller or key, and on the instances. `is_keyed`: a method has `key`.
+
+    Python has many ways to hide a parameter from a signature, so this states what is passed, and seeks none of them.
+    """
+    with_key = [operation for operation in operations if operation.key is not None]
+    for parameter, recorded in (("caller", operations), ("key", with_key)):
+        called = ((named[operation.function.lower()], operation) for operation in recorded)
+        if names := {f"`{method.name}`": None for method, one in called if parameter not in _context_of(method, one)}:
+            yield f"`{parameter}` is not passed to {', '.join(names)}."
+    if (count := len({operation.key for operation in with_key})) > 1:
+        keys = f"{count:,} keys"
+        yield f"The {keys} share one instance." if is_keyed else f"Each of the {keys} has its own instance."
+
+
+def binding_caveats(named: Mapping[str, Method], operations: Sequence[Operation]) -> Iterator[str]:
+    """Yield a sentence for each parameter that may not receive what was meant."""
     doubts: dict[str, str] = {}  # the first for each method
     has_keys = any(operation.key is not None for operation in operations)
-    used = {named[operation.function.lower()].name for operation in operations}
-    for method in named.values():
-        for name in method.hidden:  # Even the `key` of an unused method would make all keys one object.
-            if method.name in used or (name == "key" and has_keys and not is_keyed):
-                yield f"A wrapper of `{method.name}` hides its parameter `{name}`; declare it in both."
     for operation in operations:
         method = named[operation.function.lower()]
-        if is_keyed and operation.key is not None and "key" not in method.signature.parameters:
-            yield f"`{method.name}` does not receive its `key`, and all keys share one object."
         key = method.signature.parameters.get("key")
         if key and key.default is key.empty and operation.key is None and operation.argument is None:
             yield f"Without a recorded `key`, `{method.name}` receives None as `key`."

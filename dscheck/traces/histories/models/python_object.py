@@ -21,7 +21,7 @@ from dscheck.traces.histories.models.object_type import (
     is_acknowledgement,
     spellings,
 )
-from dscheck.traces.histories.models.python_methods import binding_caveats, call_of, methods_of, replacement_caveat
+from dscheck.traces.histories.models.python_methods import binding_caveats, call_of, context_caveats, methods_of
 from dscheck.traces.histories.models.python_states import InstanceStates
 from dscheck.traces.histories.models.python_surroundings import Surroundings
 from dscheck.traces.histories.models.python_values import matches, thawed, unordered_example
@@ -47,7 +47,6 @@ class PythonObject(ObjectType):
         self.updates = frozenset(name for name, method in self._named.items() if method.is_void)
         self.result_classes: dict[object, set[str]] = {}  # of the data classes and enum members that matched, by form
         self.lossy_value: str | None = None  # describes something that the class receives or returns in another form
-        self.replaced_method = ""  # a sentence on a method that an instance has in place of that of the class
         self._model = model
         self._states = InstanceStates(model)
         self._surroundings: Surroundings | None = None
@@ -101,10 +100,7 @@ class PythonObject(ObjectType):
         arguments: Any = call.argument
         name = f"{self._model.__name__}.{method.name}"
         try:
-            bound = getattr(instance, method.name)
-            if getattr(bound, "__func__", None) is not method.function:
-                self.replaced_method = self.replaced_method or replacement_caveat(method, bound)
-            returned = bound(**{name: thawed(value) for name, value, _ in arguments})
+            returned = getattr(instance, method.name)(**{name: thawed(value) for name, value, _ in arguments})
         except _REFUSALS:
             return False
         except (MemoryError, ModelError):
@@ -166,7 +162,8 @@ class PythonObject(ObjectType):
         for name in dict.fromkeys(operation.function for operation in operations):
             if doubt := doubtful_name(name, self._named[name.lower()].name, methods):
                 yield doubt
-        yield from binding_caveats(self._named, operations, is_keyed=self._is_keyed)
+        yield from context_caveats(self._named, operations, is_keyed=self._is_keyed)
+        yield from binding_caveats(self._named, operations)
 
     def describe(self, state: State, call: Call) -> str:
         instance = self._states.unpickled(state)
