@@ -400,7 +400,9 @@ def test_an_acceptance_says_that_a_decorator_hides_the_caller(wrap):
         def open(self, caller="owner"):
             return caller == "owner"
 
-    assert "`caller` is not passed to `open`" in finding_of(sequential_trace(("thief", "open", None, True)), Door).reason
+    assert (
+        "`caller` is not passed to `open`" in finding_of(sequential_trace(("thief", "open", None, True)), Door).reason
+    )
 
 
 class Tally:
@@ -835,3 +837,12 @@ def test_an_acceptance_names_exactly_the_methods_that_ran_without_the_key_or_the
         assert set(said.split("`")[1::2]) == names
     assert ("has its own instance" in finding.reason) is (finding.counts["objects"] == 2)
     assert ("share one instance" in finding.reason) is (finding.counts["objects"] == 1)
+
+
+@pytest.mark.parametrize(("argument", "size"), [('{1 "a" true "b"}', 1), ("#{0 false}", 1), ("#{[1] [true]}", 2)])
+def test_elements_that_python_would_merge_make_the_verdict_unknown(argument, size, tmp_path):
+    (path := tmp_path / "h.edn").write_text(
+        f"{{:process 0 :type :invoke :f :size :value {argument}}}\n{{:process 0 :type :ok :f :size :value {size}}}\n"
+    )
+    finding = finding_of(path, type("Sizes", (), {"size": lambda self, items: len(items)}))
+    assert (finding.outcome, "Python takes for equal" in finding.reason) == ("unknown", True)

@@ -3,13 +3,13 @@
 import json
 import re
 from collections import OrderedDict
-from collections.abc import Hashable, ValuesView
+from collections.abc import Hashable, Sized, ValuesView
 from collections.abc import Set as AbstractSet
 from decimal import Decimal
 from typing import Any, NoReturn
 
 from dscheck.traces.events.lossy_values import NOT_FINITE, equal_copy, lossy_example
-from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, parts_of, plain
+from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, parts_of, plain, text_of
 from dscheck.traces.events.typed_values import first_unpaired
 from dscheck.traces.histories.models.object_type import ModelError
 
@@ -70,10 +70,18 @@ def thawed(value: Any, *, hashable: bool = False) -> Any:
         return (tuple if hashable else list)(thawed(element, hashable=hashable) for element in value)
     if isinstance(value, Map):
         entries = ((thawed(key, hashable=True), thawed(entry, hashable=hashable)) for key, entry in value.items())
-        return Map(entries) if hashable else dict(entries)
+        return _unmerged(Map(entries) if hashable else dict(entries), value)
     if isinstance(value, frozenset):
-        return (frozenset if hashable else set)(thawed(element, hashable=True) for element in value)
+        return _unmerged((frozenset if hashable else set)(thawed(element, hashable=True) for element in value), value)
     return value if isinstance(value, str | int | None) or (copy := equal_copy(value)) is None else copy
+
+
+def _unmerged(copy: Sized, recorded: Sized) -> Sized:
+    """Return the copy of a set or a map, or raise `ModelError` if it has lost an entry."""
+    if len(copy) != len(recorded):
+        reason = f"{text_of(recorded)} has entries that Python takes for equal, such as 1 and true."
+        raise ModelError(f"{reason} Record it as a list.")
+    return copy
 
 
 def matches(returned: Any, recorded: Hashable) -> bool:
