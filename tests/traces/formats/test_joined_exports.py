@@ -154,3 +154,36 @@ def test_custom_fields_have_no_types_whatever_the_message():
         entry("A", at, at, KIND="invoke", F="write", VALUE="1", MESSAGE=text) for at, text in enumerate(["x", "{}"])
     ]
     assert [event.value for event in one(lines(entries)).events] == [1, 1]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "host,role,term,host\na,leader,2,x\nb,leader,2,x\n",
+        "client,op,value,start,end,start\na,write,1,1,2,1\nb,read,,5,6,0\n",
+        'node,vc,vc.a\na,"{""a"":1}",2\n',
+        "timestamp,message,logStreamName,,\n1741946400000,role=follower,a,role=leader,\n",
+        "__CURSOR=s=A;i=1\n_HOSTNAME=a\nMESSAGE=role=leader\n\n__CURSOR=s=A;i=2\n_HOSTNAME=b\n",
+    ],
+    ids=["node", "call", "clock", "unnamed", "cut"],
+)
+def test_lost_cells_and_fields_prevent_acceptance(text):
+    assert one(text).unparsed
+
+
+@pytest.mark.parametrize("text", ["host,role,host\na,leader,a\n", 'node,vc,vc.a,vc.b\na,"{""a"":1}",1,0\n'])
+def test_columns_may_agree(text):
+    assert not one(text).unparsed
+
+
+@pytest.mark.parametrize(
+    ("column", "row", "words"),
+    [
+        ("host", ",a", "`host` as `node`"),
+        ("event", "a,go", "`event` as `action`"),
+        ("timestamp", "a,5", "`timestamp` as `ts`"),
+        ("@timestamp", "a,5", "`@timestamp` is not read"),
+    ],
+)
+def test_columns_beside_the_node_are_noted(column, row, words):
+    assert words in " ".join(one(f"node,{column},role\n{row},leader\n").notes)

@@ -10,7 +10,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.formats.fields import typed
 
 _JAVASCRIPT_GROUP = re.compile(r"\(\?<(?=[A-Za-z_])")
-_SYNONYMS = {"host": "node", "event": "action", "timestamp": "ts"}
+SYNONYMS = {"host": "node", "event": "action", "timestamp": "ts"}
 
 
 def compiled(pattern: str, place: Place, needed: tuple[str, ...], *, several_lines: bool = False) -> re.Pattern[str]:
@@ -48,7 +48,7 @@ def text_fields(groups: Mapping[str, str | None]) -> dict[str, Any]:
     for name, text in groups.items():
         if text is None or name.startswith("@"):
             continue
-        field = _SYNONYMS.get(name, name)
+        field = SYNONYMS.get(name, name)
         if groups.get(field) is not None:
             field = name
         value = typed(field, text)

@@ -338,14 +338,18 @@ def _csv_events(source: Source, skipped: SkippedLines) -> _Events:
     rows = csv.reader(io.StringIO(source.text()), delimiter=separator[0] if separator else ",", strict=True)
     try:
         names = next(rows, [])
-        repeated = [(at, name) for at, name in enumerate(names) if name and name in names[at + 1 :]]
+        repeated = [(at, name) for at, name in enumerate(names) if name in names[at + 1 :]]
         for row in filter(any, rows):
             if row == names:  # the header of an appended export
                 skipped.add(rows.line_num)
                 continue
             event = dict(zip(names, row, strict=True))
             for at, name in repeated:
-                if row[at] != event[name]:
+                if not name:
+                    if may_hold_event(row[at]):
+                        skipped.doubt(rows.line_num, "seems to have an event in a column without a name")
+                    skipped.add_unread(rows.line_num, row[at])
+                elif row[at] != event[name]:
                     message = f"two columns have the same name, but different values: {name}"
                     raise TraceError(Place(source.name, rows.line_num), message, "remove one of them")
             yield rows.line_num, event

@@ -17,7 +17,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.mapping.log_pattern import text_fields
+from dscheck.traces.formats.mapping.log_pattern import SYNONYMS, text_fields
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.readers.mapped import MappedReader
@@ -209,6 +209,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     _skip_title(source.head, table, reader.skipped)
     notes: dict[str, str] = {}
     rows = _rows(source, table, reader.skipped, notes, named=not reader.mapping.rules)
+    if reader.mapping.is_partial:
+        rows = _with_shared_fields(rows, table, reader, notes)
     if borrows_unit and (bare := next((name for name, field in timed if field == "ts"), None)):
         rows = _with_shown_units(rows, bare, units, notes)
     trace = reader.trace(rows, NAME, why)
@@ -252,12 +254,48 @@ def _with_shown_units(rows: _Rows, column: str, units: list[str], notes: dict[st
         yield line, row
 
 
+def _with_shared_fields(rows: _Rows, table: Table, reader: MappedReader, notes: dict[str, str]) -> _Rows:
+    """Watch the rows if a synonym may supply a field, or if a column such as `vc.a` may contradict `vc`."""
+    names = {
+        field: name for name, field in zip(table.names, table.fields, strict=True) if field not in reader.mapping.fields
+    }
+    for name in filter(SYNONYMS.__contains__, names):
+        if SYNONYMS[name] not in reader.mapping.fields:
+            rows = _with_synonym(rows, name, names.get(SYNONYMS[name]), notes)
+    for field in ("vc", "vv"):
+        if field in names and any(other.startswith(f"{field}.") for other in names):
+            rows = _with_entries(rows, table, names[field], field, reader.skipped)
+    return rows
+
+
+def _with_synonym(rows: _Rows, name: str, preferred: str | None, notes: dict[str, str]) -> _Rows:
+    """Yield the rows, and note the first in which a synonym supplies its field, for lack of the `preferred` column."""
+    for line, row in rows:
+        if name in row and preferred not in row and SYNONYMS[name] in text_fields({name: row[name]}):
+            notes[name] = f"Read `{name}` as `{SYNONYMS[name]}`{f' where `{preferred}` is empty' if preferred else ''}."
+        yield line, row
+        if name in notes:
+            break
+    yield from rows
+
+
+def _with_entries(rows: _Rows, table: Table, name: str, field: str, skipped: SkippedLines) -> _Rows:
+    """Yield the rows, and report those in which the column of an entry changes the vector in the column `name`."""
+    for line, row in rows:
+        whole = text_fields({field: row.get(name)}).get(field)
+        if isinstance(whole, dict) and not whole.items() <= table.native_record(row)[field].items():
+            skipped.doubt(line, f"gives an entry of `{field}` two values")
+        yield line, row
+
+
 def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
     """Name the columns that are taken for a field of another name, and those that a rule or a later column replaces."""
     columns = [(name, field) for name, field in zip(table.names, table.fields, strict=True) if name]
     sources = {field: name for name, field in columns if field not in mapping.fields}
     if aliases := [f"`{name}` as `{field}`" for field, name in sources.items() if _is_renamed(name, field)]:
         yield f"Read {', '.join(aliases)}."
+    if ignored := [name for name, _ in columns if name.startswith("@") and name not in mapping.source_paths]:
+        yield f"`{ignored[0]}` is not read, like any column whose name starts with @."
     read = mapping.source_paths.union(sources.values())
     if replaced := [f"`{name}`" for name, _ in columns if name not in read]:
         yield f"Other columns take the place of {', '.join(replaced)}."
@@ -299,6 +337,8 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
     twice = next((name for at, name in enumerate(columns) if name and name in columns[:at]), None)
     if twice is not None:
         raise TraceError(place, f"two columns have the same name: {twice}")
+    # Of two columns with one name, an alias makes only the first a field.
+    namesakes = [(at, name) for at, name in enumerate(table.names) if name and name in table.names[at + 1 :]]
     unnamed = [at for at, name in enumerate(table.names) if not name]
     titles = {*map(str.lower, table.names), *FIELDS, *(word for words in _EVENT_ALIASES.values() for word in words)}
     own = frozenset(name.lower() for name in table.names if name)
@@ -349,6 +389,9 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
                 "quote cells that contain the separator, and keep the separators of empty cells at the end",
             )
         row = {name: _TRUTH.get(cell, cell) for name, cell in zip(table.names, cells, strict=False) if name and cell}
+        for at, name in namesakes:
+            if _TRUTH.get(cells[at], cells[at]) != row.get(name, ""):
+                skipped.doubt(start, f"gives `{name}` two values")
         if named and of_node in row and "title" not in notes and (len(row) == 1 or _SUMMARY.fullmatch(row[of_node])):
             notes["title"] = f"It is assumed that {Place(source.name, start)} is an event of a node, and not a title."
         if named and not _ERRORS.isdisjoint(cells):

@@ -144,7 +144,7 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
     elif start.startswith("{"):
         entries = _json_entries(source, skipped)
     else:
-        entries = _exported_entries(source)
+        entries = _exported_entries(source, skipped)
     seen: dict[str, int] = {}  # by cursor and time, a hash of the entry
     for line, entry in entries:
         fields = {name: _values(value) for name, value in entry.items()}
@@ -236,7 +236,7 @@ def _indented_entries(source: Source) -> _Entries:
         yield line, cursor.value()
 
 
-def _exported_entries(source: Source) -> _Entries:
+def _exported_entries(source: Source, skipped: SkippedLines) -> _Entries:
     """Parse the export format, in which a value with control characters follows its name and its size."""
     data = source.content()
     entry: dict[str, Any] = {}
@@ -262,4 +262,6 @@ def _exported_entries(source: Source) -> _Entries:
         entry = {}
         first_line = line
     if entry:
+        if "MESSAGE" not in entry:
+            skipped.doubt(first_line, "starts an entry that is cut off before its message")
         yield first_line, entry
