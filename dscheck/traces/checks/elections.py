@@ -6,7 +6,15 @@ from typing import NamedTuple
 
 from dscheck.record import mutable, record
 from dscheck.traces.causality.columns import columns_of, once_per_trace
-from dscheck.traces.events.event import GROUP_NAMES, GROUP_SYNONYMS, REPORTED_LEADER, RESIGNED, Event, Trace
+from dscheck.traces.events.event import (
+    GROUP_NAMES,
+    GROUP_SYNONYMS,
+    REPORTED_LEADER,
+    RESIGNED,
+    Event,
+    Trace,
+    names_group,
+)
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.events.role_names import ARROW, is_leader
 from dscheck.traces.formats.mapping.expressions import as_text
@@ -147,7 +155,7 @@ def group_of(event: Event) -> tuple[str | None, str]:
         if event.other.get(name) is None:
             continue
         value = _as_name(event.other[name])
-        if name != "partition" or any(map(str.isdecimal, value)):  # `partition=minority` is a network partition
+        if names_group(name, value):
             return value, name
     return None, ""
 

@@ -116,6 +116,11 @@ class Event:
     group: Any = None
 
 
+def names_group(field_name: str, value: str) -> bool:
+    """Return whether this value of `group` or a synonym names an election. `partition=minority` is of the network."""
+    return any(map(str.isdecimal, value)) if field_name == "partition" else (field_name, value) != ("group", "")
+
+
 def is_observation(event: Event) -> bool:
     """Return whether an event only observes a state. A text log has `false` as a string."""
     value = event.other.get("observes")

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import GROUP_NAMES, RESIGNED
+from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, names_group
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.formats.span_attributes import end_of, may_lead
@@ -24,7 +24,8 @@ TimedRole = tuple[int, Mention]  # a record with a role, and the time at which i
 
 def group_of(record: Mention) -> str | None:
     """Return the election of a record, from the first field that names one."""
-    return next((record.fields[name] for name in GROUP_NAMES if name in record.fields), None)
+    fields = record.fields
+    return next((fields[name] for name in GROUP_NAMES if name in fields and names_group(name, fields[name])), None)
 
 
 def moment_of_role(record: Mention) -> Moment:

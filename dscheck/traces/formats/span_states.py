@@ -383,7 +383,8 @@ class SpanStates:
         # If only `--word` can name the leader's role, all but one of the roles are others.
         records_other_roles |= len(set(roles)) > 1 and not any(map(may_lead, roles))
         # With one group, a role without a group belongs to it.
-        has_groups = len({group_of(record) for record in records if "role" in record.fields} - {None}) > 1
+        groups = {group_of(record) for record in records if "role" in record.fields or "term" in record.fields}
+        has_groups = len(groups - {None}) > 1
         attempts = attempts_in(records, has_groups=has_groups)
         tenures: dict[tuple[str, str | None], list[Mention]] = {}
         elections: dict[str | None, list[TimedRole]] = {}

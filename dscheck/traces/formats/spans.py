@@ -270,6 +270,9 @@ def trace_of_spans(
             *notes,
             f"It is assumed that no span is missing, and that each node is one process: {shortened(nodes, 200)}.",
         )
+    elif services := ", ".join(sorted(_replicated(spans))):
+        one = f"It is assumed that the replicas of each of these services are one process: {shortened(services, 200)}."
+        notes = (*notes, f"{one} Set `service.instance.id` to tell them apart.")
     if header.order == "total":
         notes = (*notes, "The total order of spans is assumed to be that of the timestamps, not of the lines.")
     if is_reordered:
@@ -301,6 +304,8 @@ def trace_of_spans(
         notes = (*notes, _assumed(unsure, "replied, although the client failed or is not the parent"))
     if unstarted := [span for span in spans if not span.start and not 0 < (span.end or 0) <= UNIX_TIME]:
         notes = (*notes, _assumed(unstarted, "began in 1970, since no start time is recorded"))
+    if not states.fields and (truncated := [span for span in spans if span.is_truncated]):
+        notes = (*notes, _assumed(truncated, "lost no step among the events or attributes that the SDK dropped"))
     if late:
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"
@@ -358,11 +363,17 @@ def _with_mapped_attributes(span: Span, mapping: FieldMapping, paths: frozenset[
     return replace(span, attributes=own, events=events, mapped_keys=paths, mapped_fields=mapping.fields)
 
 
+def _replicated(spans: list[Span]) -> set[str]:
+    """Return the services that run on several pods, hosts or processes, and have no instance id."""
+    replicas = Counter(node for node, _ in {(span.node, span.host) for span in spans})
+    return {node for node, count in replicas.items() if count > 1}
+
+
 def _with_replicas_as_nodes(spans: list[Span]) -> list[Span]:
     """Give each replica of a service its own node, since one node cannot conflict with itself."""
-    replicas = Counter(node for node, _ in {(span.node, span.host) for span in spans})
+    replicated = _replicated(spans)
     return [
-        replace(span, node=f"{span.node}/{span.host}") if span.host and replicas[span.node] > 1 else span
+        replace(span, node=f"{span.node}/{span.host}") if span.host and span.node in replicated else span
         for span in spans
     ]
 

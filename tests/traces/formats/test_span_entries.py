@@ -1,5 +1,7 @@
 """A span such as `hold lock` ends one acquire, and times that spans lack are not taken on trust."""
 
+import json
+
 import pytest
 
 from tests.traces.formats import test_span_readings as readings
@@ -131,3 +133,43 @@ def test_acquire_continues_to_a_longer_name_of_a_section(verify):
 )
 def test_span_named_lock_is_unclear_beside_other_sections(verify, text):
     assert verify(text + HOLDS, skew=0).outcome == "unknown"
+
+
+def leads(node, start, end, name="lead", **values):
+    return span(node, name, start, end, {"role": "leader"} | values)
+
+
+@pytest.mark.parametrize("unnamed", [{"group": ""}, {"partition": "minority"}])
+@pytest.mark.parametrize("named", [{"group": "g1"}, {"shard": "1"}])
+def test_value_that_names_no_group_does_not_cut_a_leadership_short(verify, named, unnamed):
+    outer = leads("a", 1, 50, **named) + leads("a", 2, 5, **unnamed)
+    assert verify(outer + leads("b", 20, 30, **named), skew=0).outcome == "rejected"
+    assert verify(outer + leads("b", 60, 70, **named), skew=0).outcome == "accepted"
+
+
+def test_terms_of_another_group_settle_no_doubt(verify):
+    terms = "".join(span(node, "tick", 1, 2, {"term": "1", "group": "g2"}) for node in "ab")
+    unclear = leads("a", 10, 50, "send campaign", group="g1") + leads("b", 20, 30, group="g1")
+    assert verify(terms + unclear, skew=0).outcome == "unknown"
+
+
+def on_host(host, text):
+    attribute = json.dumps({"key": "host.name", "value": {"stringValue": host}})
+    return text.replace('"resource": {"attributes": [', f'"resource": {{"attributes": [{attribute}, ')
+
+
+@pytest.mark.parametrize("host", ["h1", "h2"])
+def test_replicas_that_are_one_node_are_noted(verify, tmp_path, host):
+    (spec := tmp_path / "file.dsc").write_text(
+        "protocol File\nprocess Node[2]:\n    var is_open: bool = false\n    action begin:\n        is_open = true\n"
+        "    action write when is_open:\n        is_open = true\nfinal: true\n"
+    )
+    text = on_host("h1", span("a", "begin", 1, 2, {})) + on_host(host, span("a", "write", 3, 4, {}))
+    assert ("are one process: 'a'" in said(verify(text, spec=spec))) == (host == "h2")
+    assert verify(text.replace("host.name", "service.instance.id"), spec=spec).outcome == (
+        "accepted" if host == "h1" else "rejected"
+    )
+
+
+def test_dropped_events_may_be_steps(verify):
+    assert "lost no step" in said(verify(CALL + span("a", "work", 20, 30, {}, droppedEventsCount=1)))
