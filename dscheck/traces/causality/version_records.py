@@ -37,6 +37,8 @@ class Unused(Enum):
     BEYOND_CONTEXT = "includes more than the versions that the node holds or sends, which siblings need not keep"
     OTHER_CONTEXT = "does not fit the `vv` beside it, and is not compared with it"
     NOT_TRANSITIVE = "includes a write but not all that its writer had read, and is taken as recorded"
+    MERGED = "has a merge that no write made, which is assumed to keep the versions that it includes"
+    NOT_MERGED = "lacks a version that its node received, which is assumed not to be stored"
     STALE = "lacks what its node held, and is assumed to be a stale read, because no version names that node"
 
 

@@ -182,6 +182,10 @@ class _Versions:
         self._last_writes: dict[tuple[_Key, str], list[tuple[tuple[int, int], ...]]] = {}
         self._read_so_far: dict[tuple[_Key, str], list[Mapping[str, int]]] = {}  # by each prefix of a replica's writes
         self._row = columns.row
+        self._has_context = marks_of(columns.events, "context")  # before the ends of operations were joined
+        self._last_closed: dict[tuple[str, _Key], Mapping[str, int]] = {}  # each node's last vector that `_is_closed`
+        # For each node and replica: a row of the node, and the number up to which no write follows that row
+        self._past: dict[tuple[str, _Key], dict[str, tuple[int, int]]] = {}
         self._by_entry: dict[tuple[_Key, Dot], int] = {}  # the writes without a dot, by the entry that each adds
         self._missing: dict[tuple[_Key, Dot], Event] = {}  # the writes that only gaps explain, and who includes them
         self._unexplained: list[Event] = []  # the writes and deliveries that add siblings, but record no version
@@ -353,16 +357,21 @@ class _Versions:
                 self._note(Unused.OTHER_CONTEXT, "vv_context", event)
         vectors = [("vv", event.version), ("vv_context", event.context)]
         vectors += [("siblings", entry) for entry in event.siblings or () if isinstance(entry, Mapping)]
+        if index in self._is_write and event.dot is not None and event.context is None:
+            vectors.append(("vv", read_before(event, event.dot)))
         for field, counts in vectors:
-            if counts and not self._is_closed(key, counts):
+            if counts and not self._is_closed(event.node, key, counts):
                 self._note(Unused.NOT_TRANSITIVE, field, event)
 
-    def _is_closed(self, key: _Key, vector: Mapping[str, int]) -> bool:
+    def _is_closed(self, holder: str, key: _Key, vector: Mapping[str, int]) -> bool:
         """Return whether a vector includes the contexts of its writes. On a cycle of contexts, one does not."""
-        for replica, count in vector.items():
+        last = self._last_closed.get((holder, key), {})
+        has_grown = all(count <= vector.get(replica, 0) for replica, count in last.items())
+        for replica, count in vector.items() - last.items() if has_grown else vector.items():
             at = bisect_right(self._numbers.get((key, replica), []), (count, len(self._row))) - 1
             if at >= 0 and any(n > vector.get(node, 0) for node, n in self._read_so_far[key, replica][at].items()):
                 return False
+        self._last_closed[holder, key] = vector
         return True
 
     def learn(self, node: str, event: Event) -> None:
@@ -420,6 +429,10 @@ class _Versions:
             )
             if fault is not None:
                 return fault
+            if complete and not write and arriving:
+                known = [one for held in had for one in held.versions]
+                if not all(any(at_most(one, other) for other in known) for one in stored):
+                    self._note(Unused.MERGED, "siblings", event)
             if not (complete or self._gaps) and (event.kind == "recv" or writes):
                 known = [one for held in (*had, *arriving) for one in held.versions]
                 if not all(any(at_most(one, other) for other in known) for one in stored):
@@ -429,7 +442,7 @@ class _Versions:
             seen[:] = [(entry, event) for entry in stored]
             self._learn_contexts(event.node, key, stored, event)
         elif version is not None:
-            is_lone = event.dot is None and event.context is None and not write
+            is_lone = event.dot is None and not write and not self._has_context[index]
             if is_lone and (fault := self._lone_vector_fault(event, key, version)) is not None:
                 return fault
             parts = [self._as_written(key, entry) for entry, _ in seen] if names_a_read(event.function) else []
@@ -462,6 +475,9 @@ class _Versions:
                 return _not_above(BACKWARDS, event, version, cause, entry)
             if not names_a_read(event.function):
                 self._note(Unused.STALE, "vv", event)
+        is_stored = event.node in self._replicas and event.kind != "recv" and not names_a_read(event.function)
+        if is_stored and not all(is_kept(entry, version) for entry, _ in self._seen[event.node, key]):
+            self._note(Unused.NOT_MERGED, "vv", event)
         return None
 
     def _returned(self, index: int, event: Event, *, writes: bool) -> Mapping[str, int] | None:
@@ -675,11 +691,19 @@ class _Versions:
     def _later_write(self, index: int, key: _Key, entry: Dot, before: _Before) -> tuple[int, Event] | None:
         """Return a write that an entry includes but that follows an event, with its number."""
         node, number = entry
+        event = self._events[index]
+        past = self._past.setdefault((event.node, key), {})
+        row, cleared = past.get(node, (0, 0))
+        if number <= cleared and row <= self._row[index]:  # What does not follow an event follows no later one.
+            return None
         at = bisect_right(self._numbers.get((key, node), []), (number, len(self._row))) - 1
-        for included, written in self._last_writes[key, node][at] if at >= 0 else ():
-            if written == self._other_end(index) or not before(index, written):
+        later = [pair for pair in (self._last_writes[key, node][at] if at >= 0 else ()) if before(index, pair[1])]
+        if not later:
+            past[node] = self._row[index], number
+        for included, written in later:
+            if written == self._other_end(index):
                 continue
-            event, write = self._events[index], self._events[written]
+            write = self._events[written]
             is_before_call = self._row[index] < self._row[self._invocations.get(written, index)]
             if is_before_call or names_a_read(event.function) or not self._one_operation(event, write):
                 return included, write

@@ -83,6 +83,10 @@ RULED = {
         ],
         "rejected",
     ),
+    "a lone vector falls after an invocation with a context": (
+        [put("c", C1), put("c", ("c", 2)), *operation(NO_F | {"vv_context": {}}, NO_F | {"vv": {"c": 1}})],
+        "rejected",
+    ),
     "a completion repeats the context": (operation({"dot": C1}, {"vv_context": {}, "siblings": [C1]}), "accepted"),
     "it returns one that lacks a sibling": (
         [
@@ -94,6 +98,20 @@ RULED = {
     ),
 }
 NAMED = {
+    "`siblings` of 1 event, first at records:6, has a merge": [
+        stores(B1),
+        SEND | {"dot": A1},
+        DELIVERY | {"vv": BOTH, "siblings": [BOTH]},
+    ],
+    "lacks a version that its node received": [
+        put("c", C1),
+        SEND | {"dot": A1},
+        DELIVERY,
+        {"node": "c", "vv": {"c": 1}},
+    ],
+    "`vv` of 2 events, first at records:4, includes a write but not all": [
+        put(node, (node, 1), vv={"p": 1, "q": 1}) for node in "pq"
+    ],
     "`dot` of 1 event, first at records:5, differs": operation({"dot": C1}, {"dot": ("c", 2)}),
     "`vv` of 1 event, first at records:5, differs": operation({"vv": {}}, {"dot": C1}),
     "`vv_context` of 1 event, first at records:5, differs": operation(
