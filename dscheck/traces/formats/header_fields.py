@@ -17,6 +17,10 @@ from dscheck.traces.durations import in_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ORDERS, OrderKind, Place, TraceHeader
 from dscheck.traces.formats.json_text import DECODER
+from dscheck.traces.lazy_pattern import lazy_pattern
+
+# Every JSON text starts like this. Mapped values are mostly words and dates, for which the decoder's error is slow.
+_JSON_START = lazy_pattern(r'\s*+(?:["\[{]|(?:true|false|null|[\d.eE+-]++)\s*+\Z)')
 
 
 @record
@@ -188,7 +192,7 @@ def may_be_a_path(part: str) -> bool:
 def constant(text: str) -> Any:
     """Parse JSON, falling back to the string itself."""
     try:
-        return DECODER.decode(text)
+        return DECODER.decode(text) if _JSON_START.match(text) else text
     except (ValueError, RecursionError):
         return text
 

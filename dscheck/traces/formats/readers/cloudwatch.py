@@ -11,6 +11,7 @@ import json
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
@@ -199,12 +200,17 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
     if message is None or time is None:
         remedy = "export both; in Logs Insights, use `fields @timestamp, @message, @logStream`"
         raise TraceError(place, "the log event lacks its `message` or its `timestamp`", remedy)
-    envelope = {name: value for name, value in event.items() if not KEYS.fullmatch(name) and not name.startswith("@")}
+    envelope = {name: event[name] for name in _custom_names(tuple(event))}
     envelope[TIME] = _time(time, place, is_generic=event.keys() == _GENERIC)
     if stream := event.get("logStreamName") or event.get("logStream") or event.get("@logStream"):
         envelope[CONTAINER] = str(stream)
     text = message if isinstance(message, str) else json.dumps(message)
     return _without_wrapper(place.line, envelope, text, skipped)
+
+
+@lru_cache(maxsize=256)
+def _custom_names(names: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(name for name in names if not KEYS.fullmatch(name) and not name.startswith("@"))
 
 
 def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: SkippedLines) -> LoggedLine:

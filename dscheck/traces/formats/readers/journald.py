@@ -6,6 +6,7 @@ The `MESSAGE` of each entry is read like a line of a service log.
 
 import re
 from collections.abc import Iterator, Mapping
+from functools import lru_cache
 from itertools import chain, filterfalse
 from typing import Any
 
@@ -161,7 +162,7 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
             skipped.add_possible_event(line, "has a message that journalctl omits without --all")
             continue
         custom: dict[str, list[str | None]] = {}
-        for name in filterfalse(_STANDARD_FIELD.match, fields):
+        for name in _custom_names(tuple(fields)):
             custom.setdefault(name.lower(), []).extend(fields[name])
         if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
             skipped.doubt(line, f"has several values of {shortened(repeated.upper())}")
@@ -179,6 +180,11 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
         envelope[IS_PART] = is_split or first.get("CONTAINER_PARTIAL_MESSAGE") == "true"
         yield (line, envelope, "\n".join(filter(None, messages))), first
+
+
+@lru_cache(maxsize=256)
+def _custom_names(names: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(filterfalse(_STANDARD_FIELD.match, names))
 
 
 def omitted_fields(record: dict[str, Any]) -> tuple[str, ...]:

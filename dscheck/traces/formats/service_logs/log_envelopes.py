@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
+from functools import lru_cache
 from typing import Any, Literal
 
 from dscheck.traces.errors import TraceError, shortened
@@ -161,14 +162,21 @@ def _date(timestamp: Timestamp) -> str:
     return f"{_EPOCH + timedelta(seconds=seconds):%Y-%m-%dT%H:%M:%S}{fraction}Z"
 
 
+@lru_cache(maxsize=256)
+def _date_of_second(seconds: int) -> str:
+    return (_EPOCH + timedelta(seconds=seconds)).isoformat().removesuffix("+00:00")
+
+
 def date_of_unix_time(value: Any, unit: Literal["milliseconds", "microseconds"], place: Place) -> str:
     """Return a Unix time in ISO 8601, with as many digits as its unit has.
 
     Raises:
         TraceError: the value is not such a time.
     """
+    digits = 3 if unit == "milliseconds" else 6
     try:
-        return (_EPOCH + timedelta(**{unit: int(value)})).isoformat(timespec=unit)
+        seconds, fraction = divmod(int(value), 10**digits)
+        return f"{_date_of_second(seconds)}.{fraction:0{digits}}+00:00"
     except (ValueError, TypeError, OverflowError):
         message = f"the timestamp is {shortened(str(value))}"
         raise TraceError(place, message, f"expected an integer number of {unit} since 1970") from None

@@ -50,6 +50,9 @@ _ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")
 ZONE_KEYS = frozenset({"tz", "timezone"})
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
 _WHOLE_NUMBER = lazy_pattern(r"\s*(\d{1,18})(?:\.0)?\s*", re.ASCII)
+# These fields repeat their values. Only scalars are valid in them, so records can share the result of a conversion.
+_RECURRING = frozenset({"node", "role", "term", "lock", "hold", "kind", "f"})
+_typed_once = lru_cache(maxsize=1024, typed=True)(typed)
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
@@ -306,7 +309,8 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             fields = native if key == "group" else other
             fields[key] = typed("value", written) if untyped and written.isdecimal() else written
             continue
-        value = typed(key, written, written_as_text=untyped) if isinstance(written, str) else written
+        convert = _typed_once if key in _RECURRING else typed
+        value = convert(key, written, written_as_text=untyped) if isinstance(written, str) else written
         if key in _COMMON_WORDS and not is_valid(key, value):
             other[key] = written
         else:

@@ -9,7 +9,7 @@ import ast
 import re
 import warnings
 from collections.abc import Container, Mapping, Sequence
-from functools import cache
+from functools import cache, lru_cache
 from typing import Any
 
 from dscheck.traces.events.event import NOTHING
@@ -276,7 +276,8 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     return record
 
 
-def _split_syslog(line: str) -> tuple[dict[str, Any], str]:
+@lru_cache(maxsize=1)  # The line of a collector is split for its time, and then for its record.
+def _split_syslog(line: str) -> tuple[Mapping[str, Any], str]:
     """Like `_split_preamble`, but prefer the message's timestamp to the time at which syslog received it."""
     preamble, text = _split_preamble(line)
     tag = SYSLOG_TAG.match(text) if "]: " in text else None

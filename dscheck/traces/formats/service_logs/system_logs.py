@@ -5,7 +5,7 @@ that looks like an event but is unknown to the mapping therefore prevents accept
 """
 
 import re
-from functools import cache
+from functools import cache, lru_cache
 from itertools import islice
 
 from dscheck.traces.formats.mapping.expressions import ABSENT
@@ -30,6 +30,7 @@ _JOINED_START = lazy_pattern(
 _LONG_ID = lazy_pattern(r"\b[0-9a-f]{40}\b")
 _SHORT_ID_LENGTH = 12
 _MAX_TIMES = 8  # that are examined in one line
+_TO_ZEROS = bytes.maketrans(b"123456789", b"000000000")
 
 
 @cache
@@ -53,14 +54,25 @@ def joins_two_events(mapping: FieldMapping, line: str) -> bool:
 
     A mere further timestamp may follow the prefix of a collector, so it counts only between two roles.
     """
-    times = list(islice(_TIME_OF_DAY.finditer(line), _MAX_TIMES))
-    joined = _JOINED_START.search(line, times[0].end() if times and not line.startswith(("{", "[{")) else 0)
+    joined, breaks = _possible_starts(line.encode(errors="surrogatepass").translate(_TO_ZEROS))
     rest = line[joined.start() :] if joined else ""
     # A date may also be part of a name, unlike the header of a line of klog or Sentinel.
     if joined and (has_role(mapping, rest) or (joined["header"] and mapping.keeps({LINE: rest}))):
         return True
-    breaks = (*times[1:], *islice(_LINE_END.finditer(line), _MAX_TIMES))
     return any(has_role(mapping, line[: at.start()]) and has_role(mapping, line[at.start() :]) for at in breaks)
+
+
+@lru_cache(maxsize=1024)
+def _possible_starts(layout: bytes) -> tuple[re.Match[str] | None, tuple[re.Match[str], ...]]:
+    """Find the start of a second record, and the further times and escaped line ends.
+
+    Args:
+        layout: a line with zeros for its digits. The expressions treat all digits alike, and a log has few layouts.
+    """
+    line = layout.decode(errors="surrogatepass")
+    times = list(islice(_TIME_OF_DAY.finditer(line), _MAX_TIMES))
+    joined = _JOINED_START.search(line, times[0].end() if times and not line.startswith(("{", "[{")) else 0)
+    return joined, (*times[1:], *islice(_LINE_END.finditer(line), _MAX_TIMES))
 
 
 def whole_id(node: str, line: str) -> str | None:

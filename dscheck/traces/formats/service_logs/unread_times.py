@@ -7,6 +7,7 @@ only their times reveal. So any clock counts here, whatever its layout and key.
 import re
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
+from functools import lru_cache
 from typing import Any
 
 from dscheck.traces.errors import shortened
@@ -45,7 +46,7 @@ def beside_time(logged: LogRecord, key: str) -> str:
     """Return unread text next to the time under a key that may change or replace it, or an empty string."""
     line = with_plain_spaces(logged.line)
     if key != TIME:
-        pair = re.search(rf"(?i)(?<![\w.-]){re.escape(key)} ?=(.*)", line)
+        pair = _text_after(key).search(line)
         before, after = "", pair[1].partition(str(logged[key]))[2] if pair else ""
     else:
         before, _, after = line.partition(logged.own_time) if logged.own_time else ("", "", line)
@@ -53,6 +54,11 @@ def beside_time(logged: LogRecord, key: str) -> str:
     if match is None and key == TIME and after.count(":") > 1:
         match = _LATER_CLOCK.search(after.partition(' {"')[0])
     return match[1] or match[2] if match else ""
+
+
+@lru_cache(maxsize=256)
+def _text_after(key: str) -> re.Pattern[str]:
+    return re.compile(rf"(?i)(?<![\w.-]){re.escape(key)} ?=(.*)")
 
 
 class UnreadTimes:
