@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import field
-from functools import partial
+from functools import lru_cache, partial
 from typing import Any
 
 from dscheck.record import mutable
@@ -249,13 +249,22 @@ def _at_dotted_keys(of: Any, names: list[str]) -> Any:
     return ABSENT
 
 
+def expanded(found: re.Match[str], written: str) -> str:
+    """Like `Match.expand`, which parses its template in every call, and so serves only those with other escapes."""
+    template = _format_string(written)
+    return found.expand(written) if "\\" in template else template.format("", *found.groups(""))
+
+
+@lru_cache(maxsize=1024)
+def _format_string(written: str) -> str:
+    return _GROUP.sub(r"{\1\2}", written.replace("{", "{{").replace("}", "}}"))
+
+
 def _substitution(written: str) -> Callable[[re.Match[str]], Any]:
     """Parse the value of a translation, which may use the groups of a match. `hex(…)` reads a hexadecimal number."""
-    # `Match.expand` parses its template in every call, so it serves only those with other escapes.
-    template = _GROUP.sub(r"{\1\2}", written.replace("{", "{{").replace("}", "}}"))
 
     def substituted(found: re.Match[str]) -> Any:
-        text = found.expand(written) if "\\" in template else template.format("", *found.groups(""))
+        text = expanded(found, written)
         number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
         return constant(text) if number is None else int(number[1], 16)
 

@@ -27,6 +27,7 @@ from dscheck.traces.formats.mapping.expressions import (
     MappingLine,
     Term,
     as_text,
+    expanded,
     expression,
     paths_in,
 )
@@ -239,7 +240,7 @@ class FieldMapping:
 
     def mentioned_in(self, text: str) -> list[str]:
         """Return the nodes that the `mentions` settings find in a message."""
-        return [match.expand(name) for pattern, name in self.mentions for match in pattern.finditer(text)]
+        return [expanded(match, name) for pattern, name in self.mentions for match in pattern.finditer(text)]
 
     def record(
         self, of: Mapping[str, Any], place: Place, *, of_texts: bool, defaults: dict[str, Any]
