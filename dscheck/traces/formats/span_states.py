@@ -8,7 +8,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import pairwise
+from itertools import chain, pairwise
 from typing import Any
 
 from dscheck.traces.errors import shortened
@@ -348,7 +348,7 @@ class SpanStates:
         """Report a record that may or may not hold its lock, unless it lies within the section of an ancestor."""
         sections = {(record.span.key, *use_of(record)): record.span for record in records}
         for record in unclear:
-            keys = (record.span.key, *_ancestors(record.span.key, parents))
+            keys = chain([record.span.key], _ancestors(record.span.key, parents))
             start, end = (time_of(record.span, moment) for moment in (record.first, record.last))
             outer = filter(None, (sections.get((key, *use_of(record))) for key in keys))
             if not any(span.start <= start and end <= end_of(span) for span in outer):
@@ -480,26 +480,55 @@ def _ancestors(key: str, parents: Mapping[str, str]) -> Iterator[str]:
         yield key
 
 
+def _outermost(
+    records: Iterable[Mention], candidates: Iterable[Mention], parents: Mapping[str, str]
+) -> dict[tuple[str, str, str], Mention]:
+    """Map the span, node and lock of each record to its outermost ancestor among the candidates of that node and lock.
+
+    One depth-first search serves all records, since a context that is passed on for ever makes one deep chain.
+    """
+    wanted: dict[str, set[tuple[str, str]]] = {}
+    offered: dict[str, dict[tuple[str, str], Mention]] = {}
+    children: dict[str, list[str]] = {}
+    for record in records:
+        wanted.setdefault(record.span.key, set()).add(use_of(record))
+    for record in candidates:
+        offered.setdefault(record.span.key, {})[use_of(record)] = record
+    for key, parent in parents.items():
+        children.setdefault(parent, []).append(key)
+    found = {}
+    above: dict[tuple[str, str], Mention] = {}  # in order of depth
+    stack = [(key, 0) for key in children if key not in parents]  # each with the size of `above` at its parent
+    while stack:
+        key, size = stack.pop()
+        while len(above) > size:
+            above.popitem()
+        found |= {(key, *use): above[use] for use in wanted.pop(key, ()) if use in above}
+        above |= {use: record for use, record in offered.get(key, {}).items() if use not in above}
+        stack += [(child, len(above)) for child in children.get(key, ())]
+    for key, uses in wanted.items():  # No root leads to a cycle of parents.
+        for ancestor in _ancestors(key, parents):
+            found |= {(key, *use): record for use, record in offered.get(ancestor, {}).items() if use in uses}
+    return found
+
+
 def _nested(entries: Sequence[Mention], sections: Sequence[Mention], parents: Mapping[str, str]) -> set[Moment]:
     """Return the acquires that are events of a section, or descend from a section or an acquire of their lock."""
-    outer = {(one.span.key, *use_of(one)) for one in (*sections, *entries) if one.first != one.last}
+    outer = _outermost(entries, (one for one in (*sections, *entries) if one.first != one.last), parents)
     own = {(one.first[0], *use_of(one)) for one in sections}
     return {
         entry.first
         for entry in entries
-        if (entry.first[0], *use_of(entry)) in own
-        or any((key, *use_of(entry)) in outer for key in _ancestors(entry.span.key, parents))
+        if (entry.first[0], *use_of(entry)) in own or (entry.span.key, *use_of(entry)) in outer
     }
 
 
 def _families(records: Sequence[Mention], parents: Mapping[str, str]) -> Iterable[list[Mention]]:
     """Group the spans by their outermost ancestor of the same node and lock, which comes first in its group."""
-    by_key = {(record.span.key, *use_of(record)): record for record in records}
+    roots = _outermost(records, records, parents)
     families: dict[Moment, list[Mention]] = {}
     for record in records:
-        root = record
-        for key in _ancestors(record.span.key, parents):
-            root = by_key.get((key, *use_of(record)), root)
+        root = roots.get((record.span.key, *use_of(record)), record)
         family = families.setdefault(root.first, [root])
         if root is not record:
             family.append(record)

@@ -169,7 +169,10 @@ def kind_of_span(written: Any, place: Place) -> str:
 
 
 def _field(of: Mapping[str, Any], names: tuple[str, ...]) -> Any:
-    return next((of[name] for name in names if of.get(name) is not None), None)
+    for name in names:
+        if (value := of.get(name)) is not None:
+            return value
+    return None
 
 
 def objects_in(of: Mapping[str, Any], place: Place, *names: str) -> list[dict[str, Any]]:
@@ -249,9 +252,8 @@ def trace_of_spans(
     read = tuple(spans)
     spans, repeated = _deduplicate(spans)
     states = SpanStates(spans)
-    if states.fields:
-        spans = _with_replicas_as_nodes(spans)
-        states = SpanStates(spans)
+    if states.fields and (renamed := _with_replicas_as_nodes(spans)) != spans:
+        spans, states = renamed, SpanStates(renamed)
     invalid = SkippedLines(file, permitted=options.unmatched == "skip")
     for problem in mapping_doubts(mapping):
         invalid.doubt(0, problem)
