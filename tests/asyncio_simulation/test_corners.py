@@ -226,7 +226,8 @@ async def listen_after_connect():
 async def unread_byte():
     """Yield the two ends of a connection, the second of which has paused with a byte to read."""
     accepted = asyncio.Queue()
-    async with await asyncio.start_server(lambda *end: accepted.put_nowait(end), "127.0.0.1", 0) as server:
+    # From Python 3.12 on, `async with` would wait for the connections that a test adds.
+    with closing(await asyncio.start_server(lambda *end: accepted.put_nowait(end), "127.0.0.1", 0)) as server:
         _, near = await asyncio.open_connection(*server.sockets[0].getsockname())
         reader, far = await accepted.get()
         near.write(b"0")

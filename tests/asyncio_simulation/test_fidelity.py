@@ -619,7 +619,7 @@ def poll_for_ever(sock):
         (copy.deepcopy, TypeError),
         (lambda _: socket.gethostbyname(None), TypeError),
         (lambda sock: sock.recv(0, flags=0), TypeError),
-        (lambda sock: sock.setblocking(None), TypeError),
+        (lambda sock: sock.setblocking(flag=False), TypeError),
         (lambda sock: sock.send(memoryview(b"abcd")[::2]), BufferError),
         (lambda sock: select.select([], [sock], [], timeout=0), TypeError),
         (lambda _: time.sleep(seconds=0), TypeError),
@@ -758,6 +758,7 @@ def test_a_pass_says_that_a_file_must_not_change_after_it_is_sent():
     assert "not simulated: changes to a file after sendfile()" in str(explore_node(lambda node: sent_file(), bound=0))
 
 
+@pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the loop's iterations depend on the version of Python")
 def test_a_released_schedule_with_a_sent_file_replays_exactly(tmp_path, monkeypatch):
     async def main(node):
         with socket.create_server(("127.0.0.1", 80)), tempfile.TemporaryFile() as file:
