@@ -548,7 +548,9 @@ class StreamSocket(Socket):
     def can_be_reset(self) -> bool:
         """Whether it is an end of a connection whose reset some open socket would notice."""
         peer = self._peer
-        return peer is not None and not (self._was_reset or peer._was_reset or (self._released and peer._released))
+        if peer is None or (self._table.early_timers and (self._was_reset or peer._was_reset)):
+            return False
+        return any(not (end._released or end._was_reset) for end in (self, peer))  # Data may precede a reset in flight.
 
     @property
     def _is_connected(self) -> bool:

@@ -128,6 +128,32 @@ def test_an_idle_connection_is_reset_while_its_node_waits_for_something_else():
     assert outcomes(system, reset=1) == {(False,), (True,)}
 
 
+@pytest.mark.parametrize("unread", [b"", b"greeting"])
+def test_a_reset_loses_the_last_write_however_the_sender_has_closed(unread):
+    def scenario(world):
+        sent, received = [], []
+
+        async def serve(reader, writer):
+            writer.write(unread)
+            with suppress(OSError):
+                received.append(await reader.read(1))
+
+        async def client(node):
+            with socket.socket() as sock, suppress(OSError):
+                sock.setblocking(False)
+                await asyncio.get_running_loop().sock_connect(sock, ("server", 80))
+                await asyncio.sleep(1)
+                sock.send(b"x")
+                sent.append(b"x")
+
+        world.node("server", lambda node: asyncio.start_server(serve, node.ip, 80))
+        world.node("client", client)
+        world.at_end(lambda: not sent or received == sent)
+
+    with pytest.raises(SimulationFailure, match="reset"):
+        assert_explored(scenario, reset=1, samples=0)
+
+
 def test_a_node_crashes_after_the_last_step_of_the_run():
     async def main(node):
         assert node.disk.get("count", 0) == 0
