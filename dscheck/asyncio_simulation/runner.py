@@ -150,7 +150,10 @@ class Runner:
         if run.passed and run.mixes_origins:
             # Distant origins also hide bugs: intervals that a test measures on two hosts can then never overlap.
             shared = self.run_with_shared_origin(run)
-            return replace(run, doubt=run.doubt or shared.doubt) if shared.passed else shared
+            if not shared.passed:
+                return shared
+            caveats, logged = run.caveats | shared.caveats, run.logged | shared.logged
+            return replace(run, doubt=run.doubt or shared.doubt, caveats=caveats, logged=logged)
         return run
 
     def run_with_shared_origin(self, run: Run) -> Run:

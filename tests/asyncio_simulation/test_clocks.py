@@ -2,6 +2,7 @@
 
 import asyncio
 import gc
+import logging
 import math
 import os
 import random
@@ -389,3 +390,24 @@ def test_many_timers_with_one_deadline_fire_in_one_iteration():
         assert calls == ["timer"] * 50 + ["next"] * 50
 
     explore_node(main, until=3 * DAY)
+
+
+def test_a_pass_names_what_only_the_repetition_with_one_origin_did():
+    def scenario(world):
+        starts = []
+
+        async def main(node):
+            starts.append(time.monotonic())
+            if starts.count(starts[0]) == 2:
+                await asyncio.to_thread(int)
+                try:
+                    int("")
+                except ValueError:
+                    logging.getLogger(__name__).exception("ignored")
+
+        world.node("a", main)
+        world.node("b", main)
+
+    text = str(assert_explored(scenario, samples=0))
+    assert "not simulated: thread switches" in text
+    assert "caught and logged: ValueError" in text
