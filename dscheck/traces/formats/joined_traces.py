@@ -169,7 +169,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
     ]
     events, assumed, overlap, numbered = _events(traces, several, wrapping, by_time=by_time, rotated=rotated)
-    notes = (*notes, *assumed)
+    notes = tuple(dict.fromkeys((*notes, *assumed)))
     unread["overlap"] = unread["overlap"] or overlap
     unread["edges"] = replace(unread["edges"], numbered=unread["edges"].numbered | numbered)
     header = replace(header, nodes=tuple(nodes))

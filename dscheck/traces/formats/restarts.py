@@ -7,8 +7,10 @@ Vector clocks that restart are ambiguous, so they are dropped in favour of the m
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.event import Place
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ABSENT, PackedEvents, kinds_of, times_of
+from dscheck.traces.formats.partial_numbers import order_by_evidence
 
 _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflow
 
@@ -45,6 +47,8 @@ def resolve_restarts(
     restarted, overlapping, falling, inverted, interrupted, repeating = [], [], [], [], [], []
     clocks_restart = False
     unrecorded: dict[str, Numbers] = {}
+    partly_numbered: dict[str, Place] = {}
+    rank = np.empty(len(seq), np.int64)
     for own in _runs(np.argsort(node, kind="stable"), node):
         if (name := names[node[own[0]]]) not in nodes:
             continue
@@ -65,21 +69,18 @@ def resolve_restarts(
         is_refuted = is_mixed and _is_against_times(own[timed[own]], seq, times, file)
         if is_refuted and has_numbers.all():
             is_refuted = not _is_against_times(own[timed[own] & is_recorded], seq, times, file)
-        if not (is_refuted or _has_duplicates(seq[own])):
-            if (rotated or is_mixed) and _falls_between_files(own, seq, file):
+        restarts = is_refuted or _has_duplicates(seq[own])
+        if not (restarts or is_mixed):
+            if rotated and _falls_between_files(own, seq, file):
                 inverted.append(name)
             continue
-        restarted.append(name)
-        if rotated and _has_duplicates(seq[own[has_numbers]]):
-            repeating.append(name)
         parts = _in_numbered_order(in_files, seq)
-        order = np.concatenate(parts)
-        if any((np.diff(seq[part]) < 0).any() for part in parts):
-            falling.append(name)
-        steps = _steps([seq[part] for part in parts], rotated=rotated)
         must_pair = not (by_time or rotated) and bool(of_operation[own].any())
-        has_times = timed[own].all() if must_pair else timed[own].any()
-        if (by_time or not rotated) and name not in wrapping and has_times:
+        uses_times = (by_time or not rotated) and name not in wrapping
+        order, steps = np.concatenate(parts), _steps([seq[part] for part in parts], rotated=rotated)
+        if not restarts:
+            order = own[np.argsort(seq[own])]
+        elif uses_times and (timed[own].all() if must_pair else timed[own].any()):
             starts = [
                 _start_times(filled, of_operation[part] & must_pair, invokes[part])
                 for part, filled in zip(parts, _filled_times(parts, times, timed), strict=True)
@@ -87,12 +88,38 @@ def resolve_restarts(
             ranks = np.argsort(np.concatenate(starts), kind="stable")
             if not (must_pair and _falls_between_files(order[ranks], times, file)):
                 order, steps = order[ranks], steps[ranks]
-        if must_pair and _falls_between_files(order[timed[order]], times, file):
+        if restarts and must_pair and _falls_between_files(order[timed[order]], times, file):
             overlapping.append(name)
+        if is_mixed:  # The order so far only decides what the evidence leaves open.
+            rank[order] = np.arange(len(order))
+            files = [rank[part] for part in parts]
+            logs = [np.concatenate(files)] if rotated and not by_time else files
+            is_recorded = is_recorded[np.searchsorted(own, order)]
+            if found := order_by_evidence(
+                seq[order], is_recorded, files, logs, times[order], timed[order] & uses_times
+            ):
+                if must_pair and (np.diff(found[0]) < 0).any():
+                    overlapping.append(name)
+                seq[order[found[0]]] = found[1]
+                partly_numbered[name] = events[int(unrecorded[name][0])].place
+                continue
+        if not restarts:
+            if _falls_between_files(own, seq, file):
+                inverted.append(name)
+            continue
+        restarted.append(name)
+        if rotated and _has_duplicates(seq[own[has_numbers]]):
+            repeating.append(name)
+        if any((np.diff(seq[part]) < 0).any() for part in parts):
+            falling.append(name)
         seq[order] = steps.cumsum()
     notes: tuple[str, ...] = ()
     if restarted and not rotated:
         notes = (f"Events of {_shown(restarted)} span several files, and are ordered by timestamp, or else by file.",)
+    if partly_numbered:
+        place = next(iter(partly_numbered.values()))
+        guess = "They are assumed to continue the count, and placed by timestamp, or else by file and default number."
+        notes += (f"Some events of {_shown(partly_numbered)} have no `seq`, as at {place}. {guess}",)
     if falling:
         notes = (f"`seq` of {_shown(falling)} falls within a file, which is assumed to be a restart.", *notes)
     if repeating:
@@ -168,7 +195,7 @@ def _falls_between_files(order: Numbers, times: Numbers, file: Numbers) -> bool:
 
 
 def _shown(nodes: Collection[str]) -> str:
-    names = sorted(nodes)
+    names = sorted(set(nodes))
     return ", ".join(names[:3]) + (", …" if len(names) > 3 else "")
 
 

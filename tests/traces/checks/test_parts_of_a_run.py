@@ -425,7 +425,8 @@ def test_a_missing_timestamp_does_not_keep_the_others_from_ordering_files(
         for at, term in enumerate((5, 5, later_term, later_term))
     ]
     leader = {"node": "b", "role": "leader", "term": 5, "ts": 0}
-    files = [read([lines[0] | {"seq": first_seq}, lines[1], leader], "old"), read(lines[2:], "new")]
+    header = HEADER | {"gaps": first_seq is not None}
+    files = [read([header, lines[0] | {"seq": first_seq}, lines[1], leader], "old"), read(lines[2:], "new")]
     for order in (files, files[::-1]):
         assert dscheck.verify(order, merge=True).exit_code() == exit_code
 
@@ -440,7 +441,7 @@ def test_a_file_without_timestamps_follows_the_previous_argument() -> None:
 
 def test_default_numbers_that_put_a_later_file_first_are_named() -> None:
     files = [read([{"node": "a", "seq": 2}], "x"), read([{"node": "a"}], "y")]
-    assert "assumed not to restart" in " ".join(dscheck.verify(files, merge=True).traces[0].notes)
+    assert "no `seq`, as at y:1" in " ".join(dscheck.verify(files, merge=True).traces[0].notes)
 
 
 @pytest.mark.parametrize(
@@ -532,3 +533,9 @@ def test_default_numbers_of_rotations_yield_to_timestamps(tmp_path: Path, term: 
     for name, lines in files.items():
         (tmp_path / name).write_text("".join(json.dumps(line) + "\n" for line in lines))
     assert dscheck.verify([tmp_path / name for name in files], merge=True).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(("time", "is_rejected"), [(1, False), (9, True)])
+def test_only_earlier_events_fill_the_numbers_that_a_file_skips(time: int, is_rejected: bool) -> None:
+    files = [read([{"node": "a", "seq": 2, "ts": 5}], "x"), read([{"node": "a", "ts": time}], "y")]
+    assert (dscheck.verify(files, merge=True).exit_code() == 1) == is_rejected

@@ -1,0 +1,115 @@
+"""Every way to spread a few events of one node over files, against the orders that the manual allows.
+
+The evidence is the order of lines and of rotations, `seq` and `ts`. It all comes from one true order, so it never
+conflicts. An order that contradicts it would accept some terms that fall in every order that it allows.
+"""
+
+import json
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import cache
+from itertools import combinations, pairwise, permutations, product
+
+import pytest
+
+import dscheck
+from dscheck.traces.causality.run_grouping import Runs
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import packed
+from dscheck.traces.formats.readers import read_source
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import source_of
+
+Events = tuple[int, ...]
+Logs = tuple[tuple[Events, ...], ...]  # in argument order, each with its oldest rotation first
+GUESS = "or else by file"
+
+
+def subsets(events: Events) -> list[Events]:
+    return [chosen for size in range(len(events) + 1) for chosen in combinations(events, size)]
+
+
+def divisions(events: Events) -> Iterator[Logs]:
+    if not events:
+        yield ()
+    for log in subsets(events)[1:]:
+        for cuts in subsets(tuple(range(1, len(log)))):
+            rotations = tuple(log[start:end] for start, end in pairwise((0, *cuts, len(log))))
+            for others in divisions(tuple(event for event in events if event not in log)):
+                yield (rotations, *others)
+
+
+@cache
+def file(name: str, header: str, lines: tuple[tuple[int, int | None, int | None], ...]) -> Trace:
+    records = [{"node": "a", "role": "leader", "term": term, "seq": seq, "ts": time} for term, seq, time in lines]
+    records += [{"node": name[0], "ts": 9}] if header else []  # An election needs a second node.
+    return read_source(source_of(header + "".join(json.dumps(one) + "\n" for one in records), name), "native")[0]
+
+
+def files(logs: Logs, terms: Sequence[int], seq: Events, timed: Events, **settings: object) -> list[Trace]:
+    header = json.dumps({"format": "dscheck-trace/1", **settings}) + "\n"
+    return [
+        file(
+            f"{name}.jsonl.{len(log) - 1 - age}".removesuffix(".0"),
+            "" if age else header,
+            tuple((terms[at], at + 1 if at in seq else None, at + 1 if at in timed else None) for at in rotation),
+        )
+        for name, log in zip("wxyz", logs, strict=False)
+        for age, rotation in enumerate(log)
+    ]
+
+
+def cases(events: Events, *, sort: bool) -> Iterator[tuple[Logs, Events, Events, list[Events]]]:
+    """Yield the files, the events that keep `seq`, those that keep `ts`, and the orders that these allow."""
+    for logs, seq, timed in product(divisions(events), subsets(events), [events] if sort else subsets(events)):
+        pairs = {pair for chain in (seq, timed, *(sum(log, ()) for log in logs)) for pair in pairwise(chain)}
+        orders = [one for one in permutations(events) if all(one.index(a) < one.index(b) for a, b in pairs)]
+        yield logs, seq, timed, orders
+
+
+def copies(trace: Trace) -> list[Trace]:
+    return [replace(trace, events=packed(trace.events).copied())]  # Joining consumes the events.
+
+
+def refuse(error: Exception) -> None:
+    raise error
+
+
+@pytest.mark.parametrize("sort", [False, True])
+@pytest.mark.parametrize("gaps", [False, True])
+@pytest.mark.parametrize(
+    "count", [2, pytest.param(3, marks=pytest.mark.second_tier), pytest.param(4, marks=pytest.mark.slow)]
+)
+def test_the_joined_order_is_allowed_and_a_guess_is_named(count: int, gaps: bool, sort: bool) -> None:
+    events = tuple(range(count))
+    wrong, silent = [], []
+    for logs, seq, timed, orders in cases(events, sort=sort):
+        sources = files(logs, events, seq, timed, gaps=gaps, sort="time" if sort else None)
+        (run,) = Runs(ReadOptions(merge=True), len(sources), refuse).of(sources, copies)
+        order = tuple(term for _, term in sorted((one.seq, one.term) for one in run.trace.events if one.node == "a"))
+        if order not in orders:
+            wrong.append((logs, seq, timed, order))
+        if len(orders) > 1 and not any(GUESS in note for note in run.trace.notes):
+            silent.append((logs, seq, timed))
+    assert (len(wrong), wrong[:5], len(silent), silent[:5]) == (0, [], 0, [])
+
+
+@pytest.mark.parametrize("sort", [False, True])
+@pytest.mark.parametrize("gaps", [False, True])
+@pytest.mark.parametrize(
+    "count", [pytest.param(2, marks=pytest.mark.second_tier), pytest.param(3, marks=pytest.mark.slow)]
+)
+def test_a_term_that_must_fall_is_never_accepted(count: int, gaps: bool, sort: bool) -> None:
+    events = tuple(range(count))
+    for (logs, seq, timed, orders), fall in product(cases(events, sort=sort), range(count)):
+        terms = [at + 1 for at in events]
+        terms[fall - 1 : fall + 1] = terms[fall - 1 : fall + 1][::-1]  # With 0, the term does not fall.
+        falls = [any(terms[a] > terms[b] for a, b in pairwise(order)) for order in orders]
+        sources = files(logs, terms, seq, timed, gaps=gaps, sort="time" if sort else None)
+        report = dscheck.verify(sources, merge=True, checks=["single-leader"])
+        case = logs, seq, timed, terms
+        if len(orders) == 1:
+            assert report.exit_code() == falls[0], case
+        elif report.exit_code() == 0:
+            assert not all(falls), case
+            assert any(GUESS in note for note in report.traces[0].notes), case
