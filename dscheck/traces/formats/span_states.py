@@ -496,7 +496,7 @@ def _outermost(
         offered.setdefault(record.span.key, {})[use_of(record)] = record
     for key, parent in parents.items():
         children.setdefault(parent, []).append(key)
-    found = {}
+    found: dict[tuple[str, str, str], Mention] = {}
     above: dict[tuple[str, str], Mention] = {}  # in order of depth
     stack = [(key, 0) for key in children if key not in parents]  # each with the size of `above` at its parent
     while stack:
