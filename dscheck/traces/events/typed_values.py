@@ -200,6 +200,8 @@ class TypedValues:
             case domains.Optional(inner):
                 some = _variant(recorded, "Some")
                 candidates = self.values(recorded if some is None else some[0], inner)
+                if candidates and self.report_partial and _variant(recorded, "None"):
+                    self.report_partial("a `None` that may be none or a value")
                 return None if candidates is None else (None, *candidates)
             case domains.Set(element):
                 return self._made(_items(recorded), element, frozenset)

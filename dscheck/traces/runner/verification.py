@@ -325,7 +325,7 @@ class _Verification:
                 *incomplete_event_notes(trace),
                 *tied_operation_notes(trace),
                 *unused_option_notes(trace, options, has_spec=has_spec),
-                *self._unused_model_notes(trace, spec, model),
+                *self._unused_model_notes(trace, file, spec, model),
                 *(() if model is None else self._loaded_specs().model_notes(model, trace, file)),
                 *dict.fromkeys(
                     note
@@ -371,13 +371,15 @@ class _Verification:
             return spec
         return resolve_spec_path(file, declared) if declared is not None and names_a_spec(declared) else None
 
-    def _unused_model_notes(self, trace: Trace, spec: str | None, model: str | None) -> Iterator[str]:
-        """Say that what the header names is not the model of the history, unless an option replaces it."""
+    def _unused_model_notes(self, trace: Trace, file: str, spec: str | None, model: str | None) -> Iterator[str]:
+        """Say that what the header names is not the model of the history, unless --model replaces it."""
         if self._options.model is not None or self._options.object is not None:
             return
-        if header_value(trace.header, "model") is not None:
+        if (declared := header_value(trace.header, "model")) is not None:
             if not self._uses_model:
                 yield "The header's `model` is not used by the selected checks."
+            elif model is not None and Path(model).resolve() != Path(resolve_spec_path(file, declared)).resolve():
+                yield f"--spec replaces the header's `model`, {declared}, which is not checked."
         elif self._uses_model and spec not in (None, model) and not self._checks_conformance:
             yield "The header's `spec` is not used: it does not model the operations, and --checks omits conformance."
 

@@ -801,3 +801,17 @@ def test_a_check_of_no_named_spec_is_said_to_configure_the_model(header, is_said
     calls = [("a", "tick", None, None)] * 2
     code, report = verified(tmp_path, TICKS, calls, {"check": "two", **header}, model="m.dsc")
     assert (code, "`check` is taken for one of the model" in report) == (0, is_said), report
+
+
+@pytest.mark.parametrize(("declared", "is_said"), [("register", True), ("other.dsc", True), ("m.dsc", False)])
+def test_a_spec_that_replaces_the_model_of_the_header_is_said_to(declared, is_said, tmp_path):
+    code, report = verified(tmp_path, TICKS, [("a", "tick", None, None)], {"model": declared}, spec="m.dsc")
+    assert (code, f"--spec replaces the header's `model`, {declared}" in report) == (0, is_said), report
+
+
+@pytest.mark.parametrize(("values", "is_said"), [("None | Read", True), ("Write | Read", False)])
+def test_a_variant_that_may_be_none_or_a_value_is_named(values, is_said, tmp_path):
+    text = f"protocol P\nenum Mode = {values}\nprocess O:\n    var x: Mode? = none\n"
+    text += "    action look(result in {x}): pass\n"
+    code, report = verified(tmp_path, text, [("a", "look", None, {"tag": "None"})], {}, model="m.dsc")
+    assert (code, "may be none or a value" in report) == (0, is_said), report
