@@ -39,6 +39,9 @@ class Unused(Enum):
     NOT_TRANSITIVE = "includes a write but not all that its writer had read, and is taken as recorded"
     MERGED = "has a merge that no write made, which is assumed to keep the versions that it includes"
     NOT_MERGED = "lacks a version that its node received, which is assumed not to be stored"
+    NOT_RETURNED = "lacks a sibling, and is assumed to be that of a writer, because `f` names no read"
+    NOT_FAILED = "is a failure that may be that of a recorded write, which is assumed to have happened"
+    NOT_LONE = "lacks what its node held, and is assumed to be a stale read, because it has a context"
     STALE = "lacks what its node held, and is assumed to be a stale read, because no version names that node"
 
 
@@ -58,6 +61,23 @@ def disagreements(call: Event, end: Event) -> Iterator[str]:
         yield "vv"
     if call.context is not None and end.context is not None and nonzero(call.context) != nonzero(end.context):
         yield "vv_context"
+
+
+def doubtful_failures(
+    events: Sequence[Event], failures: Sequence[int], invocations: Mapping[int, int], writes: Sequence[int]
+) -> Iterator[Event]:
+    """Yield the failures that may belong to one of some writes, although they are not its completion.
+
+    Such a write has no completion. It has the id of the failure or, if that has no invocation, is open at its node.
+    """
+    paired = {*invocations, *invocations.values()}
+    loose = [events[at] for at in writes if at not in paired and events[at].kind != "ok"] if failures else []
+    ids = {(write.node, write.op) for write in loose if write.op is not None}
+    waiting = {write.node for write in loose if write.kind == "invoke"}
+    for at in failures if loose else ():
+        failure = events[at]
+        if (failure.node, failure.op) in ids or (at not in invocations and failure.node in waiting):
+            yield failure
 
 
 def joined_ends(call: Event, end: Event) -> tuple[Event, Event]:

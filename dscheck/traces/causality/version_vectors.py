@@ -19,6 +19,7 @@ from dscheck.traces.causality.version_records import (
     Unused,
     context_of_dot,
     disagreements,
+    doubtful_failures,
     is_write,
     joined_ends,
     names_a_read,
@@ -117,6 +118,9 @@ def check_versions(
             tracker.learn(columns.events[index].node, versioned[send_of[index]])
         if index in versioned:
             tracker.find_writes(index, versioned[index])
+    failures = np.flatnonzero(kinds_of(columns.events, ("fail",))).tolist()
+    if doubtful := list(doubtful_failures(columns.events, failures, invocations, tracker.writes())):
+        unused[Unused.NOT_FAILED, "kind"] = doubtful
     tracker.assign_replicas()
     tracker.find_missing_writes(involved)
     for index in involved:
@@ -219,6 +223,10 @@ class _Versions:
                 self._new[index] = dict(sorted(kept.items())) | new
         self.learn(event.node, event)
 
+    def writes(self) -> list[int]:
+        """Return the indices of the writes, in ascending order."""
+        return sorted(self._is_write)
+
     def assign_replicas(self) -> None:
         """Let each write without a dot account for one new entry, by preference that of its node.
 
@@ -296,7 +304,7 @@ class _Versions:
             count, example = len(self._missing), f"{format_dot(dot)}{_of(event)} at {event.place}"
             clause = f"versions include {counted(count, 'missing write')} (such as {example})"
             yield "missing_writes", count, f"{clause}, and missing writes are assumed to have contexts that fit"
-        writes = map(self._events.__getitem__, sorted(self._is_write))
+        writes = map(self._events.__getitem__, self.writes())
         if ahead := [one for one in writes if one.dot and (one.version or {}).get(one.dot[0], 0) > one.dot[1]]:
             clause = f"`vv` exceeds the dot of {counted(len(ahead), 'write')}, first at {ahead[0].place}"
             read = ", whose earlier writes the writer had read" if any(one.context is None for one in ahead) else ""
@@ -306,7 +314,7 @@ class _Versions:
             clause = f"the new siblings of {counted(count, 'event')}, first at {place}, are not checked"
             yield "unexplained_siblings", count, f"{clause}, because the write or the send records no version"
         operations: dict[tuple[str, _Key, str], Event] = {}
-        for event in (self._events[index] for index in sorted(self._is_write)):
+        for event in (self._events[index] for index in self.writes()):
             first = (
                 event if event.op is None else operations.setdefault((event.node, frozen(event.key), event.op), event)
             )
@@ -336,7 +344,7 @@ class _Versions:
             if not self._is_known(key, version, known):
                 self._note(Unused.NOT_RECEIVED, field, event)
 
-    def _note_remainder(self, index: int, event: Event, key: _Key) -> None:
+    def _note_remainder(self, index: int, event: Event, key: _Key, stored: Sequence[Version]) -> None:
         """Note the fields of a checked event that say more than its version and its siblings."""
         send = self._events.get(self._send_of.get(index, -1))
         if send is not None and send.key is not None and frozen(send.key) != key:
@@ -355,6 +363,8 @@ class _Versions:
             vector, context = Version(event.version), Version(event.context)
             if not (at_most(vector, context) or (at_most(context, vector) and not returns_context(event))):
                 self._note(Unused.OTHER_CONTEXT, "vv_context", event)
+            elif index not in self._is_write and not all(at_most(entry, context) for entry in stored):
+                self._note(Unused.NOT_RETURNED, "vv_context", event)
         vectors = [("vv", event.version), ("vv_context", event.context)]
         vectors += [("siblings", entry) for entry in event.siblings or () if isinstance(entry, Mapping)]
         if index in self._is_write and event.dot is not None and event.context is None:
@@ -442,9 +452,11 @@ class _Versions:
             seen[:] = [(entry, event) for entry in stored]
             self._learn_contexts(event.node, key, stored, event)
         elif version is not None:
-            is_lone = event.dot is None and not write and not self._has_context[index]
-            if is_lone and (fault := self._lone_vector_fault(event, key, version)) is not None:
-                return fault
+            if event.dot is None and not write and (fault := self._lone_vector_fault(event, key, version)):
+                if not self._has_context[index]:
+                    return fault
+                if not names_a_read(event.function):
+                    self._note(Unused.NOT_LONE, "vv", event)
             parts = [self._as_written(key, entry) for entry, _ in seen] if names_a_read(event.function) else []
             if self._summarises(version, parts, key):
                 self._merges[event.node, key, nonzero(version.vector)] = HeldVersions(event, (version,))
@@ -455,7 +467,7 @@ class _Versions:
         is_echo = sent is not None and sent.event.version == event.version
         own = [*filter(None, [version])] if event.siblings is None else []
         self._hold(event, key, [*stored, *own, Version({} if is_echo else event.version or {})])
-        self._note_remainder(index, event, key)
+        self._note_remainder(index, event, key, stored)
         return None
 
     def _hold(self, event: Event, key: _Key, versions: Iterable[Version]) -> None:

@@ -98,6 +98,22 @@ RULED = {
     ),
 }
 NAMED = {
+    "`vv_context` of 1 event, first at records:4, lacks a sibling": [
+        stores(A1, B1) | {"f": "fetch", "vv": BOTH, "vv_context": {"a": 1}}
+    ],
+    "lacks what its node held, and is assumed to be a stale read, because it has a context": [
+        put("c", C1),
+        {"node": "c", "vv": {}, "vv_context": {}},
+    ],
+    "`kind` of 1 event, first at records:6, is a failure": [
+        put("c", kind="invoke", op="1"),
+        put("c", C1, op="1"),
+        put("c", kind="fail", op="1"),
+    ],
+    "`kind` of 2 events, first at records:6, is a failure": [
+        *(put("c", ("c", number), kind="invoke", op=str(number)) for number in (1, 2)),
+        *[put("c", kind="fail")] * 2,
+    ],
     "`siblings` of 1 event, first at records:6, has a merge": [
         stores(B1),
         SEND | {"dot": A1},
