@@ -130,7 +130,9 @@ class Scheduler:
         node = next((node for node in awake if node is self._cluster.current), awake[0])
         options: Options = {("run", node.host.name): partial(self._turn, node)}
         options |= self._deliveries([packet for packet in packets if packet.target is node.host])
-        has_rival = bool(packets) or len(awake) > 1
+        others = [other for other in self._cluster.running.values() if other is not node]
+        can_crash_other = not self._cluster.early_timers and bool(self._crashes(*others))
+        has_rival = bool(packets) or len(awake) > 1 or can_crash_other
         if has_rival or self._limits.pause:
             options["pause", node.host.name] = partial(self._pause, node, self._limits.pause)
         if has_rival and self._limits.pause and not self._cluster.early_timers:
@@ -155,10 +157,12 @@ class Scheduler:
         if first.kind == "tcp" and len(first.data) > 1 and self._budget["split"]:
             options["split", first.name] = partial(self._split, first)
         options |= self._resets(first.lane)
+        # A cut can prolong another one of the same host.
+        cut_end = self._network.now + (0 if self._cluster.early_timers else self._limits.cut_for)
         for host in (first.source, first.target):
             node = self._cluster.running[host.name]
             options |= self._crashes(node)
-            if self._budget["cut"] and host.cut_until <= self._network.now:
+            if self._budget["cut"] and (host.cut_until <= self._network.now or host.cut_until < cut_end):
                 options["cut", host.name] = partial(self._cut, node)
         return options
 

@@ -154,6 +154,55 @@ def test_a_reset_loses_the_last_write_however_the_sender_has_closed(unread):
         assert_explored(scenario, reset=1, samples=0)
 
 
+@pytest.mark.parametrize("pause", [0, 1])
+@pytest.mark.second_tier
+def test_an_idle_node_crashes_between_two_steps_of_another(pause):
+    def scenario(world):
+        starts = []
+
+        async def idle(node):
+            starts.append(time.time())
+
+        async def busy(node):
+            await asyncio.sleep(5)
+            await asyncio.sleep(0)
+            before = (len(starts), time.time())
+            await asyncio.sleep(0)
+            assert len(starts) == before[0] or time.time() > before[1]
+
+        world.node("idle", idle, restart=True)
+        world.node("busy", busy)
+
+    with pytest.raises(SimulationFailure, match="crash idle"):
+        assert_explored(scenario, crash=1, pause=pause, bound=2, samples=0)
+
+
+@pytest.mark.second_tier
+def test_a_cut_begins_during_another_cut_of_the_same_node():
+    def scenario(world):
+        sockets, arrived = [], []
+
+        async def main(node):
+            sock = socket.socket(type=socket.SOCK_DGRAM)
+            sock.setblocking(False)
+            sock.bind(("", 9))
+            sockets.append(sock)
+            for number, seconds in enumerate((1, 2, 2, 1.5) if node.name == "hub" else ()):
+                await asyncio.sleep(seconds)
+                for peer in "ab":
+                    sock.sendto(bytes([number]), (peer, 9))
+            await asyncio.sleep(10)
+            with suppress(BlockingIOError):
+                arrived.append(sock.recv(1)[0])
+
+        for name in ("hub", "a", "b"):
+            world.node(name, main)
+        world.at_end(lambda: arrived != [3, 3])  # The hub is isolated from 1 s to 6 s.
+
+    with pytest.raises(SimulationFailure, match="cut hub"):
+        assert_explored(scenario, cut=2, cut_for=3, bound=2, samples=0)
+
+
 def test_a_node_crashes_after_the_last_step_of_the_run():
     async def main(node):
         assert node.disk.get("count", 0) == 0
