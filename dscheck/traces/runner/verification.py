@@ -372,16 +372,16 @@ class _Verification:
         return resolve_spec_path(file, declared) if declared is not None and names_a_spec(declared) else None
 
     def _unused_model_notes(self, trace: Trace, file: str, spec: str | None, model: str | None) -> Iterator[str]:
-        """Say that what the header names is not the model of the history, unless --model replaces it."""
-        if self._options.model is not None or self._options.object is not None:
+        """Say that the header's `spec` or `model` is not checked. An explicit --model needs no note on `model`."""
+        if spec is not None and not self._checks_conformance and not (model and _is_same_file(spec, model)):
+            yield "The header's `spec` is not used: it is not the model of a history, and --checks omits conformance."
+        declared = header_value(trace.header, "model")
+        if declared is None or self._options.model is not None or self._options.object is not None:
             return
-        if (declared := header_value(trace.header, "model")) is not None:
-            if not self._uses_model:
-                yield "The header's `model` is not used by the selected checks."
-            elif model is not None and Path(model).resolve() != Path(resolve_spec_path(file, declared)).resolve():
-                yield f"--spec replaces the header's `model`, {declared}, which is not checked."
-        elif self._uses_model and spec not in (None, model) and not self._checks_conformance:
-            yield "The header's `spec` is not used: it does not model the operations, and --checks omits conformance."
+        if not self._uses_model:
+            yield "The header's `model` is not used by the selected checks."
+        elif model is not None and not _is_same_file(model, resolve_spec_path(file, declared)):
+            yield f"--spec replaces the header's `model`, {declared}, which is not checked."
 
     def _findings(
         self, trace: Trace, lines: Trace, file: str, spec: str | None, model: str | None
@@ -460,6 +460,12 @@ class _Verification:
             message = self._report_internal_error(error, trace.name)
             finding = TraceFinding(name, TraceOutcome.UNKNOWN, message, kind="fault")
         return replace(finding, seconds=perf_counter() - start_time)
+
+
+def _is_same_file(one: str, other: str) -> bool:
+    with suppress(OSError, ValueError):  # A header may name a missing file, or an invalid path.
+        return Path(one).samefile(other)
+    return Path(one) == Path(other)
 
 
 def _to_join(trace: Trace) -> Trace:

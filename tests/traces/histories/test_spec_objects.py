@@ -809,6 +809,25 @@ def test_a_spec_that_replaces_the_model_of_the_header_is_said_to(declared, is_sa
     assert (code, f"--spec replaces the header's `model`, {declared}" in report) == (0, is_said), report
 
 
+@pytest.mark.parametrize(
+    ("header", "options", "is_said"),
+    [
+        ({}, {"checks": "session-guarantees"}, True),
+        ({"model": "register"}, {"checks": "linearizability"}, True),
+        ({}, {"checks": "linearizability", "model": "register"}, True),
+        ({}, {"checks": "linearizability"}, False),
+        ({}, {"checks": "linearizability", "model": "./m.dsc"}, False),
+        ({}, {"model": "register"}, False),
+    ],
+)
+def test_a_spec_of_the_header_that_the_selected_checks_skip_is_named(header, options, is_said, tmp_path):
+    text = "protocol P\nprocess O:\n    var x: 0..1 = 0\n    action write(to in 0..1): x = to\n"
+    text += "    action read(result in {x}): pass\n"
+    calls = [("a", "write", 1, None), ("a", "read", None, 1)]
+    _, report = verified(tmp_path, text, calls, {"spec": "m.dsc", **header}, **options)
+    assert ("The header's `spec` is not used" in report) == is_said, report
+
+
 @pytest.mark.parametrize(("values", "is_said"), [("None | Read", True), ("Write | Read", False)])
 def test_a_variant_that_may_be_none_or_a_value_is_named(values, is_said, tmp_path):
     text = f"protocol P\nenum Mode = {values}\nprocess O:\n    var x: Mode? = none\n"
