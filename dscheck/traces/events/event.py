@@ -263,7 +263,7 @@ class Trace:
         spellings: for each noun and value that was read, its first text and location, to compare with other files.
         claims: the lines that announce a leader in a file without roles, and their words.
         execution_of: the input that the API read it from, if that holds several executions; otherwise empty.
-        overlap: a sentence if the operations of a node are in several files, whose timestamps overlap.
+        overlap: a sentence if the files of a node have timestamps that conflict with its operations or its `seq`.
         edges: the beginning and the end of its file.
         unit_doubt: a sentence and a remedy if times may have been read in the wrong unit, so must not be compared.
         declared_nodes: the `nodes` of a native header, whose order also applies to the other files of the run.

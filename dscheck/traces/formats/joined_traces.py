@@ -168,7 +168,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         for older, newer in pairwise(traces)
         if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
     ]
-    events, assumed, overlap, numbered = _events(traces, several, wrapping, by_time=by_time, rotated=rotated)
+    events, assumed, overlap, numbered = _events(traces, several, wrapping, header, rotated=rotated)
     notes = tuple(dict.fromkeys((*notes, *assumed)))
     unread["overlap"] = unread["overlap"] or overlap
     unread["edges"] = replace(unread["edges"], numbered=unread["edges"].numbered | numbered)
@@ -266,13 +266,14 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
 
 
 def _events(
-    traces: list[Trace], several: Collection[str], wrapping: Collection[str], *, by_time: bool, rotated: bool
+    traces: list[Trace], several: Collection[str], wrapping: Collection[str], header: TraceHeader, *, rotated: bool
 ) -> tuple[Sequence[Event], tuple[str, ...], str, dict[str, list[int]]]:
     """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
 
     Returns:
         The events, and what `resolve_restarts` returns for the nodes that are in `several` files.
     """
+    by_time = header_value(header, "sort") == "time"
     timed = by_time or not any(
         rotated or kinds_of(trace.events, _CALLS).any() or not marks_of(trace.events, "time").all() for trace in traces
     )
@@ -282,7 +283,7 @@ def _events(
     events = packed(traces.pop(0).events)
     while traces:
         events.absorb(packed(traces.pop(0).events))
-    resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated)
+    resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated, gaps=header.gaps)
     notes, overlap, defaults = resolve(events, sizes, numbered, several, wrapping) if several else ((), "", {})
     if timed:
         events.arrange(np.argsort(np.concatenate(latest), kind="stable"))

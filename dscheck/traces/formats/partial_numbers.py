@@ -4,7 +4,7 @@ A default number says nothing about other files. The events are therefore sorted
 what is recorded: the order of each log, the sequence numbers and the timestamps.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 from heapq import heappop, heappush
 from itertools import pairwise
@@ -15,7 +15,14 @@ _MAX_SEQ = 1 << 62  # Counting on from a larger number could overflow.
 
 
 def order_by_evidence(
-    seq: Numbers, is_recorded: Marks, files: Sequence[Numbers], logs: Sequence[Numbers], times: Numbers, timed: Marks
+    seq: Numbers,
+    is_recorded: Marks,
+    files: Sequence[Numbers],
+    logs: Sequence[Numbers],
+    times: Numbers,
+    timed: Marks,
+    *,
+    fills: bool,
 ) -> tuple[Numbers, Numbers] | None:
     """Return the positions of the events in order, and their new numbers. None if the evidence conflicts.
 
@@ -29,6 +36,7 @@ def order_by_evidence(
         logs: the positions in each log, which may consist of several files, in order.
         times: the timestamps.
         timed: the events whose timestamps order the logs.
+        fills: use the choice to put events without a number where numbers are skipped.
     """
     is_known = is_recorded.copy()
     for file in files:
@@ -52,7 +60,8 @@ def order_by_evidence(
     for at, rank in zip(np.flatnonzero(timed).tolist(), ranks.tolist(), strict=True):
         graph.add(at, -1 - rank)  # Negative vertices separate the timestamps.
         graph.add(-2 - rank, at)
-    if (order := _lowest_first(graph)) is None:
+    skips = dict(zip(known.tolist(), (np.diff(seq[known], prepend=0) - 1).tolist(), strict=True)) if fills else {}
+    if (order := _lowest_first(graph, skips)) is None:
         return None
     steps = np.ones(len(order), np.int64)
     at_known = np.flatnonzero(is_known[order])
@@ -60,17 +69,29 @@ def order_by_evidence(
     return order, steps.cumsum()
 
 
-def _lowest_first(graph: TopologicalSorter[int]) -> Numbers | None:
-    """Return the least topological order, without the negative vertices. None if the graph has a cycle."""
+def _lowest_first(graph: TopologicalSorter[int], skips: Mapping[int, int]) -> Numbers | None:
+    """Return the least topological order, without the negative vertices. None if the graph has a cycle.
+
+    The vertices in `skips` form a chain. If possible, that many others come between each and its predecessor.
+    """
     try:
         graph.prepare()
     except CycleError:
         return None
     ready: list[int] = []
     order = []
+    waiting, filled = None, 0
     while graph.is_active():
         for vertex in graph.get_ready():
-            heappush(ready, vertex)
-        order.append(heappop(ready))
+            if vertex in skips:
+                waiting = vertex
+            else:
+                heappush(ready, vertex)
+        if waiting is not None and (not ready or filled >= skips[waiting]):
+            order.append(waiting)
+            waiting, filled = None, 0
+        else:
+            order.append(heappop(ready))
+            filled += order[-1] >= 0
         graph.done(order[-1])
     return np.array([vertex for vertex in order if vertex >= 0])

@@ -4,7 +4,9 @@ Its sequence numbers order its events unless they restart. Then they order each 
 Vector clocks that restart are ambiguous, so they are dropped in favour of the messages.
 """
 
+from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from functools import partial
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Place
@@ -24,6 +26,7 @@ def resolve_restarts(
     *,
     by_time: bool,
     rotated: bool,
+    gaps: bool,
 ) -> tuple[tuple[str, ...], str, dict[str, list[int]]]:
     """Renumber the events of the nodes whose sequence numbers restart, and drop vector clocks that restart.
 
@@ -35,9 +38,10 @@ def resolve_restarts(
         wrapping: those of them whose timestamps may start again in another file, and so do not order the files.
         by_time: the user asked to sort by timestamp.
         rotated: the files are the rotations of one log, oldest first.
+        gaps: events may be missing, so a file that begins above 1 need not continue another.
 
     Returns:
-        Notes, a sentence if timestamps contradict the order that the operations of a node were given, and the new
+        Notes, a sentence if timestamps contradict the order that the events of a node were given, and the new
         entries of `FileEdges.numbered` for these nodes.
     """
     names, node = events.nodes()
@@ -77,7 +81,12 @@ def resolve_restarts(
         parts = _in_numbered_order(in_files, seq)
         must_pair = not (by_time or rotated) and bool(of_operation[own].any())
         uses_times = (by_time or not rotated) and name not in wrapping
-        order, steps = np.concatenate(parts), _steps([seq[part] for part in parts], rotated=rotated)
+        counts = [_counted_back(seq[part], is_recorded[np.searchsorted(own, part)]) for part in parts]
+        must_continue = not (gaps or rotated)
+        if must_continue:
+            chosen = _continuations_in_turn(counts)
+            parts, counts = [parts[at] for at in chosen], [counts[at] for at in chosen]
+        order, steps = np.concatenate(parts), _steps(counts, rotated=rotated)
         if not restarts:
             order = own[np.argsort(seq[own])]
         elif uses_times and (timed[own].all() if must_pair else timed[own].any()):
@@ -90,14 +99,25 @@ def resolve_restarts(
                 order, steps = order[ranks], steps[ranks]
         if restarts and must_pair and _falls_between_files(order[timed[order]], times, file):
             overlapping.append(name)
+        rank[order] = np.arange(len(order))
+        files = [rank[part] for part in parts]
+        is_recorded = is_recorded[np.searchsorted(own, order)]
+        is_led_to = _led_to_by_defaults(seq[order], is_recorded)
+        steps = np.where(is_led_to, np.minimum(steps, 1), steps) if restarts else steps
+        is_complete = restarts and not gaps and bool((steps == 1).all())
+        is_early = is_complete and must_continue and _continues_later_file(files, counts, is_led_to)
         if is_mixed:  # The order so far only decides what the evidence leaves open.
-            rank[order] = np.arange(len(order))
-            files = [rank[part] for part in parts]
             logs = [np.concatenate(files)] if rotated and not by_time else files
-            is_recorded = is_recorded[np.searchsorted(own, order)]
-            if found := order_by_evidence(
-                seq[order], is_recorded, files, logs, times[order], timed[order] & uses_times
-            ):
+            sort = partial(
+                order_by_evidence, seq[order], is_recorded, files, logs, times[order], timed[order] & uses_times
+            )
+            found = sort(fills=False)
+            if found and not gaps and found[1][-1] > len(order):  # Prefer a reading that skips no number.
+                if (filled_in := sort(fills=True)) and filled_in[1][-1] == len(order):
+                    found = filled_in
+                elif is_complete:
+                    found = None
+            if found:
                 if must_pair and (np.diff(found[0]) < 0).any():
                     overlapping.append(name)
                 seq[order[found[0]]] = found[1]
@@ -108,6 +128,8 @@ def resolve_restarts(
                 inverted.append(name)
             continue
         restarted.append(name)
+        if is_early:
+            overlapping.append(name)
         if rotated and _has_duplicates(seq[own[has_numbers]]):
             repeating.append(name)
         if any((np.diff(seq[part]) < 0).any() for part in parts):
@@ -148,6 +170,53 @@ def _in_numbered_order(parts: Sequence[Numbers], seq: Numbers) -> list[Numbers]:
         restarts = _has_duplicates(seq[np.concatenate([*ordered, part]) if continues else part])
         ordered.append(part if restarts else part[np.argsort(seq[part])])
     return ordered
+
+
+def _counted_back(numbers: Numbers, is_recorded: Marks) -> Numbers:
+    """Return the numbers of a file, of which the leading default ones lead up to the first that is recorded."""
+    first = int(is_recorded.argmax())
+    return np.concatenate([numbers[:first] + max(0, int(numbers[first]) - first - 1), numbers[first:]])
+
+
+def _led_to_by_defaults(numbers: Numbers, is_recorded: Marks) -> Marks:
+    """Mark each stretch of default numbers, and the recorded one that ends it, if it is long enough to reach that."""
+    at = np.flatnonzero(is_recorded)
+    sizes, rises = np.diff(at, prepend=-1), np.diff(numbers[at], prepend=0)
+    marks = np.repeat((sizes > 1) & (sizes >= np.where(rises > 0, rises, numbers[at])), sizes)
+    return np.append(marks, np.zeros(len(numbers) - len(marks), bool))
+
+
+def _continuations_in_turn(files: Sequence[Numbers]) -> list[int]:
+    """Return the positions of files in their order, except that each waits for one whose numbers it continues."""
+    ends = {int(numbers[-1]) for numbers in files}
+    open_ends: Counter[int] = Counter()
+    waiting: dict[int, list[int]] = {}
+    order = []
+    for at, numbers in enumerate(files):
+        if (previous := int(numbers[0]) - 1) in ends and not open_ends[previous]:
+            waiting.setdefault(previous, []).append(at)
+            continue
+        open_ends[previous] -= previous in ends
+        order.append(at)
+        while waiting.get(end := int(files[order[-1]][-1])):
+            order.append(waiting[end].pop(0))
+        open_ends[end] += 1
+    return order + sorted(at for left in waiting.values() for at in left)
+
+
+def _continues_later_file(ranks: Sequence[Numbers], files: Sequence[Numbers], is_led_to: Marks) -> bool:
+    """Return whether, by the ranks of the events, a file begins before any that it can continue has ended."""
+    edges = []
+    for rank, numbers in zip(ranks, files, strict=True):
+        edges.append((rank[-1], 1, int(numbers[-1])))
+        if numbers[0] > 1 and not is_led_to[rank[0]]:
+            edges.append((rank[0], -1, int(numbers[0]) - 1))
+    open_ends: Counter[int] = Counter()
+    for _, change, number in sorted(edges):
+        open_ends[number] += change
+        if open_ends[number] < 0:
+            return True
+    return False
 
 
 def _steps(files: Sequence[Numbers], *, rotated: bool) -> Numbers:

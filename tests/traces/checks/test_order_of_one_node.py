@@ -113,3 +113,27 @@ def test_a_term_that_must_fall_is_never_accepted(count: int, gaps: bool, sort: b
         elif report.exit_code() == 0:
             assert not all(falls), case
             assert any(GUESS in note for note in report.traces[0].notes), case
+
+
+@pytest.mark.parametrize(
+    ("layout", "exit_code"),
+    [
+        ("2@-:1 | -@-:1 -@-:1 | -@-:1", 0),
+        ("3@-:3 | 1@-:1 | -@-:2", 0),
+        ("1@1:1 | 3@2:3 | -@2:2", 0),
+        ("-@3:3 3@4:4 | 1@5:5 2@6:6 | -@2:2", 0),
+        ("2@-:2 | 1@-:1 | 1@-:3", 0),
+        ("2@-:1 | 1@-:2 | 1@-:3", 1),
+        ("2@1:1 | 1@2:2 | 1@3:3", 3),
+        ("-@1:1 4@2:1 | 1@3:1", 1),
+    ],
+)
+def test_a_file_follows_the_events_whose_count_it_continues(layout: str, exit_code: int) -> None:
+    """A layout lists the events of each file as `seq@ts:term`."""
+    sources = []
+    for name, text in zip("xyz", layout.split("|"), strict=False):
+        as_json = text.translate(str.maketrans({"@": ",", ":": ",", "-": "null"}))
+        events = [json.loads(f"[{one}]") for one in as_json.split()]
+        header = '{"format": "dscheck-trace/1"}\n'
+        sources.append(file(name, header, tuple((term, seq, time) for seq, time, term in events)))
+    assert dscheck.verify(sources, merge=True).exit_code() == exit_code

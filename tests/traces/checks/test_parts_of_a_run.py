@@ -535,7 +535,8 @@ def test_default_numbers_of_rotations_yield_to_timestamps(tmp_path: Path, term: 
     assert dscheck.verify([tmp_path / name for name in files], merge=True).exit_code() == exit_code
 
 
-@pytest.mark.parametrize(("time", "is_rejected"), [(1, False), (9, True)])
-def test_only_earlier_events_fill_the_numbers_that_a_file_skips(time: int, is_rejected: bool) -> None:
-    files = [read([{"node": "a", "seq": 2, "ts": 5}], "x"), read([{"node": "a", "ts": time}], "y")]
-    assert (dscheck.verify(files, merge=True).exit_code() == 1) == is_rejected
+@pytest.mark.parametrize(("seq", "time", "exit_code"), [(2, 1, 0), (2, 9, 3), (3, 1, 1), (3, 9, 1)])
+def test_only_earlier_events_fill_the_numbers_that_a_file_skips(seq: int, time: int, exit_code: int) -> None:
+    first = [{"node": "a", "seq": seq, "ts": 5, "role": "leader", "term": 1}, {"node": "b", "ts": 1}]
+    files = [read(first, "x"), read([{"node": "a", "ts": time}], "y")]
+    assert dscheck.verify(files, merge=True).exit_code() == exit_code
