@@ -47,7 +47,7 @@ class _Worker:
 
     Attributes:
         task: what it executes when it is next resumed.
-        packet: resumes it, while it is suspended.
+        packet: resumes it from the latest suspension of its job.
         lock: what it waits for, while it is suspended; None if it sleeps.
     """
 
@@ -283,7 +283,7 @@ class Jobs:
             return
         caveats.add("thread switches inside an executor job, except while it sleeps or finds a lock taken")
         worker = job.worker = job.worker or self._pool_worker(pool, job)
-        worker.task = partial(self._execute, pool, job)
+        worker.task, worker.packet = partial(self._execute, pool, job), None
         worker.resume()
 
     def _new_worker(self, name: str, job: _Job) -> _Worker:
@@ -325,6 +325,8 @@ class Jobs:
     def _report(self, pool: _Pool, job: _Job, result: object, error: BaseException | None) -> None:
         finish = partial(self._finish, job.future, result, error)
         self._retire(pool, job)
+        if job.worker is not None and job.worker.packet is not None:  # Waiting does not use up the delay.
+            job.latest = job.worker.packet.latest
         now = self._table.network.now
         verbs = ("deliver", "delay", "postpone") if job.latest > now else ("deliver", "delay")
         if (verb := self._choose(job, "the result of", *verbs)) != "deliver":
@@ -357,7 +359,8 @@ class Jobs:
         while pool.backlog and pool.backlog[0].future.cancelled() and pool.backlog[0].is_cancellation_known:
             self._retire(pool, pool.backlog.popleft())
         if pool.backlog:
-            self._send(partial(self._take_over, pool, pool.backlog.popleft()))
+            job = pool.backlog.popleft()
+            job.latest = self._send(partial(self._take_over, pool, job)).latest
         else:
             pool.running -= 1
 

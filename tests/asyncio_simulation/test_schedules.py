@@ -2,6 +2,7 @@
 
 import asyncio
 import socket
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -281,3 +282,27 @@ def test_an_iteration_does_not_visit_the_tasks_that_wait(monkeypatch):
 
     assert_explored(lambda world: world.node("a", main), bound=0, samples=0)
     assert len(visits) < 50 * 50
+
+
+@pytest.mark.parametrize("waits_for", ["nothing", "a sleep", "a lock", "a thread"])
+def test_the_result_of_a_job_is_delayed_after_it_has_waited(waits_for):
+    ages = set()
+
+    async def main(_):
+        def job():
+            if waits_for == "a sleep":
+                time.sleep(1)
+            with lock:
+                return time.time()
+
+        loop, pool, lock = asyncio.get_running_loop(), ThreadPoolExecutor(1), threading.Lock()
+        if waits_for == "a lock":
+            lock.acquire()
+            loop.call_later(1, lock.release)
+        if waits_for == "a thread":
+            loop.run_in_executor(pool, time.sleep, 1)
+        read_at = await loop.run_in_executor(pool, job)
+        ages.add(round(time.time() - read_at, 3))
+
+    assert_explored(lambda world: world.node("a", main), delay=0.3, samples=0)
+    assert ages == {0, 0.3}
