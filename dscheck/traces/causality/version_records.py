@@ -4,16 +4,17 @@ A write is one dot, one vector and one context, each at either end. A delivery i
 that says anything else is not covered by the rules, and an acceptance names it with one of the reasons in `Unused`.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from enum import Enum
-from itertools import compress
+from itertools import compress, product
 
 from dscheck.traces.causality.versions import Version, at_most
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.events.recorded_values import frozen
+from dscheck.wording import counted
 
 VERSION_FIELDS = ("version", "dot", "context", "siblings")
 WRITES = frozenset(
@@ -41,8 +42,14 @@ class Unused(Enum):
     NOT_MERGED = "lacks a version that its node received, which is assumed not to be stored"
     NOT_RETURNED = "lacks a sibling, and is assumed to be that of a writer, because `f` names no read"
     NOT_FAILED = "is a failure that may be that of a recorded write, which is assumed to have happened"
+    FIRST_COPY = "has copies with different versions, and the first possible one is assumed to have arrived"
     NOT_LONE = "lacks what its node held, and is assumed to be a stale read, because it has a context"
     STALE = "lacks what its node held, and is assumed to be a stale read, because no version names that node"
+
+    def assumption(self, field: str, events: Sequence[Event]) -> tuple[str, int, str]:
+        """Return a name, the number of events and a clause about their field."""
+        clause = f"`{field}` of {counted(len(events), 'event')}, first at {events[0].place}, {self.value}"
+        return f"{field}_{self.name.lower()}", len(events), clause
 
 
 def disagreements(call: Event, end: Event) -> Iterator[str]:
@@ -52,6 +59,9 @@ def disagreements(call: Event, end: Event) -> Iterator[str]:
     if call.function and end.function and names_a_write(call.function) != names_a_write(end.function):
         yield "f"
     if not any(is_write(one, {}) for one in joined_ends(call, end)):
+        stored = (Version(one) if isinstance(one, Mapping) else Version({}, one) for one in call.siblings or ())
+        if end.context is not None and not all(at_most(one, Version(end.context)) for one in stored):
+            yield "vv_context"
         return
     if call.dot and end.dot and call.dot != end.dot:
         yield "dot"
@@ -68,16 +78,42 @@ def doubtful_failures(
 ) -> Iterator[Event]:
     """Yield the failures that may belong to one of some writes, although they are not its completion.
 
-    Such a write has no completion. It has the id of the failure or, if that has no invocation, is open at its node.
+    At the node of the failure, such a write has no completion, and has the same id or is open while the failure has no
+    invocation. Elsewhere it has the same key, and either the same version or no completion. A failure without an
+    invocation may also belong to a write of its version at its own node.
     """
+    if not failures:
+        return
     paired = {*invocations, *invocations.values()}
-    loose = [events[at] for at in writes if at not in paired and events[at].kind != "ok"] if failures else []
-    ids = {(write.node, write.op) for write in loose if write.op is not None}
-    waiting = {write.node for write in loose if write.kind == "invoke"}
-    for at in failures if loose else ():
+    ids, waiting = set(), set()
+    writers: dict[tuple[Hashable, Hashable], set[str]] = {}  # by key and version; None stands for any
+    for at in writes:
+        write = events[at]
+        is_loose = at not in paired and write.kind != "ok"
+        if is_loose and write.op is not None:
+            ids.add((write.node, write.op))
+        if is_loose and write.kind == "invoke":
+            waiting.add(write.node)
+        for name in product((frozen(write.key), None), (*_version_names(write), *[None] * is_loose)):
+            writers.setdefault(name, set()).add(write.node)
+    for at in failures:
         failure = events[at]
-        if (failure.node, failure.op) in ids or (at not in invocations and failure.node in waiting):
+        call, end = joined_ends(events[invocations.get(at, at)], failure)
+        names = [] if names_a_read(end.function) else [*_version_names(call), *_version_names(end)] or [None]
+        is_lone = at not in invocations
+        is_recorded = any(
+            node != failure.node or (is_lone and name is not None)
+            for name in names
+            for node in writers.get((frozen(end.key), name), ())
+        )
+        if is_recorded or (failure.node, failure.op) in ids or (is_lone and failure.node in waiting):
             yield failure
+
+
+def _version_names(event: Event) -> list[Hashable]:
+    """Return the dot of an event and the vectors that stand for its version."""
+    whole = {**read_before(event, event.dot), event.dot[0]: event.dot[1]} if event.dot else {}
+    return [name for name in (event.dot, nonzero(whole), nonzero(event.version or {})) if name]
 
 
 def joined_ends(call: Event, end: Event) -> tuple[Event, Event]:

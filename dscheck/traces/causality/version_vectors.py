@@ -321,8 +321,7 @@ class _Versions:
             if first is not event and not (first.kind in OPERATION_KINDS and event.kind in OPERATION_KINDS):
                 self._note(Unused.SAME_OP, "op", event)
         for (why, field), events in self._unused.items():
-            clause = f"`{field}` of {counted(len(events), 'event')}, first at {events[0].place}, {why.value}"
-            yield f"{field}_{why.name.lower()}", len(events), clause
+            yield why.assumption(field, events)
 
     def _note(self, why: Unused, field: str, event: Event) -> None:
         events = self._unused.setdefault((why, field), [])

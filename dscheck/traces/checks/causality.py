@@ -38,7 +38,7 @@ from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fau
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
-from dscheck.traces.causality.version_records import VERSION_FIELDS, unknown_functions
+from dscheck.traces.causality.version_records import VERSION_FIELDS, Unused, unknown_functions
 from dscheck.traces.causality.version_vectors import UNRECORDED, VersionResult, check_versions
 from dscheck.traces.causality.versions import UNKNOWN_SIBLING
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
@@ -285,10 +285,14 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
         return VersionResult(None, 0)
     columns, matching = columns_of(trace), matching_of(trace)
     copies, alike = {}, {}
+    differ: dict[int, bool] = {}  # by the identity of the candidates, which many deliveries may share
     for got, sends in matching.candidates.items():
+        if id(sends) not in differ:
+            first = _payload(trace.events[sends[0]])
+            differ[id(sends)] = any(_payload(trace.events[send]) != first for send in sends[1:])
         if matching.ambiguous[got] is not None:
             copies[got] = arrived[got] if got in arrived else possible_sends(trace).by_times(got, assumed=False)[0]
-        elif all(_payload(trace.events[send]) == _payload(trace.events[sends[0]]) for send in sends[1:]):
+        elif not differ[id(sends)]:
             alike[got] = sends[0]  # It does not matter whose arrived.
     edges = matching.send_of.followed_by(SendOf.of(copies | alike))
     certain = certain_order(trace)
@@ -296,6 +300,8 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
     before = partial(_before, trace, SendOf.of(copies), invocations)
     checked = partial(check_versions, columns, edges, invocations=invocations, gaps=trace.header.gaps)
     result = checked(before(certain))
+    if guessed := [trace.events[got] for got in sorted(copies) if differ[id(matching.candidates[got])]]:
+        result = result._replace(assumptions=(*result.assumptions, Unused.FIRST_COPY.assumption("msg", guessed)))
     fault = result.fault
     if fault is not None and fault.kind == UNKNOWN_SIBLING and None in matching.ambiguous.values():
         store = next(event for event in trace.events if event.place == fault.core[0].place)

@@ -98,6 +98,30 @@ RULED = {
     ),
 }
 NAMED = {
+    "`msg` of 2 events, first at records:7, has copies with different versions": [
+        SEND | {"dot": A1},
+        put("a", ("a", 2)),
+        SEND | {"dot": ("a", 2)},
+        *[DELIVERY] * 2,
+        stores(A1),
+    ],
+    "`kind` of 1 event, first at records:7, is a failure": [
+        put("p", kind="invoke", op="1"),
+        put("c", C1, op="1"),
+        stores(C1),
+        put("p", kind="fail", op="1"),
+    ],
+    "`kind` of 1 event, first at records:4, is a failure": [put("a", A1, kind="fail")],
+    "`kind` of 1 event, first at records:8, is a failure": [
+        put("p", C1, kind="invoke"),
+        *operation({"dot": C1}, {}),
+        stores(C1),
+        put("p", kind="fail"),
+    ],
+    "`kind` of 1 event, first at records:5, is a failure": [put("c", C1), put("p", kind="fail", vv={"c": 1})],
+    "records:5, differs between the two ends": operation(
+        {"f": "get", "siblings": [A1, B1]}, {"f": "get", "vv_context": {"a": 1}}
+    ),
     "`vv_context` of 1 event, first at records:4, lacks a sibling": [
         stores(A1, B1) | {"f": "fetch", "vv": BOTH, "vv_context": {"a": 1}}
     ],
@@ -206,6 +230,21 @@ def test_a_write_that_began_early_hides_no_later_one(header, is_invoked):
     ]
     result = dscheck.verify([{"format": "dscheck-trace/1", **header}, *events], checks="causality").traces[0]
     assert result.outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    "events",
+    [
+        [SEND | {"dot": A1}, SEND | {"dot": A1}, DELIVERY],
+        [*operation({"dot": C1}, {"kind": "fail"}), *operation({"dot": C1}, {})],
+        operation({"f": "get"}, {"f": "get", "kind": "fail"}),
+        operation({"key": "other"}, {"key": "other", "kind": "fail"}),
+    ],
+    ids=["equal copies", "a retry", "a failed read", "another key"],
+)
+def test_a_copy_or_a_failure_without_doubt_is_no_assumption(events):
+    (finding,) = result_of([*CONCURRENT, *events], gaps=False).findings
+    assert (finding.outcome, finding.data) == ("accepted", {})
 
 
 def test_a_node_that_only_siblings_name_is_a_replica():
