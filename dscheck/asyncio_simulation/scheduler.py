@@ -130,9 +130,9 @@ class Scheduler:
         node = next((node for node in awake if node is self._cluster.current), awake[0])
         options: Options = {("run", node.host.name): partial(self._turn, node)}
         options |= self._deliveries([packet for packet in packets if packet.target is node.host])
-        others = [other for other in self._cluster.running.values() if other is not node]
-        can_crash_other = not self._cluster.early_timers and bool(self._crashes(*others))
-        has_rival = bool(packets) or len(awake) > 1 or can_crash_other
+        has_rival = bool(packets) or len(awake) > 1
+        if not (has_rival or self._cluster.early_timers):  # A fault that needs all loops to stop is a rival too.
+            has_rival = bool(self._idle_faults().keys() - self._crashes(node).keys())
         if has_rival or self._limits.pause:
             options["pause", node.host.name] = partial(self._pause, node, self._limits.pause)
         if has_rival and self._limits.pause and not self._cluster.early_timers:
@@ -176,7 +176,8 @@ class Scheduler:
 
     def _idle_faults(self) -> Options:
         nodes = self._cluster.running.values()
-        return self._crashes(*nodes) | self._resets(*(sock for node in nodes for sock in node.table.sockets.values()))
+        sockets = [sock for node in nodes for sock in node.table.sockets.values()] if self._budget["reset"] else []
+        return self._crashes(*nodes) | self._resets(*sockets)
 
     def _resets(self, *ends: object) -> Options:
         if not self._budget["reset"]:

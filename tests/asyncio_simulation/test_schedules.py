@@ -178,6 +178,30 @@ def test_an_idle_node_crashes_between_two_steps_of_another(pause):
         assert_explored(scenario, crash=1, pause=pause, bound=2, samples=0)
 
 
+@pytest.mark.parametrize("pause", [0, 1])
+@pytest.mark.second_tier
+def test_a_reset_comes_just_before_the_timer_that_ends_an_idle_period(pause):
+    def scenario(world):
+        async def main(node):
+            with socket.socket() as listener, socket.socket() as sock, suppress(OSError):
+                listener.bind(("", 80))
+                listener.listen()
+                sock.setblocking(False)
+                loop = asyncio.get_running_loop()
+                await loop.sock_connect(sock, (node.ip, 80))
+                _peer = listener.accept()
+                ends, start = [], time.time()
+                loop.add_reader(sock, lambda: (ends.append(time.time() - start), loop.remove_reader(sock)))
+                await asyncio.sleep(10)
+                loop.remove_reader(sock)
+                assert ends != [10]
+
+        world.node("a", main)
+
+    with pytest.raises(SimulationFailure, match="reset a>a"):
+        assert_explored(scenario, reset=1, pause=pause, bound=2, samples=0)
+
+
 @pytest.mark.second_tier
 def test_a_cut_begins_during_another_cut_of_the_same_node():
     def scenario(world):
