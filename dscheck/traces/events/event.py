@@ -227,6 +227,7 @@ class FileEdges:
         node_key: the source of the node in a service log.
         constants: if that is the file name, the keys that could name a node but have only one value.
         numbered: for each node that records `seq`, the default numbers of its events that do not.
+        shifts: for each node that a join has renumbered, how much that added to its last recorded `seq`.
     """
 
     first_line: str = ""
@@ -238,6 +239,7 @@ class FileEdges:
     node_key: str = ""
     constants: Mapping[str, Any] = field(default_factory=dict)
     numbered: Mapping[str, Sequence[int]] = field(default_factory=dict)
+    shifts: Mapping[str, int] = field(default_factory=dict)
 
 
 @record

@@ -17,7 +17,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.record import record
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import ORDERS, Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import ORDERS, Event, FileEdges, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.events.unread_text import UnreadText
@@ -168,10 +168,10 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         for older, newer in pairwise(traces)
         if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
     ]
-    events, assumed, overlap, numbered = _events(traces, several, wrapping, header, rotated=rotated)
+    events, assumed, overlap, new = _events(traces, several, wrapping, header, rotated=rotated)
     notes = tuple(dict.fromkeys((*notes, *assumed)))
     unread["overlap"] = unread["overlap"] or overlap
-    unread["edges"] = replace(unread["edges"], numbered=unread["edges"].numbered | numbered)
+    unread["edges"] = replace(unread["edges"], numbered=unread["edges"].numbered | new.numbered, shifts=new.shifts)
     header = replace(header, nodes=tuple(nodes))
     whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)
     if continued and has_falling_times(whole):
@@ -267,7 +267,7 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
 
 def _events(
     traces: list[Trace], several: Collection[str], wrapping: Collection[str], header: TraceHeader, *, rotated: bool
-) -> tuple[Sequence[Event], tuple[str, ...], str, dict[str, list[int]]]:
+) -> tuple[Sequence[Event], tuple[str, ...], str, FileEdges]:
     """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
 
     Returns:
@@ -279,15 +279,15 @@ def _events(
     )
     latest = [np.maximum.accumulate(times_of(trace.events)) for trace in traces] if timed else []
     sizes = [len(trace.events) for trace in traces]
-    numbered = [trace.edges.numbered for trace in traces]
+    edges = [trace.edges for trace in traces]
     events = packed(traces.pop(0).events)
     while traces:
         events.absorb(packed(traces.pop(0).events))
     resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated, gaps=header.gaps)
-    notes, overlap, defaults = resolve(events, sizes, numbered, several, wrapping) if several else ((), "", {})
+    notes, overlap, new = resolve(events, sizes, edges, several, wrapping) if several else ((), "", FileEdges())
     if timed:
         events.arrange(np.argsort(np.concatenate(latest), kind="stable"))
-    return events, notes, overlap, defaults
+    return events, notes, overlap, new
 
 
 def _header(parts: Sequence[Part]) -> TraceHeader:

@@ -5,11 +5,11 @@ Vector clocks that restart are ambiguous, so they are dropped in favour of the m
 """
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from functools import partial
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import Place
+from dscheck.traces.events.event import FileEdges, Place
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ABSENT, PackedEvents, kinds_of, times_of
 from dscheck.traces.formats.partial_numbers import order_by_evidence
@@ -20,20 +20,20 @@ _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflo
 def resolve_restarts(
     events: PackedEvents,
     sizes: Sequence[int],
-    numbered: Sequence[Mapping[str, Sequence[int]]],
+    edges: Sequence[FileEdges],
     nodes: Collection[str],
     wrapping: Collection[str],
     *,
     by_time: bool,
     rotated: bool,
     gaps: bool,
-) -> tuple[tuple[str, ...], str, dict[str, list[int]]]:
+) -> tuple[tuple[str, ...], str, FileEdges]:
     """Renumber the events of the nodes whose sequence numbers restart, and drop vector clocks that restart.
 
     Args:
         events: the concatenated files.
         sizes: the number of events in each file.
-        numbered: `FileEdges.numbered` of each file.
+        edges: those of each file.
         nodes: those that appear in several files.
         wrapping: those of them whose timestamps may start again in another file, and so do not order the files.
         by_time: the user asked to sort by timestamp.
@@ -42,7 +42,7 @@ def resolve_restarts(
 
     Returns:
         Notes, a sentence if timestamps contradict the order that the events of a node were given, and the new
-        entries of `FileEdges.numbered` for these nodes.
+        entries of `numbered` and `shifts` for these nodes.
     """
     names, node = events.nodes()
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
@@ -51,6 +51,7 @@ def resolve_restarts(
     restarted, overlapping, falling, inverted, interrupted, repeating = [], [], [], [], [], []
     clocks_restart = False
     unrecorded: dict[str, Numbers] = {}
+    recorded: dict[str, tuple[Numbers, Numbers]] = {}  # positions, and their numbers so far
     partly_numbered: dict[str, Place] = {}
     rank = np.empty(len(seq), np.int64)
     for own in _runs(np.argsort(node, kind="stable"), node):
@@ -63,17 +64,21 @@ def resolve_restarts(
         lacks_id = invokes[calls] & (events.codes("op")[calls] <= 0)
         if rotated and (lacks_id[:-1] & lacks_id[1:] & (np.diff(file[calls]) != 0)).any():
             interrupted.append(name)
-        has_numbers = np.array([name in of_file for of_file in numbered])[file[own]]
-        is_default = [np.isin(seq[part], numbered[file[part[0]]].get(name, ())) for part in in_files]
+        has_numbers = np.array([name in of_file.numbered for of_file in edges])[file[own]]
+        is_default = [np.isin(seq[part], edges[file[part[0]]].numbered.get(name, ())) for part in in_files]
         is_recorded = has_numbers & ~np.concatenate(is_default)
         if has_numbers.any():
             unrecorded[name] = own[~is_recorded]
+        if is_recorded.any():
+            recorded[name] = own[is_recorded], seq[own[is_recorded]]
+        # Numbers that joining the rotations has changed say nothing about other files.
+        shifts = [edges[file[part[0]]].shifts.get(name, 0) for part in in_files]
         # Timestamps say more about the order of files than default numbers do.
-        is_mixed = is_recorded.any() and not is_recorded.all()
+        is_mixed = is_recorded.any() and not is_recorded.all() and not any(shifts)
         is_refuted = is_mixed and _is_against_times(own[timed[own]], seq, times, file)
         if is_refuted and has_numbers.all():
             is_refuted = not _is_against_times(own[timed[own] & is_recorded], seq, times, file)
-        restarts = is_refuted or _has_duplicates(seq[own])
+        restarts = is_refuted or any(shifts) or _has_duplicates(seq[own])
         if not (restarts or is_mixed):
             if rotated and _falls_between_files(own, seq, file):
                 inverted.append(name)
@@ -82,11 +87,13 @@ def resolve_restarts(
         must_pair = not (by_time or rotated) and bool(of_operation[own].any())
         uses_times = (by_time or not rotated) and name not in wrapping
         counts = [_counted_back(seq[part], is_recorded[np.searchsorted(own, part)]) for part in parts]
+        ends = [int(numbers[-1]) - shift for numbers, shift in zip(counts, shifts, strict=True)]
         must_continue = not (gaps or rotated)
         if must_continue:
-            chosen = _continuations_in_turn(counts)
+            chosen = _continuations_in_turn(counts, ends)
             parts, counts = [parts[at] for at in chosen], [counts[at] for at in chosen]
-        order, steps = np.concatenate(parts), _steps(counts, rotated=rotated)
+            ends, shifts = [ends[at] for at in chosen], [shifts[at] for at in chosen]
+        order, steps = np.concatenate(parts), _steps(counts, ends, rotated=rotated)
         if not restarts:
             order = own[np.argsort(seq[own])]
         elif uses_times and (timed[own].all() if must_pair else timed[own].any()):
@@ -102,10 +109,13 @@ def resolve_restarts(
         rank[order] = np.arange(len(order))
         files = [rank[part] for part in parts]
         is_recorded = is_recorded[np.searchsorted(own, order)]
-        is_led_to = _led_to_by_defaults(seq[order], is_recorded)
+        resumed = seq[order]
+        for ranks, shift in zip(files, shifts, strict=True):
+            resumed[ranks[is_recorded[ranks]][-1:]] -= shift
+        is_led_to = _led_to_by_defaults(seq[order], resumed, is_recorded)
         steps = np.where(is_led_to, np.minimum(steps, 1), steps) if restarts else steps
         is_complete = restarts and not gaps and bool((steps == 1).all())
-        is_early = is_complete and must_continue and _continues_later_file(files, counts, is_led_to)
+        is_early = is_complete and must_continue and _continues_later_file(files, counts, ends, is_led_to)
         if is_mixed:  # The order so far only decides what the evidence leaves open.
             logs = [np.concatenate(files)] if rotated and not by_time else files
             sort = partial(
@@ -154,7 +164,9 @@ def resolve_restarts(
         events.forget_clocks()
         notes = (*notes, "Vector clocks restart in another file and are ignored; messages determine the order.")
     overlap = f"The files of {_shown(overlapping)} cannot be ordered by timestamp." if overlapping else ""
-    return notes, overlap, {name: seq[positions].tolist() for name, positions in unrecorded.items()}
+    numbered = {name: seq[positions].tolist() for name, positions in unrecorded.items()}
+    added = {name: int((seq[at] - before)[seq[at].argmax()]) for name, (at, before) in recorded.items()}
+    return notes, overlap, FileEdges(numbered=numbered, shifts=added)
 
 
 def _runs(positions: Numbers, column: Numbers) -> list[Numbers]:
@@ -178,17 +190,20 @@ def _counted_back(numbers: Numbers, is_recorded: Marks) -> Numbers:
     return np.concatenate([numbers[:first] + max(0, int(numbers[first]) - first - 1), numbers[first:]])
 
 
-def _led_to_by_defaults(numbers: Numbers, is_recorded: Marks) -> Marks:
-    """Mark each stretch of default numbers, and the recorded one that ends it, if it is long enough to reach that."""
+def _led_to_by_defaults(numbers: Numbers, resumed: Numbers, is_recorded: Marks) -> Marks:
+    """Mark each stretch of default numbers, and the recorded one that ends it, if it is long enough to reach that.
+
+    After each event, the count goes on from its number in `resumed`.
+    """
     at = np.flatnonzero(is_recorded)
-    sizes, rises = np.diff(at, prepend=-1), np.diff(numbers[at], prepend=0)
+    sizes, rises = np.diff(at, prepend=-1), numbers[at] - np.append(0, resumed[at])[:-1]
     marks = np.repeat((sizes > 1) & (sizes >= np.where(rises > 0, rises, numbers[at])), sizes)
     return np.append(marks, np.zeros(len(numbers) - len(marks), bool))
 
 
-def _continuations_in_turn(files: Sequence[Numbers]) -> list[int]:
+def _continuations_in_turn(files: Sequence[Numbers], lasts: Sequence[int]) -> list[int]:
     """Return the positions of files in their order, except that each waits for one whose numbers it continues."""
-    ends = {int(numbers[-1]) for numbers in files}
+    ends = set(lasts)
     open_ends: Counter[int] = Counter()
     waiting: dict[int, list[int]] = {}
     order = []
@@ -198,17 +213,19 @@ def _continuations_in_turn(files: Sequence[Numbers]) -> list[int]:
             continue
         open_ends[previous] -= previous in ends
         order.append(at)
-        while waiting.get(end := int(files[order[-1]][-1])):
+        while waiting.get(end := lasts[order[-1]]):
             order.append(waiting[end].pop(0))
         open_ends[end] += 1
     return order + sorted(at for left in waiting.values() for at in left)
 
 
-def _continues_later_file(ranks: Sequence[Numbers], files: Sequence[Numbers], is_led_to: Marks) -> bool:
+def _continues_later_file(
+    ranks: Sequence[Numbers], files: Sequence[Numbers], lasts: Sequence[int], is_led_to: Marks
+) -> bool:
     """Return whether, by the ranks of the events, a file begins before any that it can continue has ended."""
     edges = []
-    for rank, numbers in zip(ranks, files, strict=True):
-        edges.append((rank[-1], 1, int(numbers[-1])))
+    for rank, numbers, last in zip(ranks, files, lasts, strict=True):
+        edges.append((rank[-1], 1, last))
         if numbers[0] > 1 and not is_led_to[rank[0]]:
             edges.append((rank[0], -1, int(numbers[0]) - 1))
     open_ends: Counter[int] = Counter()
@@ -219,12 +236,12 @@ def _continues_later_file(ranks: Sequence[Numbers], files: Sequence[Numbers], is
     return False
 
 
-def _steps(files: Sequence[Numbers], *, rotated: bool) -> Numbers:
+def _steps(files: Sequence[Numbers], lasts: Sequence[int], *, rotated: bool) -> Numbers:
     """Return how far each number of some files advances, so that skipped and repeated ones stay visible.
 
     A file either restarts, or continues from the end of a file that no other continues: if `rotated`, the previous.
     """
-    ends = [numbers[-1] for numbers in files]
+    ends = list(lasts)
     advances: list[Numbers] = []
     for at, numbers in enumerate(files):
         previous = max((end for end in (ends[:at][-1:] if rotated else ends) if end < numbers[0]), default=0)

@@ -129,11 +129,36 @@ def test_a_term_that_must_fall_is_never_accepted(count: int, gaps: bool, sort: b
     ],
 )
 def test_a_file_follows_the_events_whose_count_it_continues(layout: str, exit_code: int) -> None:
-    """A layout lists the events of each file as `seq@ts:term`."""
+    assert dscheck.verify(laid_out(layout), merge=True).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(
+    ("layout", "settings", "exit_code"),
+    [
+        ("1@1:1 / 1@5:2 | 3@3:3", {"gaps": True}, 1),
+        ("1@1:1 / 1@5:2 | 3@3:3", {"gaps": True, "sort": "time"}, 1),
+        ("1@1:1 / 1@2:2 | 3@3:3", {}, 1),
+        ("1@1:1 / 1@2:2 | -@3:3 4@4:3", {}, 1),
+        ("-@1:1 -@2:1 / 1@3:2 | 4@4:3", {}, 1),
+        ("1@1:1 / 1@2:2 | 2@3:3", {}, 0),
+        ("1@1:1 / 1@2:2 | -@3:3 3@4:3", {}, 0),
+        ("2@-:3 | 1@-:1 / 1@-:2", {}, 0),
+    ],
+)
+def test_another_file_continues_the_recorded_count_of_a_rotated_log(
+    layout: str, settings: dict[str, object], exit_code: int
+) -> None:
+    assert dscheck.verify(laid_out(layout, **settings), merge=True).exit_code() == exit_code
+
+
+def laid_out(layout: str, **settings: object) -> list[Trace]:
+    """Return logs, separated by `|`, of rotations, separated by `/`, of events as `seq@ts:term`."""
     sources = []
-    for name, text in zip("xyz", layout.split("|"), strict=False):
-        as_json = text.translate(str.maketrans({"@": ",", ":": ",", "-": "null"}))
-        events = [json.loads(f"[{one}]") for one in as_json.split()]
-        header = '{"format": "dscheck-trace/1"}\n'
-        sources.append(file(name, header, tuple((term, seq, time) for seq, time, term in events)))
-    assert dscheck.verify(sources, merge=True).exit_code() == exit_code
+    for name, log in zip("xyz", layout.split("|"), strict=False):
+        rotations = log.translate(str.maketrans({"@": ",", ":": ",", "-": "null"})).split("/")
+        for age, text in enumerate(rotations):
+            events = [json.loads(f"[{one}]") for one in text.split()]
+            header = "" if age else json.dumps({"format": "dscheck-trace/1", **settings}) + "\n"
+            path = f"{name}.jsonl.{len(rotations) - 1 - age}".removesuffix(".0")
+            sources.append(file(path, header, tuple((term, seq, time) for seq, time, term in events)))
+    return sources
