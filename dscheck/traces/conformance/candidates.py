@@ -13,7 +13,6 @@ from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, Rule, System
 from dscheck.record import record
 from dscheck.traces.conformance.constraints import EventConstraint, MessagePattern, RecordedStep
-from dscheck.traces.conformance.name_matching import argument_names
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import process_set
 
@@ -120,7 +119,7 @@ def argument_readings(matcher: StepMatcher, event: EventConstraint) -> Iterator[
     """Say how each argument is read that may denote both a value of the named step and another one of its message."""
     for at in sorted(event.rules or ()) if event.event.arguments else ():
         rule = matcher.system.rules[at]
-        own = argument_names(rule)
+        own = matcher.arguments[at]
         for name in event.event.arguments if own else ():
             if event.event.kind == "send":
                 is_both = name.isdecimal() or (name in own and _is_other_field(matcher, rule, name))

@@ -141,6 +141,14 @@ class EventColumns:
         return Place(self.file, self.first_line + offset)
 
 
+@record
+class _Names:
+    """The fields without a column that some event has, and the keys of `Event.other`."""
+
+    fields: frozenset[str]
+    in_other: frozenset[str]
+
+
 class _Numbering(dict[Any, int]):
     """Assigns consecutive numbers, starting at 0, to keys in the order of their first lookup."""
 
@@ -263,7 +271,7 @@ class PackedEvents(Sequence[Event]):
         self._counts = array("q")
         self._first_count = array("q")
         self._more: dict[int, dict[str, Any]] = {}
-        self._named: tuple[object, int, frozenset[str]] = (None, 0, frozenset())  # the cache of `_names_in_more`
+        self._named: tuple[object, int, _Names] | None = None  # the cache of `_names_in_more`
         self._unread = unread
         self.variable_names: set[str] = set()
         self._set_aside: dict[int, dict[str, Any]] | None = {}  # the unread fields; None once any was dropped
@@ -579,7 +587,8 @@ class PackedEvents(Sequence[Event]):
         """Return a mask of the events that have one of the names in `other`."""
         wanted = frozenset(names)
         mask = np.zeros(len(self), bool)
-        mask[[at for at, more in self._more.items() if not wanted.isdisjoint(more.get("other", ()))]] = True
+        if not wanted.isdisjoint(self._names_in_more().in_other):
+            mask[[at for at, more in self._more.items() if not wanted.isdisjoint(more.get("other", ()))]] = True
         return mask
 
     def lines(self) -> Numbers:
@@ -604,14 +613,16 @@ class PackedEvents(Sequence[Event]):
             mask: Marks = self._spread([row[at] is not None for row in self._shared.known], bool)
             return mask
         mask = np.zeros(len(self), bool)
-        if attribute in self._names_in_more():
+        if attribute in self._names_in_more().fields:
             mask[[at for at, more in self._more.items() if attribute in more]] = True
         return mask
 
-    def _names_in_more(self) -> frozenset[str]:
-        """Return the fields without a column that some event has. `_more` changes in place only on an append."""
-        if self._named[0] is not self._more or self._named[1] != len(self):
-            self._named = (self._more, len(self), frozenset[str]().union(*self._more.values()))
+    def _names_in_more(self) -> _Names:
+        """Return the names that occur in `_more`, which changes in place only on an append."""
+        if self._named is None or self._named[0] is not self._more or self._named[1] != len(self):
+            fields = frozenset[str]().union(*self._more.values())
+            in_other = frozenset[str]().union(*[more["other"] for more in self._more.values() if "other" in more])
+            self._named = (self._more, len(self), _Names(fields, in_other))
         return self._named[2]
 
     def kinds(self) -> tuple[tuple[str, ...], Numbers]:
