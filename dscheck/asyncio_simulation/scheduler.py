@@ -159,7 +159,9 @@ class Scheduler:
         options |= self._resets(first.lane)
         # A cut can prolong another one of the same host.
         cut_end = self._network.now + (0 if self._cluster.early_timers else self._limits.cut_for)
-        for host in (first.source, first.target):
+        # A held packet cannot be postponed again to let another one come first.
+        due = packets if first.held and not self._cluster.early_timers else [first]
+        for host in (end for packet in due for end in (packet.source, packet.target)):
             node = self._cluster.running[host.name]
             options |= self._crashes(node)
             if self._budget["cut"] and (host.cut_until <= self._network.now or host.cut_until < cut_end):

@@ -12,7 +12,7 @@ from itertools import permutations
 import pytest
 
 from dscheck import SimulationFailure, assert_explored
-from dscheck.asyncio_simulation import event_loop
+from dscheck.asyncio_simulation import event_loop, search
 
 
 def two_nodes(world, seen):
@@ -330,3 +330,43 @@ def test_the_result_of_a_job_is_delayed_after_it_has_waited(waits_for):
 
     assert_explored(lambda world: world.node("a", main), delay=0.3, samples=0)
     assert ages == {0, 0.3}
+
+
+def cut_while_a_job_is_late(world):
+    woken, received = [], []
+
+    def job():
+        time.sleep(0.2)
+        woken.append(round(time.time() % 100, 3))
+
+    async def worker(_):
+        await asyncio.gather(asyncio.to_thread(job), asyncio.sleep(0.4))
+
+    async def sender(_):
+        with socket.socket(type=socket.SOCK_DGRAM) as sock:
+            for seconds in (0.05, 1.25):  # Only a cut that begins at 0.35 s loses both.
+                await asyncio.sleep(seconds)
+                sock.sendto(b"x", ("c", 9))
+
+    async def receiver(node):
+        with socket.socket(type=socket.SOCK_DGRAM) as sock:
+            sock.setblocking(False)
+            sock.bind((node.ip, 9))
+            while True:
+                received.append(await asyncio.get_running_loop().sock_recv(sock, 1))
+
+    world.node("a", worker)
+    world.node("b", sender)
+    world.node("c", receiver, server=True)
+    world.at_end(lambda: bool(received) or woken != [0.4])
+
+
+def test_a_cut_begins_at_a_delayed_packet_behind_a_postponed_one(monkeypatch):
+    script = [("delay", "b>c#1"), ("wait", ""), ("postpone", "a>a#2"), ("cut", "b"), ("deliver", "b>c#1"), ("wait", "")]
+
+    def follow(_, options):  # A search to this depth would take minutes.
+        return script.pop(0) if script and script[0] in options else options[0]
+
+    monkeypatch.setattr(search._Priorities, "choose", follow)
+    with pytest.raises(SimulationFailure, match="final condition"):
+        assert_explored(cut_while_a_job_is_late, delay=0.3, cut=1, bound=0, samples=1)
