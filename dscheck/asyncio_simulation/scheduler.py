@@ -274,4 +274,7 @@ class Scheduler:
 
     def _crash(self, node: Incarnation) -> None:
         node.crash()
+        if not self._cluster.early_timers:  # Time must not pass for the sake of a job that no longer exists.
+            packets = self._network.in_flight
+            packets[:] = [packet for packet in packets if packet.kind != "job" or packet.source is not node.host]
         self._cluster.start(node.host, node.program)

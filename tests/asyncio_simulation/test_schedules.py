@@ -370,3 +370,18 @@ def test_a_cut_begins_at_a_delayed_packet_behind_a_postponed_one(monkeypatch):
     monkeypatch.setattr(search._Priorities, "choose", follow)
     with pytest.raises(SimulationFailure, match="final condition"):
         assert_explored(cut_while_a_job_is_late, delay=0.3, cut=1, bound=0, samples=1)
+
+
+def test_a_job_that_a_crash_has_ended_does_not_prolong_the_run():
+    def scenario(world):
+        async def main(node):
+            if not node.disk:
+                await asyncio.to_thread(lambda: (node.disk.update(started=True), time.sleep(10)))
+
+        start = time.time()
+        world.node("a", main, restart=True)
+        world.at_end(lambda: time.time() - start > 5)
+
+    assert_explored(scenario, samples=0)
+    with pytest.raises(SimulationFailure, match="final condition"):
+        assert_explored(scenario, crash=1, samples=0)
