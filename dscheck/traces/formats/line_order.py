@@ -3,12 +3,12 @@
 Implicit sequence numbers and operation ids depend on the order, so they are recomputed.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace, TraceHeader
-from dscheck.traces.events.packed_events import at_nodes, marks_of, nodes_in, packed, times_of
+from dscheck.traces.events.packed_events import PackedEvents, at_nodes, marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.header_fields import header_value
 
@@ -87,7 +87,7 @@ def in_order_of_time(
 ) -> tuple[Sequence[Event], EventBuilder, tuple[str, ...]]:
     """Sort or reverse the events if needed, and return them with their builder and notes.
 
-    A node that records `seq` keeps it. A log is not reversed if all nodes do, or if it declares an order.
+    A node that records `seq` keeps it. A log is not reversed if all events do, or if it declares an order.
 
     Args:
         keeps_direction: the reader has already put the oldest line first.
@@ -103,7 +103,37 @@ def in_order_of_time(
         events, builder = builder.in_order(packed(events).reordered(np.argsort(times_of(events), kind="stable")))
         unsorted = _first_numbered(events, numbered, -1)
         return events, builder, (SORTED, _NOT_SORTED.format(unsorted.node, unsorted.place)) if unsorted else (SORTED,)
-    may_reverse = header.order == "per-node" and not (numbered and numbered.keys() >= set(nodes_in(events)))
-    if may_reverse and not keeps_direction and newest_first(events) and _first_numbered(events, numbered, 1) is None:
-        return *builder.in_order(packed(events).reordered(np.arange(len(events))[::-1])), (NEWEST_FIRST,)
-    return events, builder, ()
+    is_numbered = bool(numbered) and not any(numbered.values()) and numbered.keys() >= set(nodes_in(events))
+    if header.order != "per-node" or is_numbered or keeps_direction or not newest_first(events):
+        return events, builder, ()
+    backwards = packed(events).reordered(np.arange(len(events))[::-1])
+    if any(numbered.values()):
+        if (defaults := _recount(backwards, numbered)) is None:
+            return events, builder, ()
+        numbered.update(defaults)
+    elif _first_numbered(events, numbered, 1) is not None:
+        return events, builder, ()
+    return *builder.in_order(backwards), (NEWEST_FIRST,)
+
+
+def _recount(backwards: PackedEvents, numbered: Mapping[str, Sequence[int]]) -> dict[str, list[int]] | None:
+    """Count the default numbers of a reversed log anew, and return them. None if a recorded one is then too low."""
+    names, node = backwards.nodes()
+    seq = backwards.numbers("seq").copy()
+    by_node = np.argsort(node, kind="stable")
+    defaults: dict[str, list[int]] = {}
+    for own in np.split(by_node, np.flatnonzero(np.diff(node[by_node])) + 1):
+        if (name := names[node[own[0]]]) not in numbered:
+            continue
+        is_default = np.isin(seq[own], numbered[name]) & (seq[own] - 1 == np.append(seq[own[1:]], 0))
+        positions = np.arange(1, len(own) + 1)
+        skipped = seq[own] - positions
+        if (np.diff(skipped[~is_default], prepend=0) < 0).any():
+            return None
+        counted = positions + np.maximum.accumulate(np.where(is_default, 0, skipped))
+        if (counted < 1).any():  # an overflow
+            return None
+        seq[own] = counted
+        defaults[name] = counted[is_default].tolist()
+    backwards.numbers("seq")[:] = seq
+    return defaults

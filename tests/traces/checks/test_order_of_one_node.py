@@ -162,3 +162,19 @@ def laid_out(layout: str, **settings: object) -> list[Trace]:
             path = f"{name}.jsonl.{len(rotations) - 1 - age}".removesuffix(".0")
             sources.append(file(path, header, tuple((term, seq, time) for seq, time, term in events)))
     return sources
+
+
+@pytest.mark.parametrize(
+    ("layout", "gaps", "exit_code"),
+    [
+        ("3@13:1 -@12:2 -@11:3", True, 1),
+        ("3@13:3 -@12:2 -@11:1", False, 0),
+        ("-@13:3 -@12:2 1@11:1", False, 0),
+        ("5@15:5 -@14:4 3@13:3 | -@12:2 1@11:1", False, 0),
+        ("4@13:3 -@12:2 -@11:1", False, 1),
+        ("1@13:1 -@12:2 -@11:3", False, 0),
+        ("2@13:1 -@12:2 4@11:3", True, 0),
+    ],
+)
+def test_only_recorded_numbers_keep_a_log_from_being_reversed(layout: str, gaps: bool, exit_code: int) -> None:
+    assert dscheck.verify(laid_out(layout, gaps=gaps), merge=True).exit_code() == exit_code
