@@ -195,7 +195,10 @@ class Scheduler:
                 if packet.lane in lanes:
                     continue
                 lanes.add(packet.lane)
-                packet.earliest = max(packet.earliest, packet.blocked_until)  # TCP retransmits after a partition.
+                if packet.blocked_until > packet.earliest:  # TCP retransmits after a partition.
+                    if not self._cluster.early_timers:  # Waiting does not use up the delay.
+                        packet.latest = packet.blocked_until + (packet.latest - packet.earliest)
+                    packet.earliest = packet.blocked_until
             if packet.earliest <= self._network.now:
                 packets.append(packet)
         return packets

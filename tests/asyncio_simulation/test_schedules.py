@@ -385,3 +385,31 @@ def test_a_job_that_a_crash_has_ended_does_not_prolong_the_run():
     assert_explored(scenario, samples=0)
     with pytest.raises(SimulationFailure, match="final condition"):
         assert_explored(scenario, crash=1, samples=0)
+
+
+def writes_during_a_cut(world, arrivals):
+    async def receiver(node):
+        async def handle(reader, _):
+            while await reader.read(1):
+                times.append(round(time.time() % 100, 3))
+
+        await asyncio.start_server(handle, node.ip, 9)
+
+    async def sender(_):
+        await asyncio.sleep(1)
+        _, writer = await asyncio.open_connection("a", 9)
+        for _ in range(2):
+            writer.write(b"x")
+            await asyncio.sleep(0.5)
+
+    times = []
+    world.node("a", receiver)
+    world.node("b", sender)
+    world.at_end(lambda: arrivals.add(tuple(times)) or True)
+
+
+@pytest.mark.second_tier
+def test_waiting_for_a_cut_does_not_use_up_the_delay():
+    arrivals = set()
+    assert_explored(lambda world: writes_during_a_cut(world, arrivals), cut=1, delay=0.3, bound=2, samples=0)
+    assert {(2, 2), (2, 2.3)} <= arrivals
