@@ -74,12 +74,24 @@ def has_falling_times(trace: Trace) -> bool:
 
 def against_reversed(traces: Sequence[Trace]) -> Trace | None:
     """Return a file whose lines order the events of a node from first to last, if another is read in reverse."""
-    for trace in traces if any(NEWEST_FIRST in trace.notes for trace in traces) else ():
-        if NEWEST_FIRST not in trace.notes and not header_value(trace.header, "sort"):
-            nodes = packed(trace.events).nodes()[1][~at_nodes(trace.events, trace.edges.numbered)]
+    forwards = [trace for trace in traces if not _is_reversed(trace)]
+    for trace in forwards if len(forwards) < len(traces) else ():
+        if not header_value(trace.header, "sort"):
+            nodes = packed(trace.events).nodes()[1][~at_nodes(trace.events, _fully_numbered(trace))]
             if len(np.unique(nodes)) < len(nodes):
                 return trace
     return None
+
+
+def _is_reversed(trace: Trace) -> bool:
+    """Return whether a file is read from its last line, because of its timestamps or of its `seq`."""
+    if NEWEST_FIRST in trace.notes:
+        return True
+    return _first_numbered(trace.events, _fully_numbered(trace), -1) is not None and newest_first(trace.events)
+
+
+def _fully_numbered(trace: Trace) -> set[str]:
+    return {node for node, defaults in trace.edges.numbered.items() if not defaults}
 
 
 def in_order_of_time(

@@ -178,3 +178,25 @@ def laid_out(layout: str, **settings: object) -> list[Trace]:
 )
 def test_only_recorded_numbers_keep_a_log_from_being_reversed(layout: str, gaps: bool, exit_code: int) -> None:
     assert dscheck.verify(laid_out(layout, gaps=gaps), merge=True).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(
+    ("layout", "exit_code"),
+    [
+        ("-@12:2 -@11:1 / -@13:3 4@13:4", 3),
+        ("-@12:2 -@11:1 / 4@13:4 3@13:3", 0),
+        ("2@12:2 1@11:1 / -@14:4 -@13:3", 0),
+        ("1@12:1 2@11:2 / -@13:3 -@13:4", 0),
+    ],
+)
+def test_rotations_in_both_directions_are_unknown_unless_seq_orders_them(layout: str, exit_code: int) -> None:
+    assert dscheck.verify(laid_out(layout, gaps=True), merge=True).exit_code() == exit_code
+
+
+def test_a_fully_numbered_rotation_shows_that_the_newest_line_is_first() -> None:
+    older = file("x.jsonl.1", "", ((2, 2, 2), (1, 1, 1)))
+    newer = file("x.jsonl", "", ((3, None, 3), (4, None, 3)))
+    assert (
+        dscheck.verify([older, newer, file("y.jsonl", '{"format": "dscheck-trace/1"}\n', ())], merge=True).exit_code()
+        == 3
+    )
