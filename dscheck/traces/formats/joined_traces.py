@@ -30,7 +30,7 @@ from dscheck.traces.formats.header_fields import (
     resolve_spec_path,
     with_specs,
 )
-from dscheck.traces.formats.line_order import NEWEST_FIRST, against_reversed, has_falling_times
+from dscheck.traces.formats.line_order import NEWEST_FIRST, against_reversed, has_falling_times, with_oldest_first
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
 from dscheck.traces.formats.rotations import (
@@ -98,7 +98,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     if header.spec is not None:
         parts[:] = [_with_spec_fields(part, header.spec) for part in parts]
     files = tuple(dict.fromkeys(file for part in parts for file in part.trace.files or (part.file,)))
-    traces = [part.trace for part in parts]
+    traces = [with_oldest_first(part.trace) for part in parts]
     differences = tuple(_differences(parts, rotated=rotated))
     parts.clear()
     for place, problem in boundary_problems(traces, rotated=rotated):

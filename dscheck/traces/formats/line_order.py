@@ -4,6 +4,7 @@ Implicit sequence numbers and operation ids depend on the order, so they are rec
 """
 
 from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
@@ -70,6 +71,17 @@ def has_falling_times(trace: Trace) -> bool:
     nodes = packed(trace.events).nodes()[1][timed]
     order = np.argsort(nodes, kind="stable")
     return bool(((np.diff(times[order]) < 0) & (np.diff(nodes[order]) == 0)).any())
+
+
+def with_oldest_first(trace: Trace) -> Trace:
+    """Reverse a fully numbered file with the newest line first. Next to other files, `seq` alone may not order it."""
+    events, nodes = trace.events, _fully_numbered(trace)
+    if NEWEST_FIRST in trace.notes or trace.header.order != "per-node" or not _is_reversed(trace):
+        return trace
+    if not nodes.issuperset(nodes_in(events)) or _first_numbered(events, nodes, 1) is not None:
+        return trace
+    backwards = packed(events).reordered(np.arange(len(events))[::-1])
+    return replace(trace, events=backwards, notes=(*trace.notes, NEWEST_FIRST))
 
 
 def against_reversed(traces: Sequence[Trace]) -> Trace | None:

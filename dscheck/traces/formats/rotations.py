@@ -8,6 +8,7 @@ from functools import partial
 from itertools import combinations, pairwise
 
 from dscheck.traces.events.event import Event, FileEdges, Place, Trace
+from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.service_logs.log_lines import FILE, LEVEL, leading_time, split_prefix
@@ -54,10 +55,17 @@ def with_common_node_key(traces: Sequence[Trace]) -> Iterator[Trace]:
         yield replace(
             trace,
             header=replace(trace.header, nodes=(node,)),
-            events=packed(trace.events).mapped(partial(replace, node=node)),
+            events=packed(trace.events).mapped(partial(_at_node, node)),
+            edges=replace(trace.edges, numbered=dict(zip([node], trace.edges.numbered.values(), strict=False))),
             time_bases=dict(zip([node], trace.time_bases.values(), strict=False)),
             notes=(*trace.notes, f"As in other rotations, {node} replaces the file name as the node of {trace.name}."),
         )
+
+
+def _at_node(node: str, event: Event) -> Event:
+    """Rename the node of an event, also in a generated operation id, which would otherwise count as recorded."""
+    op = node + event.op.removeprefix(event.node) if event.op and recorded_id(event) is None else event.op
+    return replace(event, node=node, op=op)
 
 
 def with_continued_messages(traces: Sequence[Trace]) -> Iterator[Trace]:

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import cache
 from itertools import combinations, pairwise, permutations, product
+from pathlib import Path
 
 import pytest
 
@@ -151,14 +152,14 @@ def test_another_file_continues_the_recorded_count_of_a_rotated_log(
     assert dscheck.verify(laid_out(layout, **settings), merge=True).exit_code() == exit_code
 
 
-def laid_out(layout: str, **settings: object) -> list[Trace]:
+def laid_out(layout: str, *, has_header: bool = True, **settings: object) -> list[Trace]:
     """Return logs, separated by `|`, of rotations, separated by `/`, of events as `seq@ts:term`."""
     sources = []
     for name, log in zip("xyz", layout.split("|"), strict=False):
         rotations = log.translate(str.maketrans({"@": ",", ":": ",", "-": "null"})).split("/")
         for age, text in enumerate(rotations):
             events = [json.loads(f"[{one}]") for one in text.split()]
-            header = "" if age else json.dumps({"format": "dscheck-trace/1", **settings}) + "\n"
+            header = "" if age or not has_header else json.dumps({"format": "dscheck-trace/1", **settings}) + "\n"
             path = f"{name}.jsonl.{len(rotations) - 1 - age}".removesuffix(".0")
             sources.append(file(path, header, tuple((term, seq, time) for seq, time, term in events)))
     return sources
@@ -200,3 +201,43 @@ def test_a_fully_numbered_rotation_shows_that_the_newest_line_is_first() -> None
         dscheck.verify([older, newer, file("y.jsonl", '{"format": "dscheck-trace/1"}\n', ())], merge=True).exit_code()
         == 3
     )
+
+
+@pytest.mark.parametrize(
+    ("layout", "exit_code"),
+    [
+        ("1@11:1 / 2@13:2 1@12:3", 1),
+        ("1@11:1 / 2@13:3 1@12:2", 0),
+        ("1@15:2 2@15:2 | 2@15:3 1@11:1", 1),
+        ("1@15:3 2@15:3 | 2@15:2 1@11:1", 0),
+    ],
+)
+def test_a_fully_numbered_file_is_read_in_reverse_after_a_restart(layout: str, exit_code: int) -> None:
+    second_node = file("w.jsonl", '{"format": "dscheck-trace/1"}\n', ())
+    sources = laid_out(layout, has_header=False)
+    assert dscheck.verify([*sources, second_node], merge=True).exit_code() == exit_code
+
+
+LEADER = "role=leader term=1 seq="
+WRITE = ["kind=invoke f=write value=1", "kind=ok f=write value=1"]
+
+
+@pytest.mark.parametrize(
+    ("of_b", "of_a", "exit_code"),
+    [
+        (["role=follower term=1"], [f"{LEADER}1", f"{LEADER}3", f"{LEADER}4"], 1),
+        (["role=follower term=1"], [f"{LEADER}1", f"{LEADER}2", f"{LEADER}3"], 0),
+        (WRITE, [*WRITE, "kind=invoke f=read", "kind=ok f=read value=1"], 0),
+        (WRITE, [*WRITE, "kind=invoke f=read", "kind=ok f=read value=2"], 1),
+    ],
+)
+def test_a_rotation_with_one_host_keeps_its_numbers_and_pairs(
+    tmp_path: Path, of_b: list[str], of_a: list[str], exit_code: int
+) -> None:
+    texts = [*(f"host=b {text}" for text in of_b), *(f"host=a {text}" for text in of_a)]
+    lines = [f"ts=2024-03-05T10:00:0{at}Z level=info {text}\n" for at, text in enumerate(texts)]
+    cut = len(of_b) + 1
+    rotations = {"app.log.2": lines[:cut], "app.log.1": lines[cut:-1], "app.log": lines[-1:]}
+    for name, rotation in rotations.items():
+        (tmp_path / name).write_text("".join(rotation))
+    assert dscheck.verify([str(tmp_path / name) for name in rotations]).exit_code() == exit_code
