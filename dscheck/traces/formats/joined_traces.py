@@ -36,6 +36,7 @@ from dscheck.traces.formats.restarts import resolve_restarts
 from dscheck.traces.formats.rotations import (
     boundary_problems,
     joined_edges,
+    naming_problems,
     with_common_node_key,
     with_continued_messages,
 )
@@ -110,6 +111,8 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         else:
             differences += (f"{forwards.name} {problem}.",)
     traces = list(with_continued_messages(list(with_common_node_key(traces)))) if rotated else traces
+    for place, problem in naming_problems(traces) if rotated else ():
+        doubts.doubt_at(place, problem)
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     formats = tuple(dict.fromkeys(trace.format for trace in traces))
     chosen = traces[0].why

@@ -52,14 +52,23 @@ def with_common_node_key(traces: Sequence[Trace]) -> Iterator[Trace]:
             yield trace
             continue
         node = str(trace.edges.constants[key])
+        numbered = dict(zip([node], trace.edges.numbered.values(), strict=False))
         yield replace(
             trace,
             header=replace(trace.header, nodes=(node,)),
             events=packed(trace.events).mapped(partial(_at_node, node)),
-            edges=replace(trace.edges, numbered=dict(zip([node], trace.edges.numbered.values(), strict=False))),
+            edges=replace(trace.edges, node_key=key, numbered=numbered),
             time_bases=dict(zip([node], trace.time_bases.values(), strict=False)),
             notes=(*trace.notes, f"As in other rotations, {node} replaces the file name as the node of {trace.name}."),
         )
+
+
+def naming_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
+    """Yield each rotation that takes other nodes from another key, so that one node may have two names."""
+    for older, newer in pairwise(trace for trace in traces if trace.edges.node_key and len(trace.events)):
+        has_other_key = older.edges.node_key != newer.edges.node_key
+        if has_other_key and set(nodes_in(older.events)).isdisjoint(nodes_in(newer.events)):
+            yield Place(newer.name, 0), f"takes the names of its nodes from another source than {older.name}"
 
 
 def _at_node(node: str, event: Event) -> Event:

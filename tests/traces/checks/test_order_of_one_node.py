@@ -241,3 +241,19 @@ def test_a_rotation_with_one_host_keeps_its_numbers_and_pairs(
     for name, rotation in rotations.items():
         (tmp_path / name).write_text("".join(rotation))
     assert dscheck.verify([str(tmp_path / name) for name in rotations]).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(
+    ("older", "newer", "exit_code"),
+    [
+        (["pod=p1 host=h1", "pod=p1 host=h2"], ["pod=p1 host=h1", "pod=p2 host=h2"], 3),
+        (["host=h1", "host=h2"], ["node=h1", "node=h2"], 1),
+    ],
+)
+def test_rotations_must_name_their_nodes_alike(
+    tmp_path: Path, older: list[str], newer: list[str], exit_code: int
+) -> None:
+    for name, writers, term in (("app.log.1", older, 5), ("app.log", newer, 3)):
+        lines = (f"level=info {writer} role=leader term={term + at}\n" for at, writer in enumerate(writers))
+        (tmp_path / name).write_text("".join(lines))
+    assert dscheck.verify([str(tmp_path / "app.log.1"), str(tmp_path / "app.log")]).exit_code() == exit_code
