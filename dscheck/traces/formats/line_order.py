@@ -141,7 +141,7 @@ def in_order_of_time(
 
 
 def _recount(backwards: PackedEvents, numbered: Mapping[str, Sequence[int]]) -> dict[str, list[int]] | None:
-    """Count the default numbers of a reversed log anew, and return them. None if a recorded one is then too low."""
+    """Recompute the default `seq` of a reversed log and return them, or None if a recorded one is then too low."""
     names, node = backwards.nodes()
     seq = backwards.numbers("seq").copy()
     by_node = np.argsort(node, kind="stable")
