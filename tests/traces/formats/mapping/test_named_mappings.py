@@ -49,11 +49,12 @@ def with_second_leader(name, logs):
 
 
 def with_second_patroni_leader(logs):
-    """Make a replica repeat the first report of the longest-serving leader, at the same time."""
+    """Make a replica repeat the second report of the longest-serving leader, at the same time."""
     reports = {node: [line for line in lines if "the leader with the lock" in line] for node, lines in logs.items()}
     leader = max(reports, key=lambda node: len(reports[node]))
     other = next(node for node in logs if node != leader)
-    forged = reports[leader][0].replace(f"({leader})", f"({other})")
+    # The first report may be within a millisecond of the replica's next role, which proves no overlap.
+    forged = reports[leader][1].replace(f"({leader})", f"({other})")
     return logs | {other: sorted([*(line for line in logs[other] if re.match(r"\d{4}-\S+ \S+ INFO: ", line)), forged])}
 
 
