@@ -19,11 +19,14 @@ from dscheck.traces.formats.span_record import Span
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
-REPEATED = "@repeated"  # the attribute that lists the keys with several values
 
 _FLAG = r"(?:.*\.)?(?:has|is|no|uses?|needs)(?:-lock|Lock)\Z"  # Its value is yes or no, rather than a name.
-_NOT_HELD = r".*(?:ForLock|-for-lock|[Oo]ptimistic(?:Lock|-lock))\Z"  # a time of waiting, or a version
-_LOCK = rf"(?!{_FLAG}|{_NOT_HELD})(?:(?:.*[\W_])?(?:lock|mutex)|.*[a-z\d](?:Lock|Mutex))"
+_NOT_HELD = r".*(?:ForLock|[-_]for[-_]lock|[Oo]ptimistic(?:Lock|[-_]lock))\Z"  # a time of waiting, or a version
+_FILE_OR_KEY = (  # of a package manager or a keyboard
+    r"(?i:(?:.*[\W_])?(?:(?:package|pnpm|caps|scroll)[-_]?|(?:yarn|gemfile|pipfile|poetry|composer|cargo)\.)lock"
+    r"(?:[._][a-z]+)?\Z)"
+)
+_LOCK = rf"(?!{_FLAG}|{_NOT_HELD}|{_FILE_OR_KEY})(?:(?:.*[\W_])?(?:lock|mutex)|.*[a-z\d](?:Lock|Mutex))"
 _ELECTION = r"(?:(?:raft|election|leader|node|cluster)[._])?"  # `db.role` and `user.role` describe someone else
 # Where several attributes give one field, the first expression wins.
 _ATTRIBUTES = (
@@ -105,33 +108,33 @@ def end_of(span: Span) -> float:
     return inf if span.end is None else span.end
 
 
-def unread_part(span: Span, *, has_unix_times: bool) -> str:
+def unread_part(span: Span, *, has_state: bool, has_unix_times: bool) -> str:
     """Describe a part of a span that may hold a lock or a role, but is not read.
 
     Args:
+        has_state: the span itself has a lock or a role, which its name alone may give it.
         has_unix_times: the trace counts from 1970, so a time of zero is a missing one.
     """
     subject = f"The span {shortened(span.name)} ({span.place})"
+    has_state = has_state or any(map(meaning_of, span.attributes))
     if span.is_truncated:
         return f"{subject} has dropped events or attributes. Raise the span limits of the SDK, and record again."
-    if end_of(span) < span.start and any(map(meaning_of, span.attributes)):
+    if end_of(span) < span.start and has_state:
         return f"{subject} ends before it starts. Record it again, with a clock that is not set back."
-    if has_unix_times and not span.start and any(map(meaning_of, span.attributes)):
+    if has_unix_times and not span.start and has_state:
         return f"{subject} has no start time. Export it again, with its timestamps."
+    if twice := next((key for key in span.repeated if key in span.mapped_keys or meaning_of(key)), None):
+        return f"{subject} gives {shortened(twice)} two values. Record one span, or span event, for each."
     for attributes in attribute_sets(span):
         roles = role_attributes(attributes)
         is_decided = "role" in roles and ("role" in span.mapped_fields or may_lead(roles["role"]))
         if not is_decided and len(set(map(may_lead, roles.values()))) > 1:
             return f"{subject} has both a leader's role and another one. Pass a mapping with `role = NAME`."
-        repeated = attributes.get(REPEATED, ())
-        if twice := next((key for key in repeated if key in span.mapped_keys or meaning_of(key)), None):
-            return f"{subject} gives {shortened(twice)} two values. Record one span, or span event, for each."
         keys = [key for _, field, key in sorted(filter(None, map(meaning_of, attributes))) if field == "lock"]
         names = {_LOCK_SUFFIX.sub("", key): attributes[key] for key in reversed(keys)}
         locks = [name for name in names.values() if name is not None and str(name).lower() not in ("true", "false")]
         # A plain `lock` takes precedence, since it is what a mapping file sets.
-        if not isinstance(attributes.get("lock"), str) and (
-            len(set(map(str, locks))) > 1 or any(isinstance(name, dict | list) for name in locks)
-        ):
+        is_named = isinstance(attributes.get("lock"), str) and attributes["lock"] in locks
+        if not is_named and (len(set(map(str, locks))) > 1 or any(isinstance(name, dict | list) for name in locks)):
             return f"{subject} names several locks. Record one span per lock, or pass a mapping with `lock = NAME`."
     return ""

@@ -20,6 +20,7 @@ class Span:
         host: the pod, host or process of a service without an instance id.
         is_truncated: the SDK dropped some of its events or attributes at a limit.
         resource_keys: the names of the attributes of its resource or process.
+        repeated: the attributes to which it, an event or its resource gives different values.
         mapped_keys: the attributes that a mapping file has read.
         mapped_fields: the attributes for which that file has a rule.
     """
@@ -41,5 +42,6 @@ class Span:
     host: str = ""
     is_truncated: bool = False
     resource_keys: tuple[str, ...] = ()
+    repeated: tuple[str, ...] = ()
     mapped_keys: frozenset[str] = frozenset()
     mapped_fields: frozenset[str] = frozenset()

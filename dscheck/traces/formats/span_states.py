@@ -117,7 +117,8 @@ class SpanStates:
         self._assumptions |= dict.fromkeys(_loose_parts(records))
         has_unix_times = any(span.start > UNIX_TIME for span in spans)
         suspects = spans if self.fields else filter(lists_locks, spans) if any(map(meaning_of, self._unread)) else ()
-        parts = (unread_part(span, has_unix_times=has_unix_times) for span in suspects)
+        timed = {id(record.span) for record in records if record.first != record.last}
+        parts = (unread_part(span, has_state=id(span) in timed, has_unix_times=has_unix_times) for span in suspects)
         if doubt := next(filter(None, parts), None):
             self.doubts.append(doubt)
 

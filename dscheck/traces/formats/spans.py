@@ -13,13 +13,13 @@ import re
 from base64 import b64decode
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import suppress
 from dataclasses import replace
 from typing import Any, Literal
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import EventKind, Place, Trace
 from dscheck.traces.events.packed_events import EventList
+from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.json_text import conflicting_keys
 from dscheck.traces.formats.mapping.expressions import ABSENT
@@ -29,7 +29,7 @@ from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.span_attributes import REPEATED, STATE_FIELDS
+from dscheck.traces.formats.span_attributes import STATE_FIELDS
 from dscheck.traces.formats.span_names import Moment, has_failed
 from dscheck.traces.formats.span_record import Span
 from dscheck.traces.formats.span_states import UNIX_TIME, SpanStates
@@ -45,6 +45,7 @@ _SCALARS = frozenset(kind + suffix for kind in ("string", "bool", "int", "double
 _HOST_ATTRIBUTES = ("service.namespace", "k8s.pod.name", "host.name", "hostname", "ip", "container.id", "process.pid")
 _DROPPED = ("droppedEventsCount", "dropped_events_count", "droppedAttributesCount", "dropped_attributes_count")
 _STARTS = ("startTimeUnixNano", "start_time_unix_nano", "startTime", "start_time")
+_ENDS = ("endTimeUnixNano", "end_time_unix_nano")
 DROPPED_LINK = "dropped"  # stands for the links that the SDK dropped, and is the key of no span
 
 
@@ -74,36 +75,50 @@ def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
     return dict(zip(owners, lines, strict=True)) if len(owners) == len(lines) else {}
 
 
-def doubt_other_spans(source: Source, documents: list[Any], spans: list[Span], lines: Mapping[int, int]) -> None:
-    """Report each object with a span id and a start, wherever it is, unless a span with that id was read."""
-    read = {span.span_id for span in spans}
-    stack = list(reversed(documents))
+def doubt_other_spans(source: Source, documents: list[Any], read: list[Any], lines: Mapping[int, int]) -> None:
+    """Report each object that looks like a span, wherever it is, unless it was read or its resource has a copy."""
+    known = set(map(id, read))
+    found: dict[bool, list[tuple[Any, Any]]] = {True: [], False: []}  # resources and spans, by whether they were read
+    stack: list[tuple[Any, Any]] = [(None, documents)]
     while stack:
-        value = stack.pop()
+        resource, value = stack.pop()
         if isinstance(value, list):
-            stack.extend(reversed(value))
-        elif isinstance(value, dict) and None in (_field(value, _SPAN_ID_NAMES), _field(value, _STARTS)):
-            stack.extend(reversed(value.values()))
-        elif isinstance(value, dict):
-            with suppress(TraceError):
-                if identifier(value, Place(source.name, 0), *_SPAN_ID_NAMES, optional=True) in read:
-                    continue
+            stack += [(resource, child) for child in reversed(value)]
+        elif not isinstance(value, dict):
+            continue
+        elif id(value) in known or _looks_like_span(value):
+            found[id(value) in known].append((resource, value))
+        else:
+            stack += [(value.get("resource", resource), child) for child in reversed(value.values())]
+    copies = set(map(frozen, found[True] if found[False] else ()))
+    for resource, value in found[False]:
+        if frozen((resource, value)) not in copies:
             source.doubt(lines.get(id(value), 0), "has a span in a place where the format has none")
 
 
-def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[Span]:
-    """Yield the spans of an OTLP document."""
+def _looks_like_span(of: Mapping[str, Any]) -> bool:
+    return _field(of, _ENDS) is not None or None not in (_field(of, _SPAN_ID_NAMES), _field(of, _STARTS))
+
+
+def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[tuple[Any, Span]]:
+    """Yield the object and the content of each span of an OTLP document."""
     whole = Place(file, 1)
     for resource_spans in objects_in(document, whole, "resourceSpans", "resource_spans", "batches"):
         resource = resource_spans.get("resource") or {}
         if not isinstance(resource, dict):
             raise TraceError(whole, "`resource` must be an object")
-        about = _attributes(resource, whole)
+        repeated: list[str] = []
+        about = _attributes(resource, whole, repeated)
         node, host = writer_of(about.get("service.name", "unknown_service"), about)
         keys = tuple(about)
         for scope in objects_in(resource_spans, whole, *_SCOPES):
             for span in objects_in(scope, whole, "spans"):
-                yield _span(span, node, host, keys, Place(file, lines.get(id(span), 1)))
+                yield span, _span(span, node, host, keys, of_writer(repeated), Place(file, lines.get(id(span), 1)))
+
+
+def of_writer(keys: list[str]) -> list[str]:
+    """Return those attributes of a resource that `writer_of` reads."""
+    return [key for key in keys if key in ("service.name", "service.instance.id", *_HOST_ATTRIBUTES)]
 
 
 def writer_of(service: Any, resource: Mapping[str, Any]) -> tuple[str, str]:
@@ -113,23 +128,26 @@ def writer_of(service: Any, resource: Mapping[str, Any]) -> tuple[str, str]:
     return str(service), ":".join(dict.fromkeys(str(resource[name]) for name in _HOST_ATTRIBUTES if name in resource))
 
 
-def _span(span: Mapping[str, Any], node: str, host: str, resource_keys: tuple[str, ...], place: Place) -> Span:
+def _span(
+    span: Mapping[str, Any], node: str, host: str, resource_keys: tuple[str, ...], repeated: list[str], place: Place
+) -> Span:
     trace_id = identifier(span, place, "traceId", "trace_id", optional=True)
     span_id = identifier(span, place, "spanId", "span_id", optional=True)
     parent = identifier(span, place, "parentSpanId", "parent_span_id", optional=True)
     start = _time(span, place, "startTimeUnixNano", "start_time_unix_nano")
-    end = _time(span, place, "endTimeUnixNano", "end_time_unix_nano")
+    end = _time(span, place, *_ENDS)
     links = [
         f"{identifier(link, place, 'traceId', 'trace_id')}/{identifier(link, place, 'spanId', 'span_id')}"
         for link in objects_in(span, place, "links")
     ]
     if _field(span, ("droppedLinksCount", "dropped_links_count")) not in (None, 0, "0"):
         links.append(DROPPED_LINK)
+    attributes = _attributes(span, place, repeated)
     happened = tuple(
         (
             _time(span_event, place, "timeUnixNano", "time_unix_nano") or (None if start else 0),
             str(span_event.get("name", "")),
-            _attributes(span_event, place),
+            _attributes(span_event, place, repeated),
         )
         for span_event in objects_in(span, place, "events")
     )
@@ -145,11 +163,12 @@ def _span(span: Mapping[str, Any], node: str, host: str, resource_keys: tuple[st
         start=start,
         end=end or (None if start else 0),
         place=place,
-        attributes=_attributes(span, place),
+        attributes=attributes,
         status=span.get("status") or None,
         events=happened,
         host=host,
         resource_keys=resource_keys,
+        repeated=tuple(repeated),
         is_truncated=any(
             part.get(name) not in (None, 0, "0")
             for part in (span, *objects_in(span, place, "events"))
@@ -208,17 +227,17 @@ def _time(of: Mapping[str, Any], place: Place, *names: str) -> int:
     return value
 
 
-def _attributes(of: Mapping[str, Any], place: Place) -> dict[str, Any]:
+def _attributes(of: Mapping[str, Any], place: Place, repeated: list[str]) -> dict[str, Any]:
     """Return the attributes of a resource, span or event as plain values."""
     entries = objects_in(of, place, "attributes")
-    return attributes_of([(str(entry.get("key")), _plain(entry.get("value"))) for entry in entries])
+    return attributes_of([(str(entry.get("key")), _plain(entry.get("value"))) for entry in entries], repeated)
 
 
-def attributes_of(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
-    """Convert keys and values to a dict. A key with different values also gets an entry under `REPEATED`."""
+def attributes_of(pairs: list[tuple[str, Any]], repeated: list[str]) -> dict[str, Any]:
+    """Convert keys and values to a dict. A key with different values has the last, and is added to `repeated`."""
     attributes = dict(pairs)
-    if len(attributes) < len(pairs) and (repeated := conflicting_keys(pairs)):
-        attributes[REPEATED] = repeated
+    if len(attributes) < len(pairs):
+        repeated += conflicting_keys(pairs)
     return attributes
 
 
@@ -308,6 +327,9 @@ def trace_of_spans(
         notes = (*notes, _assumed(unstarted, "began in 1970, since no start time is recorded"))
     if not states.fields and (truncated := [span for span in spans if span.is_truncated]):
         notes = (*notes, _assumed(truncated, "lost no step among the events or attributes that the SDK dropped"))
+    if twice := [span for span in spans if span.repeated]:
+        claim = f"meant the last value of an attribute that has several, such as {shortened(twice[0].repeated[0])}"
+        notes = (*notes, _assumed(twice, claim))
     if late:
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"
@@ -407,7 +429,7 @@ def _deduplicate(spans: list[Span]) -> tuple[list[Span], int]:
 
 
 def _content(span: Span) -> tuple[object, ...]:
-    return span.attributes, span.events, span.status, span.host, span.is_truncated
+    return span.attributes, span.events, span.status, span.host, span.is_truncated, span.repeated
 
 
 def _depths(spans: list[Span]) -> dict[str, int]:

@@ -58,12 +58,12 @@ def test_link_of_a_later_copy(verify):
     )
 
 
-@pytest.mark.parametrize(("span_id", "outcome"), [("02", "unknown"), ("01", "accepted")])
-def test_span_in_another_place(verify, span_id, outcome):
+@pytest.mark.parametrize("span_id", ["01", "02"])
+def test_span_in_another_place(verify, span_id):
     document = json.loads(span("c", "hold lock", 40, 50, spanId="01"))
     (other,) = json.loads(span("c", "hold lock", 3, 25, spanId=span_id))["resourceSpans"]
     document["resourceSpans"][0]["instrumentationLibrarySpans"] = other["scopeSpans"]
-    assert verify(EARLIER + HOLDS + lines(document), skew=0).outcome == outcome
+    assert verify(EARLIER + HOLDS + lines(document), skew=0).outcome == "unknown"
 
 
 def jaeger(*spans):

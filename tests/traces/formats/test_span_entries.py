@@ -173,3 +173,46 @@ def test_replicas_that_are_one_node_are_noted(verify, tmp_path, host):
 
 def test_dropped_events_may_be_steps(verify):
     assert "lost no step" in said(verify(CALL + span("a", "work", 20, 30, {}, droppedEventsCount=1)))
+
+
+def with_old_scope(text, other):
+    document = json.loads(text)
+    document["resourceSpans"][0]["instrumentationLibrarySpans"] = json.loads(other)["resourceSpans"][0]["scopeSpans"]
+    return json.dumps(document) + "\n"
+
+
+FIRST = hold(1, 5, spanId="01")
+SECOND_READINGS = {
+    "unread span with a known id": (with_old_scope(FIRST, hold(22, 25, spanId="01", traceId="02")), "unknown"),
+    "unread span without an id": (with_old_scope(FIRST, hold(22, 25)), "unknown"),
+    "unread copy": (with_old_scope(FIRST, FIRST), "accepted"),
+    "copy at another node": (FIRST + with_old_scope(span("c", "x", 1, 2, {}), FIRST), "unknown"),
+    "two ends": (hold(1, 5, end_time_unix_nano=25), "unknown"),
+    "two parents": (hold(1, 5, parentSpanId="01", parent_span_id="02"), "unknown"),
+    "one end twice": (hold(1, 5, end_time_unix_nano="5"), "accepted"),
+    "named leader ends first": (
+        FIRST + span("a", "lead", 1, 50, {"role": "leader"}) + span("a", "I am the leader", 50, 3, {}) + readings.LEADS,
+        "unknown",
+    ),
+    "two locks and a flag": (FIRST + hold(22, 25, values={"lock": "true", "a.lock": "k", "b.lock": "jobs"}), "unknown"),
+    "odd key": (hold(1, 5, values=JOBS | {"@repeated": True}), "accepted"),
+}
+
+
+@pytest.mark.parametrize(("text", "outcome"), SECOND_READINGS.values(), ids=SECOND_READINGS)
+def test_second_reading_of_a_span(verify, text, outcome):
+    assert verify(text + HOLDS, skew=0).outcome == outcome
+
+
+@pytest.mark.parametrize("key", ["npm.package-lock", "yarn.lock.path", "Cargo.lock", "ui.capsLock", "time_for_lock"])
+def test_attribute_that_only_resembles_a_lock(verify, key):
+    text = CALL + span("a", "build", 10, 30, {key: "5"}) + span("b", "build", 20, 40, {key: "5"})
+    assert f"record no lock or role: `{key}`" in said(verify(text, skew=0))
+
+
+def test_repeated_attributes_are_named(verify):
+    log = {"timestamp": 2, "fields": [{"key": "event", "value": name} for name in ("x", "y")]}
+    notes = said(verify(jaeger(section("a", 1, "x", logs=[log]), section("b", 30, "x")), skew=0))
+    assert "several, such as 'event'" in notes
+    assert "@repeated" not in notes
+    assert "such as 'host.name'" in said(verify(on_host("h1", on_host("h2", FIRST)) + HOLDS, skew=0))

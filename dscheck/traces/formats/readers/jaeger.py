@@ -26,6 +26,7 @@ from dscheck.traces.formats.spans import (
     identifier,
     kind_of_span,
     objects_in,
+    of_writer,
     span_lines,
     trace_of_spans,
     writer_of,
@@ -55,9 +56,9 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     if document.get("errors"):
         source.doubt(0, "is a response with `errors`, so spans may be missing")
     lines = span_lines(cursor.text, [document])
-    spans = list(_spans(document, source.name, lines))
-    doubt_other_spans(source, [document], spans, lines)
-    trace = trace_of_spans(spans, source.name, options, NAME, why, "us")
+    found = list(_spans(document, source.name, lines))
+    doubt_other_spans(source, [document], [written for written, _ in found], lines)
+    trace = trace_of_spans([span for _, span in found], source.name, options, NAME, why, "us")
     return (replace(trace, notes=(*trace.notes, *islice(_adjustments(document, source.name, lines), 1))),)
 
 
@@ -70,7 +71,7 @@ def _adjustments(document: Mapping[str, Any], file: str, lines: Mapping[int, int
                 yield f"{place} has times that Jaeger adjusted. Such times are assumed to be right."
 
 
-def _spans(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[Span]:
+def _spans(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[tuple[Any, Span]]:
     for trace in objects_in(document, Place(file, 1), "data"):
         processes = trace.get("processes") or {}
         for span in objects_in(trace, Place(file, 1), "spans"):
@@ -83,7 +84,7 @@ def _spans(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> 
                 raise TraceError(
                     place, f"`processes` has no process {str(name)[:60]!r}", "each span names its `processID`"
                 )
-            yield _span(span, process, place)
+            yield span, _span(span, process, place)
 
 
 def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> Span:
@@ -98,13 +99,15 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
     parent = identifier(span, place, "parentSpanID", optional=True)
     if parent and f"{trace_id}/{parent}" not in causes["CHILD_OF"]:
         causes["CHILD_OF"].insert(0, f"{trace_id}/{parent}")
-    tags = _values(span, place, "tags")
+    repeated: list[str] = []
+    about = _values(process, place, "tags", repeated)
+    repeated = of_writer(repeated)
+    tags = _values(span, place, "tags", repeated)
     if tags.get("otel.dropped_links_count") not in (None, 0, "0"):
         causes["FOLLOWS_FROM"].append(DROPPED_LINK)
-    about = _values(process, place, "tags")
     node, host = writer_of(process.get("serviceName", "unknown_service"), about)
     start = _microseconds(span, place, "startTime")
-    events = tuple(_logged(entry, place, start) for entry in objects_in(span, place, "logs"))
+    events = tuple(_logged(entry, place, start, repeated) for entry in objects_in(span, place, "logs"))
     parts = (tags, *(fields for _, _, fields in events))
     return Span(
         key=f"{trace_id}/{span_id}",
@@ -122,21 +125,25 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
         events=events,
         host=host,
         resource_keys=tuple(about),
+        repeated=tuple(repeated),
         is_truncated=any(part.get(name) not in (None, 0, "0") for part in parts for name in _DROPPED),
     )
 
 
-def _logged(entry: Mapping[str, Any], place: Place, start: int) -> tuple[int | None, str, Mapping[str, Any]]:
+def _logged(
+    entry: Mapping[str, Any], place: Place, start: int, repeated: list[str]
+) -> tuple[int | None, str, Mapping[str, Any]]:
     """Return the timestamp, name and fields of a span log. OpenTracing calls the name `event`."""
-    fields = _values(entry, place, "fields")
+    fields = _values(entry, place, "fields", repeated)
     is_named = "message" not in fields or str(fields.get("event", "log")).lower() not in _GENERAL_EVENTS
     name = fields.pop("event" if is_named else "message", "")
     return _microseconds(entry, place, "timestamp") or (None if start else 0), str(name), fields
 
 
-def _values(of: Mapping[str, Any], place: Place, name: str) -> dict[str, Any]:
+def _values(of: Mapping[str, Any], place: Place, name: str, repeated: list[str]) -> dict[str, Any]:
     """Convert a list of tags or fields to a dict."""
-    return attributes_of([_pair(str(entry.get("key")), entry.get("value")) for entry in objects_in(of, place, name)])
+    pairs = [_pair(str(entry.get("key")), entry.get("value")) for entry in objects_in(of, place, name)]
+    return attributes_of(pairs, repeated)
 
 
 def _pair(key: str, value: Any) -> tuple[str, Any]:

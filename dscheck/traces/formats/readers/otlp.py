@@ -5,6 +5,7 @@ used protobuf's default mapping. Jaeger's API v3 and Tempo wrap the same documen
 """
 
 import re
+from collections.abc import Mapping
 from typing import Any
 
 from dscheck.traces.errors import TraceError
@@ -24,6 +25,7 @@ _FIRST = re.compile(
     """,
     re.MULTILINE | re.VERBOSE,  # lines with metrics may precede the first spans
 )
+_SNAKE_CASE = re.compile(r'_[a-z]++"\s*:')
 
 
 def looks_like(head: str, _: str) -> str | None:
@@ -46,16 +48,37 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         starts.append(line)
     lines = span_lines(cursor.text, documents)
     skipped = SkippedLines(source.name, permitted=options.unmatched == "skip")
-    spans: list[Span] = []
+    found: list[tuple[Any, Span]] = []
     for line, document in zip(starts, documents, strict=True):
-        if found := list(spans_of(_inside(document), source.name, lines)):
-            spans += found
+        if own := list(spans_of(_inside(document), source.name, lines)):
+            found += own
             if logs := document.get("resourceLogs") or document.get("resource_logs"):
                 skipped.add_text(line, str(logs))
         else:  # logs or metrics
             skipped.add_text(line, str(document))
-    doubt_other_spans(source, documents, spans, lines)
+    doubt_other_spans(source, documents, [written for written, _ in found], lines)
+    if _SNAKE_CASE.search(cursor.text):
+        for line, document in zip(starts, documents, strict=True):
+            _doubt_two_spellings(source, document, line, lines)
+    spans = [span for _, span in found]
     return (skipped.attach_to(trace_of_spans(spans, source.name, options, NAME, why, "ns")),)
+
+
+def _doubt_two_spellings(source: Source, document: Any, line: int, lines: Mapping[int, int]) -> None:
+    """Report a field that has one value in camel case and another in snake case, of which only one is read."""
+    stack = [(document, line)]
+    while stack:
+        value, line = stack.pop()
+        if isinstance(value, dict):
+            line = lines.get(id(value), line)
+            for name in (name for name in value if "_" in name):
+                first, *others = name.split("_")
+                twin = first + "".join(map(str.title, others))
+                pair = value.get(twin), value[name]
+                if None not in pair and [] not in pair and str(pair[0]) != str(pair[1]):
+                    source.report_repetition(line, twin)
+        children = value.values() if isinstance(value, dict) else value
+        stack += [(child, line) for child in children if isinstance(child, dict | list)]
 
 
 def _inside(document: dict[str, Any]) -> dict[str, Any]:
