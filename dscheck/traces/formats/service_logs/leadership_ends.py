@@ -33,10 +33,10 @@ def ending_notes(trace: Trace) -> Iterator[str]:
     if trace.skipped and any(leading.values()):
         yield "Skipped lines are assumed to be no signs of life of a leader."
     for positions, assumption in (
-        (ends, "Taken for a program's own message that it no longer leads, and not for a quotation"),
+        (ends, "These lines are read as the end of a leadership, which is wrong if they only quote another program"),
         (
             cancelled,
-            "Assumed to be written after a leader stepped down or restarted, although its new role comes later",
+            "A leader is assumed to have stopped leading before these lines, although it logs its next role later",
         ),
     ):
         if positions:
