@@ -46,10 +46,11 @@ class Servers:
         finally:
             process.kill()
 
-    def stop_all(self):
+    def stop_all(self, keep=()):
         with ExitStack() as stack:
             for name in self._processes:
-                stack.callback(self.stop, name)
+                if name not in keep:
+                    stack.callback(self.stop, name)
 
 
 @contextmanager
@@ -95,7 +96,10 @@ def _tcp(port, command):
 
 
 def _fail_over_twice(servers, leads, kill=None):
-    """`leads(node)` says whether a node leads, and raises or returns None while the node is not ready."""
+    """Return the last leader.
+
+    `leads(node)` says whether a node leads, and raises or returns None while the node is not ready.
+    """
 
     def leader_of(nodes):
         roles = {node: leads(node) for node in nodes}
@@ -110,7 +114,7 @@ def _fail_over_twice(servers, leads, kill=None):
     servers.start(first)
     second = _wait_for(lambda: leader_of(NODES))
     servers.stop(second)
-    _wait_for(lambda: leader_of([node for node in NODES if node != second]))
+    return _wait_for(lambda: leader_of([node for node in NODES if node != second]))
 
 
 def _start_etcd(servers, name, client_port, peer_ports, *options):
@@ -231,6 +235,9 @@ def patroni(logs):
             return True
         return False if all(member.get("lag", 0) == 0 for member in members) else None
 
+    def recent_lines(node):
+        return [line for line in (logs / f"{node}.log").read_text("utf-8").splitlines() if " INFO: " in line][-3:]
+
     def kill_postgresql(node):
         with suppress(FileNotFoundError, ProcessLookupError):
             os.kill(int((servers.data / node / "postmaster.pid").read_text().split()[0]), signal.SIGQUIT)
@@ -263,4 +270,7 @@ def patroni(logs):
             }
             (servers.data / f"{node}.yml").write_text(json.dumps(settings))
             servers.start(node, shutil.which("patroni"), f"{node}.yml", env={"PATH": os.defpath, "LC_ALL": "C"}, **user)
-        _fail_over_twice(servers, leads, kill_postgresql)
+        last = _fail_over_twice(servers, leads, kill_postgresql)
+        # A member that outlived the leader would begin a third failover, and the logs would end in the middle of it.
+        servers.stop_all(keep=(last, "store"))
+        _wait_for(lambda: all("the leader with the lock" in line for line in recent_lines(last)))

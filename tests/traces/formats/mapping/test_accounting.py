@@ -74,7 +74,7 @@ def test_a_kubernetes_leadership_never_ends_silently(ending, tmp_path):
     for start in ["", *("".join(generator.choices(parts, k=2)) for _ in range(5))]:
         a = [*renewals(0, 1), start + klog(2, ending), klog(5, "Working")]
         report = verify(as_files({"a": a, "b": renewals(3, 6)}), tmp_path)
-        assert not report.ok or re.search(r"not for a quotation: \S+a.log:3\.", " ".join(report.traces[0].assumptions))
+        assert not report.ok or re.search(r"another program: \S+a.log:3\.", " ".join(report.traces[0].assumptions))
 
 
 @pytest.mark.parametrize(
@@ -93,7 +93,20 @@ def test_a_quoted_line_does_not_end_a_kubernetes_leadership(lines, tmp_path):
 def test_a_sign_of_life_that_a_later_role_cancels_is_located(tmp_path):
     later = patroni_log((7, "Error communicating with DCS"), (8, "starting as a secondary"))
     report = verify(as_files({"a": patroni_leads("a", 1, 2) + later, "b": patroni_leads("b", 5, 6)}), tmp_path)
-    assert re.search(r"quotation: \S+a.log:4\. .*comes later: \S+a.log:3\.", " ".join(report.traces[0].assumptions))
+    assert re.search(r"program: \S+a.log:4\. .*role later: \S+a.log:3\.", " ".join(report.traces[0].assumptions))
+
+
+@pytest.mark.parametrize(("other_leads", "outcome"), [((1, 2), "accepted"), ((8,), "rejected")])
+def test_a_line_that_patroni_holds_back_is_no_step_of_its_clock(other_leads, outcome, tmp_path):
+    promotion = patroni_log(
+        (4, "promoted self to leader by acquiring session lock"),
+        (6, "cleared rewind state after becoming the leader"),
+        (5, "Lock owner: a; I am a"),
+    )
+    logs = {"a": promotion + patroni_leads("a", 7, 9), "b": patroni_leads("b", *other_leads)}
+    (trace,) = verify(as_files(logs), tmp_path).traces
+    assert trace.answered[0].outcome == outcome
+    assert "backwards" not in " ".join(trace.notes)
 
 
 def test_the_time_of_patroni_in_json_is_that_of_its_key(tmp_path):

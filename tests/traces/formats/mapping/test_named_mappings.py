@@ -49,12 +49,18 @@ def with_second_leader(name, logs):
 
 
 def with_second_patroni_leader(logs):
-    """Make a replica repeat the second report of the longest-serving leader, at the same time."""
-    reports = {node: [line for line in lines if "the leader with the lock" in line] for node, lines in logs.items()}
-    leader = max(reports, key=lambda node: len(reports[node]))
+    """Make a replica repeat a report from the middle of a leadership, at the same time."""
+    reports = sorted(
+        (line, node) for node, lines in logs.items() for line in lines if "the leader with the lock" in line
+    )
+    # The first and last reports may tie with a change of role, which proves no overlap.
+    line, leader = next(
+        report
+        for before, report, after in zip(reports, reports[1:], reports[2:], strict=False)
+        if before[1] == report[1] == after[1]
+    )
     other = next(node for node in logs if node != leader)
-    # The first report may be within a millisecond of the replica's next role, which proves no overlap.
-    forged = reports[leader][1].replace(f"({leader})", f"({other})")
+    forged = line.replace(f"({leader})", f"({other})")
     return logs | {other: sorted([*(line for line in logs[other] if re.match(r"\d{4}-\S+ \S+ INFO: ", line)), forged])}
 
 
