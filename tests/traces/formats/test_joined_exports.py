@@ -187,3 +187,98 @@ def test_columns_may_agree(text):
 )
 def test_columns_beside_the_node_are_noted(column, row, words):
     assert words in " ".join(one(f"node,{column},role\n{row},leader\n").notes)
+
+
+def results(*rows):
+    """Return a response of Logs Insights on one line."""
+    rows = [{"@timestamp": f"2025-03-14 10:00:0{at}.000", "@logStream": "a"} | row for at, row in enumerate(rows)]
+    return json.dumps({"results": [[{"field": key, "value": row[key]} for key in row] for row in rows]})
+
+
+@pytest.mark.parametrize("fields", [{"VARS": '{"x":1}'}, {"LC": "1"}, {"NEW_TERM": "1"}, {"EXTRA": '{"lc":1}'}])
+def test_custom_fields_record_one_event(fields):
+    assert len(one(lines([entry("A", 1, 0, MESSAGE="x\ny\nretry=3", ACTION="go", **fields)])).events) == 1
+
+
+def test_an_event_in_a_further_line_has_the_custom_fields():
+    assert one(lines([entry("A", 1, 0, MESSAGE="x\nrole=leader", TERM="2")])).events[-1].term == 2
+
+
+@pytest.mark.parametrize("message", ["\nacquired", "TimeoutError: x", "acquired key="])
+def test_records_may_share_a_line(message):
+    first = {"@message": "Traceback (most recent call last):", "lock": "L", "hold": "false"}
+    trace = one(results(first, {"@message": message, "lock": "L", "hold": "true"}))
+    assert [event.holds for event in trace.events] == [False, True]
+
+
+@pytest.mark.parametrize("fields", [{"Lock": "L", "Hold": "true"}, {"extra": '{"lock":"L","hold":true}'}])
+def test_custom_fields_are_read_like_those_of_the_message(fields):
+    assert [event.holds for event in one(results({"@message": "x\ny"} | fields)).events] == [True]
+
+
+def forwarded(*parts):
+    return lines([event(1), *(event(at, at, **part) for at, part in enumerate(parts, 2))])
+
+
+def fluent(log, stream="stdout", **members):
+    return {"message": json.dumps({"log": log, "stream": stream} | members)}
+
+
+def cri(text, stream="a"):
+    return {"message": f"2025-03-14T10:00:00.1Z stdout {text}", "logStreamName": stream}
+
+
+def interleaved(part, other, rest):
+    messages = ["role=follower", "x rol", "noise", "e=leader"]
+    return lines(entry("A", at, at, MESSAGE=messages[at], **more) for at, more in enumerate([{}, part, other, rest]))
+
+
+FULL_PART = " rol".rjust(16384, "x")
+OUT = {"CONTAINER_NAME": "db", "PRIORITY": "6"}
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        forwarded({"message": FULL_PART}, {"message": "e=leader"}),
+        forwarded(fluent(FULL_PART), fluent("e=leader\n")),
+        forwarded(fluent("x rol", _p="P"), fluent("noise", "stderr"), fluent("e=leader")),
+        forwarded(cri("P x rol"), cri("F noise", "b"), cri("F e=leader")),
+        interleaved({"_LINE_BREAK": "line-max", "_STREAM_ID": "1"}, {}, {"_STREAM_ID": "1"}),
+        interleaved(OUT | {"CONTAINER_PARTIAL_MESSAGE": "true"}, OUT | {"PRIORITY": "3"}, OUT),
+    ],
+    ids=["awslogs", "json-file", "stderr", "streams", "journal", "container"],
+)
+def test_parts_are_joined_within_their_channel(text):
+    assert "only a part" in "".join(one(text).unparsed)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        lines([{"events": [event(1)], "Events": [event(2)]}]),
+        lines([{"events": [event(1)]}, {"messageType": "CONTROL_MESSAGE", "logEvents": [event(2)]}]),
+        "b;leader;2\nnode,role,term\na,leader,2\n",
+    ],
+    ids=["member", "control", "separator"],
+)
+def test_events_beside_the_records_prevent_acceptance(text):
+    assert one(text).unparsed
+
+
+@pytest.mark.parametrize("text", [lines([entry("A", 1, 0)]), "__CURSOR=s=A;i=1\n_HOSTNAME=a\nMESSAGE=role=leader\n\n"])
+def test_the_last_cursor_may_be_shown(text):
+    trace = one(f"{text}-- cursor: s=A;i=1\n")
+    assert (trace.unparsed, trace.skipped) == ((), 1)
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "is_noted"), [("1", '"1"', True), ('"1"', "1", True), ('"1"', '"2"', False)]
+)
+def test_quotes_around_some_numbers_are_noted(first, second, is_noted):
+    assert ("Quotes" in " ".join(one(f"node\tvalue\na\t{first}\nb\t{second}\n").notes)) == is_noted
+
+
+def test_a_custom_role_accounts_for_a_further_line():
+    journal = lines([entry("A", 1, 0, MESSAGE="x\nbecame leader", ROLE="leader", TERM="2")])
+    assert not one(journal, unread=frozenset({"other"})).unparsed

@@ -19,6 +19,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.log_envelopes import (
     ASSUMPTIONS,
+    CHANNEL,
     IS_PART,
     LoggedLine,
     date_of_unix_time,
@@ -59,6 +60,7 @@ _EVENT_LISTS = ("events", "logEvents", "results")
 _FULL_PAGE_EVENTS = 10_000
 _FULL_PAGE_BYTES = 900_000
 _EVENT_OVERHEAD = 26  # bytes
+_DOCKER_PART = range(16_384, 16_391)  # bytes; Docker cuts a line after 16 KiB, and a cut character may be replaced
 
 _Events = Iterable[tuple[int, dict[str, Any]]]
 
@@ -205,7 +207,10 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
     if stream := event.get("logStreamName") or event.get("logStream") or event.get("@logStream"):
         envelope[CONTAINER] = str(stream)
     text = message if isinstance(message, str) else json.dumps(message)
-    return _without_wrapper(place.line, envelope, text, skipped)
+    line, envelope, text = _without_wrapper(place.line, envelope, text, skipped)
+    if len(text.encode(errors="replace")) in _DOCKER_PART and not text.endswith("\n"):
+        envelope.setdefault(IS_PART, True)
+    return line, envelope, text
 
 
 @lru_cache(maxsize=256)
@@ -231,9 +236,12 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
         skipped.doubt(line, f"gives `{min(repeated)}` two values")
     if any(isinstance(read.get(key), str) for key in ("key", "value", "result")):
         envelope[ASSUMPTIONS] = (_UNTYPED,)
-    is_docker_part = wrapper.get("partial_message") == "true" and wrapper.get("partial_last") != "true"
-    is_part = is_docker_part or "P" in (wrapper.get("_p"), wrapper.get("logtag"))
-    return line, read | envelope | {IS_PART: is_part}, wrapper["log"]
+    if wrapper.keys() & {"partial_message", "_p", "logtag"}:
+        is_docker_part = wrapper.get("partial_message") == "true" and wrapper.get("partial_last") != "true"
+        envelope[IS_PART] = is_docker_part or "P" in (wrapper.get("_p"), wrapper.get("logtag"))
+    if "stderr" in (wrapper.get("stream"), wrapper.get("source")):
+        envelope[CHANNEL] = "stderr"
+    return line, read | envelope, wrapper["log"]
 
 
 def _time(time: Any, place: Place, *, is_generic: bool) -> str:
@@ -270,10 +278,16 @@ def _json_batches(source: Source, skipped: SkippedLines) -> Iterator[_Events]:
         has_time = not events or response.keys() & {"timestamp", "@timestamp"}
         if events is None or (has_time and response.keys() & {"message", "@message"}):
             yield [(line, response), *(events or ())]
-        elif response.get("messageType") != "CONTROL_MESSAGE":
+            continue
+        unread = [value for value in response.values() if isinstance(value, dict | list)]
+        if response.get("messageType") == "CONTROL_MESSAGE":
+            unread += events
+        else:
             yield [(at, {"logStream": response.get("logStream"), **event}) for at, event in events]
             _check_query(response, len(events), skipped)
             pages.add(line, response, [event for _, event in events])
+        if unread and may_hold_event(skipped.translated(str(unread))):
+            skipped.doubt(line, "seems to have an event outside its list of log events")
     pages.end()
 
 

@@ -165,6 +165,7 @@ _GROUPED = lazy_pattern(r"-?[1-9]\d{0,2}\.\d{3}", re.ASCII)  # the point may be 
 _RULE = lazy_pattern(r"[:|,;\s]*+[-=][-=:+|,;\s]*+")  # the line that Markdown and SQL clients put below the header
 _COUNTER = lazy_pattern(r"(?<!\S)(?:term|h?lc|v[cv](?:\.\S+?)?)=(?:[\[{]|\d++(?!\S))")
 _QUOTED = lazy_pattern(r'"[^"]*+"')
+_SCALAR = r"(?:-?\d++(?:\.\d++)?|true|false|null)"
 _SUMMARY = lazy_pattern(r"#.*|(?:grand |sub)?totals?|sum|count|summe|gesamt", re.IGNORECASE)  # in place of a node
 
 _TRUE = ("WAHR", "VRAI", "VERDADERO", "VERDADEIRO", "VERO", "WAAR", "PRAWDA")  # localized spreadsheet Booleans
@@ -311,8 +312,8 @@ def _skip_title(head: str, table: Table, skipped: SkippedLines) -> None:
     """Account for the lines above the header row. Sorting a file moves rows there."""
     for number, line in enumerate(head.split("\n")[: table.line - 1], 1):
         skipped.watch_for_loss(number, line)
-        row = _at([line], 0, table.separator)
-        if row is not None and _may_be_row(row, table, has_spec=skipped.has_spec):
+        rows = filter(None, (_at([line], 0, separator) for separator in {table.separator, *_SEPARATORS}))
+        if any(_may_be_row(row, table, has_spec=skipped.has_spec) for row in rows):
             skipped.add_possible_event(number, "looks like a row, but is above the names of the columns")
         elif line.strip(f" {table.separator}") and not _FOR_EXCEL.fullmatch(line.strip(" ")):
             skipped.add_text(number, line)
@@ -327,7 +328,7 @@ def _may_be_row(row: Table, table: Table, *, has_spec: bool) -> bool:
         is_step = _COUNTER.search(pairs) or (has_spec and STEP_KEY.search(pairs))
         if is_operation or is_step or resembles_event(pairs) or is_role(cells.get("role")):
             return True
-    return _fullness(row) == (True, len(table.names))
+    return row.separator == table.separator and _fullness(row) == (True, len(table.names))
 
 
 def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str], *, named: bool) -> _Rows:
@@ -348,6 +349,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
     above = line = table.line - 1 if table.above > table.line else table.above
     lines, copies = tee(text + "\n" for _, text in islice(source.lines(), above, None))
     reader = csv.reader(lines, delimiter=table.separator, skipinitialspace=True, strict=True)
+    unseen = _scalar_patterns(table.separator)
     while True:
         start = line + 1
         try:
@@ -367,6 +369,10 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
             notes["lines"] = f"{Place(source.name, start)} is one row of several lines, whose line ends count as equal."
         if "spaces" not in notes and _has_padding(written, cells, table.separator):
             notes["spaces"] = f"Spaces around cells are removed, as at {Place(source.name, start)}."
+        if unseen and ("" in unseen or '"' in written):
+            unseen = {quote: pattern for quote, pattern in unseen.items() if not pattern.match(written)}
+            if not unseen:
+                notes["quotes"] = 'Quotes around cells are removed, so "1" is assumed to equal 1.'
         cells = [cell.strip() for cell in cells]
         if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
             notes["truth"] = f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}."
@@ -401,6 +407,13 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         if "unnamed" not in notes and (numbers := [str(at + 1) for at in unnamed if cells[at]]):
             notes["unnamed"] = f"Columns without a name are not read, such as column {numbers[0]}."
         yield start, TextRecord(row)
+
+
+def _scalar_patterns(separator: str) -> dict[str, re.Pattern[str]]:
+    """Return the expressions for a row with a cell such as `1`, and with one such as `"1"`, by their quote."""
+    end = re.escape(separator)
+    earlier = rf'(?:(?:"[^"]*+"|[^"{end}])*+{end})*?'
+    return {quote: re.compile(rf"{earlier} *{quote}{_SCALAR}{quote} *[{end}\r\n]") for quote in ("", '"')}
 
 
 def _has_padding(written: str, cells: Sequence[str], separator: str) -> bool:

@@ -17,6 +17,7 @@ from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.formats.service_logs.log_envelopes import (
     ASSUMPTIONS,
+    CHANNEL,
     IS_PART,
     LoggedLine,
     date_of_unix_time,
@@ -43,6 +44,7 @@ _STANDARD_FIELD = lazy_pattern(
 _CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
 _JOINED = "The cursors of different writers are out of order, so it is assumed that these writers share no node."
 _RECORD_SEPARATOR = "\x1e"
+_SHOWN_CURSOR = "-- cursor: "  # starts the line that `--show-cursor` appends
 _SIZE_BYTES = 8
 
 _Entries = Iterator[tuple[int, dict[str, Any]]]
@@ -179,6 +181,7 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
             envelope[_OMITTED] = omitted
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
         envelope[IS_PART] = is_split or first.get("CONTAINER_PARTIAL_MESSAGE") == "true"
+        envelope[CHANNEL] = first.get("PRIORITY" if "CONTAINER_NAME" in first else "_STREAM_ID")
         yield (line, envelope, "\n".join(filter(None, messages))), first
 
 
@@ -229,6 +232,8 @@ def _json_entries(source: Source, skipped: SkippedLines) -> _Entries:
             for key in repeated_keys(text, entry):
                 source.report_repetition(number, key)
             yield number, entry
+        elif text.startswith(_SHOWN_CURSOR):
+            skipped.add_text(number, text)
         elif text.strip():
             skipped.add_damaged(number, text)
 
@@ -260,7 +265,9 @@ def _exported_entries(source: Source, skipped: SkippedLines) -> _Entries:
             raise TraceError(Place(source.name, line), "this is not a complete field of a journal export", remedy)
         line += data.count(b"\n", position, end + 1)
         position = end + 1
-        if name:
+        if not entry and name.startswith(_SHOWN_CURSOR.encode()):
+            skipped.add_text(first_line, value.decode("utf-8", "replace"))
+        elif name:
             entry.setdefault(name.decode("utf-8", "replace"), []).append(value.decode("utf-8", "backslashreplace"))
             continue
         if entry:

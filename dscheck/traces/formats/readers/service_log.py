@@ -17,6 +17,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import (
     NO_MESSAGE,
+    FurtherLine,
     LineReader,
     LoggedLine,
     has_own_fields,
@@ -24,15 +25,17 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 )
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
+    NESTED_FIELDS,
     VECTOR_CLOCKS,
     add_known_spellings,
     is_from_logger,
     is_timed_history,
     lift_nested_fields,
+    message_text,
     native_record,
     prefer_date_to_duration,
 )
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, TextRecord, parse_line
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, LogRecord, StackTraces, TextRecord, parse_line
 from dscheck.traces.formats.skipped_lines import (
     ASSIGNED,
     STEP_KEY,
@@ -134,6 +137,37 @@ def _watch_for_header(record: dict[str, Any], number: int, reader: MappedReader)
         watch_for_header(record, number, reader.skipped)
 
 
+def _add_envelope(record: LogRecord, envelope: dict[str, Any], reader: MappedReader, *, is_typed: bool) -> None:
+    """Add an envelope with custom fields, which the message may contradict.
+
+    They record one event. A further line of the message gets those of an event only if it is one by itself.
+    """
+    mapping = reader.mapping
+    record.update((key, value) for key, value in envelope.items() if key.startswith("@"))
+    custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
+    if isinstance(envelope, FurtherLine) and not _event_fields(record, mapping):
+        # A role accounts for text such as `became leader`. Only a spec would take its repetition for a step.
+        kept = {"role", "term"} if resembles_event(message_text(record)) and not reader.skipped.has_spec else set()
+        custom = {
+            key: value
+            for key, value in custom.items()
+            if key.lower() not in NESTED_FIELDS
+            and _event_fields(TextRecord({key: value, key.lower(): value}), mapping) <= kept
+        }
+    for key, value in custom.items():
+        if not is_typed and key not in record and not isinstance(record, TextRecord):
+            record.following = {**record.following, key: ""}  # Like a pair, it has no type.
+        record.add_default(key, value)
+    add_known_spellings(record, mapping.source_keys)
+    if mapping.is_partial and not isinstance(envelope, FurtherLine) and lift_nested_fields(record):
+        add_known_spellings(record, mapping.source_keys)
+
+
+def _event_fields(record: LogRecord, mapping: FieldMapping) -> frozenset[str]:
+    mapped = (name.partition(".")[0] for name in mapping.fields if mapping.text_of(name, record))
+    return EVENT_FIELDS & {*mapped, *(native_record(record) if mapping.is_partial else ())}
+
+
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
@@ -142,10 +176,9 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
     clocks = VECTOR_CLOCKS if reader.mapping.is_partial else ()
     damaged: tuple[int, str] | None = None
-    last_record = 0
     for number, prefix, written in lines(source, skipped):
-        # The further lines of a message repeat the fields of its envelope.
-        needs_record = prefix and number != last_record and has_own_fields(prefix)
+        has_custom = prefix and has_own_fields(prefix)
+        needs_record = has_custom and not isinstance(prefix, FurtherLine)
         text = NO_MESSAGE if needs_record and not written.strip() else written
         if not text or text.isspace():
             continue
@@ -165,7 +198,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         except DamagedLine:
             damaged = (number, text)
             continue
-        if number == source.unterminated_line and _CUT_ENDING.search(text[-_ENDING_LENGTH:]):
+        ends_file = number == source.unterminated_line and (lines is plain_lines or source.last_text.endswith(text))
+        if ends_file and _CUT_ENDING.search(text[-_ENDING_LENGTH:]):
             damaged = (number, text)
             continue
         place = Place(source.name, number)
@@ -182,14 +216,10 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             prefer_date_to_duration(record)
             if may_have_tags(text) or "{'" in text:
                 decoded(record, place)
-        for key, value in prefix.items():
-            if key.startswith("@"):
-                record[key] = value
-            else:  # a custom field of a collector, which the message may contradict
-                if lines is not plain_lines and key not in record and not isinstance(record, TextRecord):
-                    record.following = {**record.following, key: ""}  # Like a pair, it has no type.
-                record.add_default(key, value)
-        last_record = number
+        if has_custom:
+            _add_envelope(record, prefix, reader, is_typed=lines is plain_lines)
+        else:
+            record.update(prefix)
         yield number, record
     if damaged is not None and is_truncated(damaged[1]):
         skipped.add_truncated(*damaged)

@@ -29,6 +29,7 @@ LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of t
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 
 IS_PART = "@is_part"  # marks an envelope whose writer's next message continues its line
+CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may be interleaved
 ASSUMPTIONS = "@assumptions"  # the notes on how the time or the order of an envelope was found
 
 _SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to have been collected within 14 minutes."
@@ -51,6 +52,10 @@ _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
 
 
+class FurtherLine(dict[str, Any]):
+    """The envelope of a line that is not the first of its message, and so only repeats the custom fields."""
+
+
 def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a log file, each of which may have the prefix of a container runtime."""
     for number, line in source.lines(errors="backslashreplace"):
@@ -60,7 +65,8 @@ def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
 def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: SkippedLines) -> LoggedLine:
     prefix, text = split_prefix(line)
     if TIME in prefix:
-        stream = (prefix.get(CONTAINER), line.removesuffix(text).endswith(_ERRORS) or _DOCKER_ERRORS in line)
+        is_error = line.removesuffix(text).endswith(_ERRORS) or _DOCKER_ERRORS in line
+        stream = (envelope.get(CONTAINER), prefix.get(CONTAINER), is_error)
         skipped.watch_for_split(number, text, is_continued=_is_part(line, text), writer=stream)
         if line.startswith("{"):
             members = object_or_none(line) or {}
@@ -119,15 +125,17 @@ def _is_own_preamble(line: str, word: str) -> bool:
 
 def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a collected message. A container prefix names the writer more exactly than the envelope."""
-    is_part = envelope.pop(IS_PART, False)
-    skipped.watch_for_split(number, message, is_continued=is_part, writer=envelope.get(CONTAINER, ""))
+    writer = (envelope.get(CONTAINER), envelope.pop(CHANNEL, None))
+    skipped.watch_for_split(number, message, is_continued=envelope.pop(IS_PART, False), writer=writer)
     skipped.has_colours |= "\x1b[" in message
     lines = (plain_text(message).rstrip() or NO_MESSAGE).split("\n")
     if has_own_fields(envelope) and StackTraces().includes(lines[0]):
         lines.insert(0, NO_MESSAGE)
     yield _unwrapped(number, envelope, lines[0], skipped)
     for line in lines[1:]:
-        yield _unwrapped(number, {key: value for key, value in envelope.items() if key not in _ONCE}, line, skipped)
+        repeated = {key: value for key, value in envelope.items() if key.lower() not in _ONCE}
+        _, fields, text = _unwrapped(number, repeated, line, skipped)
+        yield number, FurtherLine(fields) if has_own_fields(envelope) else fields, text
 
 
 def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, Any]:
