@@ -353,9 +353,10 @@ def _scales(trace: Trace) -> dict[str, str]:
 
 def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]) -> TraceFinding:
     """Make a finding unknown if it compares timestamps whose zone, date or unit may differ."""
-    # A bound on drift relates the timestamps of one node, and so does one on skew, by their order.
+    # A bound on drift relates the timestamps of one node. So do one on skew, by their order, and sorting.
     uses_drift = finding.check == could_precede.CHECK and trace.header.drift_ppm is not None
-    is_mixed = (uses_drift or finding.check == clock_bounds.CHECK) and any(MIXED_AT in scale for scale in scales)
+    uses_own_times = uses_drift or finding.check == clock_bounds.CHECK or header_value(trace.header, "sort") == "time"
+    is_mixed = uses_own_times and any(MIXED_AT in scale for scale in scales)
     if not (len(scales) > 1 or trace.unit_doubt or is_mixed) or finding.outcome is TraceOutcome.NOT_ASKED:
         return finding
     orders_events = finding.check in (*_REAL_TIME_CHECKS, CONFORMANCE)

@@ -51,6 +51,7 @@ from dscheck.traces.formats.time_bases import (
     has_plain_times,
     in_common_unit,
     joined_time_bases,
+    mixed_scale_notes,
     wrapping_nodes,
 )
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -157,6 +158,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     seen = Counter(node for trace in traces for node in nodes_in(trace.events))
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}
     wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
+    notes += () if rotated else mixed_scale_notes(several - wrapping, unread["time_bases"])
     if rotated:
         declaring = [trace.header for trace in traces if trace.has_header or trace is traces[0]]
         orders = {"per-node" if header_value(one, "sort") else one.order for one in declaring}

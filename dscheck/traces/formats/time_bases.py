@@ -26,6 +26,7 @@ from dscheck.traces.formats.timestamps import (
     may_include_leap_day,
 )
 from dscheck.traces.time_formatting import EPOCH_SECONDS
+from dscheck.wording import listed
 
 TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace
 UNIT_OF_TIME = "unit of time"  # in `Trace.spellings`: the unit that a table names, by the unit that it is read in
@@ -39,6 +40,7 @@ _ONE_ZONE = (
 _LEAP_YEAR = "The dates are assumed to be in a leap year. For another, pass --year."
 _NO_WHOLE_DAYS = "The timestamps are read without a date, so it is assumed that no whole day passes between them."
 _MAX_TIME = (1 << 63) - 1
+_MAX_NODES = 6  # in a note
 
 # The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
 _ZONE_DIFFERENCES = range(30 * MINUTE, 26 * 60 * MINUTE + 1, 15 * MINUTE)
@@ -301,6 +303,13 @@ def wrapping_nodes(traces: Sequence[Trace], bases: Mapping[str, TimeBase]) -> se
     }
 
 
+def mixed_scale_notes(nodes: Collection[str], bases: Mapping[str, TimeBase]) -> tuple[str, ...]:
+    """Return a note if one of the nodes, which are in several files, has timestamps that cannot be compared."""
+    mixed = [node for node, base in bases.items() if node in nodes and MIXED_AT in base.scale]
+    note = "Where timestamps order the files of {}, they are assumed to have the same zone, date and unit."
+    return (note.format(listed(mixed, _MAX_NODES)),) if mixed else ()
+
+
 def _calendar_notes(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tuple[str, ...]:
     """Return a note if a missing day or year decides how far apart some times are, which are given in nanoseconds."""
     if any(NO_DATE in base.scale for base in bases.values()):
@@ -349,7 +358,10 @@ def header_with_time_bases(trace: Trace) -> TraceHeader:
     """Return the header to write: with the time bases, unless the integer timestamps imply them."""
     if set(trace.time_bases.values()) in (set(), {TimeBase()}, {TimeBase(1, UTC)}):
         return trace.header
-    written = {node: [base.resolution, base.scale] for node, base in trace.time_bases.items()}
+    written = {
+        node: [base.resolution, base.scale, *([base.period] if base.period else [])]
+        for node, base in trace.time_bases.items()
+    }
     return replace(trace.header, other={**trace.header.other, TIME_BASES: written})
 
 
@@ -364,8 +376,10 @@ def with_declared_time_bases(trace: Trace, file: str) -> Trace:
     if written is None:
         return trace
     entries = list(written.values()) if isinstance(written, dict) else [None]
-    if not all(isinstance(entry, list) and [*map(type, entry)] == [int, str] and entry[0] > 0 for entry in entries):
+    forms = ([int, str], [int, str, int])
+    if not all(isinstance(entry, list) and [*map(type, entry)] in forms and entry[0] > 0 for entry in entries):
         example = '{"n1": [1000, "UTC"]}'
         raise TraceError(Place(file, 1), f"`{TIME_BASES}` of the header is not an object such as {example}")
-    bases = {node: TimeBase(*entry) for node, entry in written.items()}
-    return replace(trace, header=replace(trace.header, other=other), time_bases={**trace.time_bases, **bases})
+    bases = {**trace.time_bases, **{node: TimeBase(*entry) for node, entry in written.items()}}
+    notes = (*trace.notes, *_zone_notes(bases), *_calendar_notes(bases, time_range(trace) or ()))
+    return replace(trace, header=replace(trace.header, other=other), time_bases=bases, notes=notes)

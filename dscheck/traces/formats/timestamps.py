@@ -159,9 +159,10 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
         return Timestamp(seconds * SECOND, 60 * SECOND, scale, period)
     fraction = parts["fraction"] or ""
     resolution = 10 ** (9 - len(fraction))
-    return Timestamp(
-        (seconds + int(parts["second"])) * SECOND + int(fraction or 0) * resolution, resolution, scale, period
-    )
+    in_minute = int(parts["second"]) * SECOND + int(fraction or 0) * resolution
+    if in_minute > 60 * SECOND:  # It would overlap the next minute. Exactly 60 is in order, and comes from rounding.
+        scale += " in a leap second"
+    return Timestamp(seconds * SECOND + in_minute, resolution, scale, period)
 
 
 @lru_cache(maxsize=256)
@@ -217,7 +218,7 @@ _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII
 # The parts of a date that have a second reading. Each group is named after a key of `_USUAL_READINGS`.
 _OPEN_PART = lazy_pattern(
     r"(?P<hour>24:(?:(?<=[^\d:]24:)|(?<=\d{4}:24:))|T24)|\A(?=[A-Z][a-z]{2} +\d.* (?P<year>\d{4})\Z)"
-    r"|:(?=[\d.,]++ ?(?:[AP]M )?\(?(?P<abbreviation>BST|CDT|PST)(?! [+-]))"
+    r"|:(?=[\d.,]++(?i: ?[ap]\.? ?m\.?)?\s*+\(?(?P<abbreviation>BST|CDT|PST)(?! [+-]))"
     r"|(?:[A-Z]{3}(?! [+-])|[Z)]) (?P<zone>\(?[A-Z]{3,4}\)?|[+-]\d+)\Z"
 )
 _USUAL_READINGS = {

@@ -1,24 +1,27 @@
 """Finds separately checked files that could be one run, because they share a lock, key or term at the same time."""
 
 import re
-from collections.abc import Hashable, Iterator, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from itertools import compress
 
 from dscheck.record import record
-from dscheck.traces.events.arrays import np
+from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, nodes_in, packed
+from dscheck.traces.events.history import OPERATION_KINDS, operation_names
+from dscheck.traces.events.packed_events import PackedEvents, column_of, kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.exclusion.sections import acquires_and_releases
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.service_logs.key_values import pairs_in, unescaped
 from dscheck.traces.formats.time_bases import MINUTE, may_be_a_zone_apart, time_bases_of, time_range
 from dscheck.traces.formats.timestamps import DAY, LOCAL, NO_YEAR, SECONDS, may_include_leap_day
+from dscheck.traces.histories.models.locks import ACQUIRE
+from dscheck.traces.histories.models.transactions import has_micro_operations, steps_in
 
 _Subject = tuple[str, Hashable]  # `lock`, `key` or `term`, and its name or number
 _UNNAMED_OBJECT: _Subject = ("key", None)
 _NO_TERM: _Subject = ("term", None)
+_VERSION_FIELDS = ("version", "dot", "context", "siblings")
 _MAY_END_EARLY = re.compile(r"[,;)\]}]")
 _MIN_PAUSE = MINUTE  # between two runs
 
@@ -45,18 +48,22 @@ class RunOutline:
     has_header: bool
 
 
-def outline_of(trace: Trace) -> RunOutline | None:
+def outline_of(trace: Trace, words: Mapping[str, str]) -> RunOutline | None:
     """Return the outline of a trace, or None if no other file can continue it. Jepsen writes whole histories."""
     if trace.format.startswith("jepsen"):
         return None
     events = packed(trace.events)
-    is_versioned = marks_of(events, "key") & (marks_of(events, "version") | marks_of(events, "dot"))
-    codes = np.unique(events.codes("key")[kinds_of(events, OPERATION_KINDS) | is_versioned]).tolist()
-    keys = (frozen(events.decoded(code)) for code in codes)
+    is_versioned = marks_of(events, "key") & np.any([marks_of(events, name) for name in _VERSION_FIELDS], axis=0)
+    is_operation = kinds_of(events, OPERATION_KINDS)
+    keys = set(_distinct(events, "key", is_operation | is_versioned))
+    if has_micro_operations(events, by_results=True):
+        keys.update(key for value in _distinct(events, "value", is_operation) for _, key, _ in steps_in(value))
     # A text log has the number 1 where JSON has "1".
     subjects: set[_Subject] = {
         ("key", frozen(typed("key", _bare(key))) if isinstance(key, str) else key) for key in keys
     }
+    if not ACQUIRE.isdisjoint(map(str.lower, operation_names(events, words))):  # The keys may name locks.
+        subjects.update(("lock", _bare(str(key))) for key in keys if key is not None)
     if (roles := marks_of(events, "role")).any():  # A role without a term belongs to that of an earlier event.
         subjects.update(
             ("term", term) for term in compress(column_of(events, "term"), roles | marks_of(events, "term"))
@@ -86,6 +93,11 @@ def outline_of(trace: Trace) -> RunOutline | None:
         is_dated=bool(scales - {"", SECONDS}),
         has_header=trace.has_header,
     )
+
+
+def _distinct(events: PackedEvents, field: str, chosen: Marks) -> Iterator[Hashable]:
+    """Yield each `key` or `value` of the chosen events."""
+    return (frozen(events.decoded(code)) for code in np.unique(events.codes(field)[chosen]).tolist())
 
 
 def _bare(name: str) -> str:

@@ -174,7 +174,8 @@ class _Verification:
 
     def _remember_separate_run(self, trace: Trace, file: str, reading: ReadOptions) -> None:
         """Keep what is needed to check the trace of the next result together with others."""
-        outline = outline_of(with_promoted_variables(trace, words_of(trace, self._options)))
+        words = words_of(trace, self._options)
+        outline = outline_of(with_promoted_variables(trace, words), words)
         files = trace.files or (file,)
         is_on_disk = all(name in reading.files and name != STANDARD_INPUT and Path(name).is_file() for name in files)
         position = len(self._results)

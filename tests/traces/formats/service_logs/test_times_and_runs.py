@@ -1,0 +1,114 @@
+"""Timestamps that only seem to order events, and separate files that name one thing in different fields."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+import dscheck
+from dscheck.cli.commands import run
+
+DAY = "2024-03-05 "
+HEADER = {"format": "dscheck-trace/1"}
+
+
+@pytest.fixture
+def written(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+    def write(*texts):
+        names = [f"{name}.log" for name in "abc"[: len(texts)]]
+        for name, text in zip(names, texts, strict=True):
+            Path(name).write_text(text if isinstance(text, str) else "".join(f"{json.dumps(one)}\n" for one in text))
+        return names
+
+    return write
+
+
+def section(node, start, end):
+    return f"{start} INFO node={node} lock=L hold=true\n{end} INFO node={node} lock=L hold=false\n"
+
+
+def notes_of(report):
+    return " ".join(note for trace in report.traces for note in trace.notes)
+
+
+@pytest.mark.parametrize(
+    ("released", "acquired", "expected"),
+    [("2017-01-01T00:00:00.2Z", "60.5", "unknown"), ("2016-12-31T23:59:59.2Z", "60.0", "accepted")],
+)
+def test_leap_second_is_not_the_next_second(written, released, acquired, expected):
+    second = section("b", f"2016-12-31T23:59:{acquired}Z", "2017-01-01T00:00:03.0Z")
+    assert dscheck.verify(written(section("a", "2016-12-31T23:59:58.0Z", released) + second)).outcome == expected
+
+
+def test_converted_files_may_still_span_new_year(written):
+    files = written(section("a", "Dec 31 23:59:50", "Jan 1 00:00:10"), section("b", "Jan 1 00:00:05", "Jan 1 00:00:08"))
+    for file in files:
+        assert run(["convert", file, "--to", "native", "-o", f"{file}.jsonl"]) == 0
+    assert dscheck.verify([f"{file}.jsonl" for file in files]).outcome == "unknown"
+
+
+def test_converted_file_states_what_its_timestamps_omit(written):
+    (file,) = written(section("a", "10:00:00", "10:00:09") + section("b", "12:00:02", "12:00:04"))
+    assert run(["convert", file, "--to", "native", "-o", "converted.jsonl"]) == 0
+    notes = notes_of(dscheck.verify("converted.jsonl"))
+    assert "name no time zone" in notes
+    assert "no whole day passes" in notes
+    assert "No check reads" not in notes
+
+
+@pytest.mark.parametrize("time", ["10:00:00 pm PST", "10:00:00 p.m.  (PST)", "22:00 PST"])
+def test_abbreviation_with_a_second_meaning_is_named(written, time):
+    assert "usual offset" in notes_of(dscheck.verify(written([{"node": "a", "lc": 1, "ts": DAY + time}])))
+
+
+def role(node, name, term, time):
+    return {"node": node, "role": name, "term": term, "ts": DAY + time}
+
+
+FALLING = [role("a", "follower", 3, "12:50:00"), role("a", "follower", 2, "10:55:00Z")]
+LEADER = role("b", "leader", 3, "10:56:00Z")
+
+
+def test_sorting_compares_the_timestamps_of_one_node(written):
+    assert dscheck.verify(written([HEADER | {"sort": "time"}, *FALLING, LEADER])).outcome == "unknown"
+
+
+def test_files_of_a_node_with_different_zones_get_a_note(written):
+    report = dscheck.verify(written(FALLING[:1], FALLING[1:], [LEADER]), merge=True)
+    assert "same zone, date and unit" in notes_of(report)
+
+
+@pytest.mark.parametrize(("function", "words"), [("acquire", {}), (":acquire", {}), ("grab", {"grab": "acquire"})])
+def test_lock_is_shared_with_the_key_of_an_acquire(written, function, words):
+    steps = [("c", function), ("c", "release"), ("d", function), ("d", "release")]
+    operations = "".join(
+        f"{DAY}10:00:{second}{end}Z INFO node={node} kind={kind} f={name} key=L\n"
+        for second, (node, name) in enumerate(steps, 1)
+        for end, kind in enumerate(("invoke", "ok"))
+    )
+    held = section("a", f"{DAY}10:00:01Z", f"{DAY}10:00:50Z") + section("b", f"{DAY}10:00:52Z", f"{DAY}10:00:54Z")
+    report = dscheck.verify(written(held, operations), words=words)
+    assert [trace.outcome for trace in report.traces] == ["unknown", "unknown"]
+
+
+def write_skew(node, read, appended):
+    def both(name, *steps):
+        call = [[step[0], step[1], None if step[0] == "r" else step[2]] for step in steps]
+        return [{"node": name, "kind": kind, "f": "txn", "value": it} for kind, it in (("invoke", call), ("ok", steps))]
+
+    return [HEADER, *both(node, ["r", read, []], ["append", appended, 1]), *both(node * 2, ["r", appended, [1]])]
+
+
+@pytest.mark.parametrize(("keys", "expected"), [("yx", "unknown"), ("uv", "accepted")])
+def test_keys_of_transactions_are_shared(written, keys, expected):
+    files = written(write_skew("a", "x", "y"), write_skew("b", *keys))
+    assert dscheck.verify(files, isolation="serializable").outcome == expected
+
+
+def test_key_with_only_siblings_is_shared(written):
+    put, get = {"f": "put", "key": "x"}, {"f": "get", "key": "x", "siblings": [["r", 1], ["s", 1]]}
+    writes = [put | {"node": "a", "dot": ["r", 1]}, put | {"node": "b", "dot": ["s", 1], "vv_context": {"r": 1}}]
+    reads = [HEADER | {"gaps": True}, get | {"node": "c"}, get | {"node": "d"}]
+    assert [trace.outcome for trace in dscheck.verify(written([HEADER, *writes], reads)).traces] == ["unknown"] * 2
