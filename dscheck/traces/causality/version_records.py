@@ -16,6 +16,8 @@ from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.wording import counted
 
+Assumption = tuple[str, int, str]  # a name, a number of events or writes, and a clause about them
+
 VERSION_FIELDS = ("version", "dot", "context", "siblings")
 WRITES = frozenset(
     {"write", "w", "put", "set", "store", "append", "add", "insert", "upsert", "cas", "update", "delete", "remove"}
@@ -46,19 +48,23 @@ class Unused(Enum):
     NOT_LONE = "lacks what its node held, and is assumed to be a stale read, because it has a context"
     STALE = "lacks what its node held, and is assumed to be a stale read, because no version names that node"
 
-    def assumption(self, field: str, events: Sequence[Event]) -> tuple[str, int, str]:
+    def assumption(self, field: str, events: Sequence[Event]) -> Assumption:
         """Return a name, the number of events and a clause about their field."""
         clause = f"`{field}` of {counted(len(events), 'event')}, first at {events[0].place}, {self.value}"
         return f"{field}_{self.name.lower()}", len(events), clause
 
 
-def disagreements(call: Event, end: Event) -> Iterator[str]:
-    """Yield the fields in which the ends of an operation, as recorded, do not describe one read or write."""
+def disagreements(call: Event, end: Event, joined: tuple[Event, Event]) -> Iterator[str]:
+    """Yield the fields in which the ends of an operation, as recorded, do not describe one read or write.
+
+    Args:
+        joined: their `joined_ends`.
+    """
     if call.key is not None and end.key is not None and frozen(call.key) != frozen(end.key):
         yield "key"
     if call.function and end.function and names_a_write(call.function) != names_a_write(end.function):
         yield "f"
-    if not any(is_write(one, {}) for one in joined_ends(call, end)):
+    if not any(is_write(one, {}) for one in joined):
         stored = (Version(one) if isinstance(one, Mapping) else Version({}, one) for one in call.siblings or ())
         if end.context is not None and not all(at_most(one, Version(end.context)) for one in stored):
             yield "vv_context"
@@ -143,6 +149,22 @@ def version_of(event: Event) -> Version | None:
     if event.dot is None:
         return None if event.version is None else Version(event.version)
     return Version(read_before(event, event.dot), event.dot)
+
+
+def version_entries(event: Event) -> list[Dot]:
+    """Return the replica and the number of each entry in any version of an event."""
+    found: list[Dot] = []
+    for version in (event.version, event.context, event.dot, *(event.siblings or ())):
+        if isinstance(version, tuple):
+            found.append(version)
+        elif version is not None:
+            found += version.items()
+    return found
+
+
+def sibling_dots(event: Event) -> list[Dot]:
+    """Return those siblings of an event that are dots."""
+    return [sibling for sibling in event.siblings or () if isinstance(sibling, tuple)]
 
 
 def read_before(event: Event, dot: Dot) -> Mapping[str, int]:

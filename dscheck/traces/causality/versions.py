@@ -5,7 +5,8 @@ D. S. Parker et al.: Detection of mutual inconsistency in distributed systems. I
 N. Preguiça et al.: Dotted version vectors: logical clocks for optimistic replication. arXiv 1011.5808, 2010.
 """
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from itertools import chain
 
 from dscheck.record import record
 from dscheck.traces.event_descriptions import entries, placed, witness
@@ -30,6 +31,15 @@ class Version:
         """Return whether the version includes a write."""
         return self.dot == dot or dot[1] <= self.vector.get(dot[0], 0)
 
+    def includes(self, vector: Mapping[str, int]) -> bool:
+        """Return whether the version includes all writes of a vector."""
+        own = self.vector
+        for node, count in vector.items():
+            read = own.get(node, 0)
+            if count > read and (count > read + 1 or self.dot != (node, count)):
+                return False
+        return True
+
     def __str__(self) -> str:
         if self.dot is None:
             return entries(self.vector)
@@ -41,20 +51,39 @@ def format_dot(dot: Dot) -> str:
     return f"write {dot[1]} of {dot[0]}"
 
 
+def of_key(event: Event) -> str:
+    """Format the key of an event as ` of x`, or as nothing if it has none."""
+    return f" of {event.key}" if event.key is not None else ""
+
+
+def dominates(upper: Mapping[str, int], lower: Mapping[str, int]) -> bool:
+    """Return whether no entry of the vector `lower` exceeds that of `upper`."""
+    return Version(upper).includes(lower)
+
+
+def merged(vectors: Iterable[Mapping[str, int]]) -> dict[str, int]:
+    """Return the greatest entries of some vectors."""
+    return greatest_entries(chain.from_iterable(vector.items() for vector in vectors))
+
+
+def greatest_entries(found: Iterable[Dot], greatest: dict[str, int] | None = None) -> dict[str, int]:
+    """Return the greatest number of each replica, in order of appearance. If given, `greatest` is updated in place."""
+    greatest = {} if greatest is None else greatest
+    for node, number in found:
+        if number > greatest.setdefault(node, 0):
+            greatest[node] = number
+    return greatest
+
+
 def at_most(lower: Version, upper: Version) -> bool:
     """Return whether `upper` includes the dot of `lower` or, if it has none, all its writes."""
-    if lower.dot is not None:
-        return upper.knows(lower.dot)
-    return all(
-        count <= upper.vector.get(node, 0) or (upper.dot == (node, count) and count == upper.vector.get(node, 0) + 1)
-        for node, count in lower.vector.items()
-        if count
-    )
+    return upper.includes(lower.vector) if lower.dot is None else upper.knows(lower.dot)
 
 
 def is_kept(lower: Version, upper: Version) -> bool:
     """Like `at_most`, but a plain vector, which lists a whole history, must also include the context of a dot."""
-    return at_most(lower, upper) and (upper.dot is not None or at_most(Version(lower.vector), upper))
+    needs_context = lower.dot is not None and upper.dot is None
+    return at_most(lower, upper) and (not needs_context or upper.includes(lower.vector))
 
 
 def is_merge_of(vector: Mapping[str, int], parts: Sequence[Version]) -> bool:
@@ -112,8 +141,7 @@ def sibling_fault(
         complete: it may store no other versions than these.
         may_be_superseded: whether a sibling whose context is not recorded can have read a version.
     """
-    subject = placed(event)
-    of = f" of {event.key}" if event.key is not None else ""
+    of = of_key(event)
     for at, one in enumerate(stored):
         for other in stored[at + 1 :]:
             if at_most(one, other) or at_most(other, one):
@@ -121,26 +149,28 @@ def sibling_fault(
                 why = "the second supersedes the first: its writer had read it"
                 if not supersedes(upper, lower):
                     why = "they are the same"
-                reason = f"{subject} stores two versions{of} as siblings, {lower} and {upper}, but {why}"
+                reason = f"{placed(event)} stores two versions{of} as siblings, {lower} and {upper}, but {why}"
                 return Fault(SUPERSEDED, reason, (witness(event, f"{lower} and {upper}"),))
+    stored_dots = {version.dot for version in stored if version.dot}
     for candidate in got:
         for version in candidate.versions:
-            is_lost = not any(is_kept(version, kept) for kept in stored)
+            is_lost = version.dot not in stored_dots and not any(is_kept(version, kept) for kept in stored)
             if is_lost and not may_be_superseded(version):
                 role = "it writes" if candidate.event is event else f"{placed(candidate.event)} has"
                 reason = (
-                    f"{subject} stores{of}: {_shown(stored)}; but {version}, which {role}, is neither among them nor "
-                    "superseded by one: it is lost"
+                    f"{placed(event)} stores{of}: {_shown(stored)}; but {version}, which {role}, is neither among them "
+                    "nor superseded by one: it is lost"
                 )
                 core = [witness(event, f"stores {_shown(stored)}")]
                 if candidate.event is not event:
                     core.append(witness(candidate.event, f"has {version}"))
                 return Fault(LOST, reason, tuple(core))
     known = [version for candidate in got for version in candidate.versions]
+    known_dots = {version.dot for version in known if version.dot}
     for version in stored if complete else ():
-        if not any(at_most(version, candidate) and at_most(candidate, version) for candidate in known):
+        if version.dot not in known_dots and not any(at_most(version, one) and at_most(one, version) for one in known):
             reason = (
-                f"{subject} stores{of}: {_shown(stored)}; but it never held, wrote or received {version}. "
+                f"{placed(event)} stores{of}: {_shown(stored)}; but it never held, wrote or received {version}. "
                 "If the trace does not record every merge, set `gaps` in its header"
             )
             before = [
@@ -154,11 +184,20 @@ def sibling_fault(
         for version in stored:
             if not at_most(version, context):
                 reason = (
-                    f"{subject} stores{of}: {_shown(stored)}; but its context {context} does not include "
+                    f"{placed(event)} stores{of}: {_shown(stored)}; but its context {context} does not include "
                     f"{version}: a write with that context would not supersede it"
                 )
                 return Fault(UNREAD, reason, (witness(event, f"{version} not in {context}"),))
     return None
+
+
+def not_above(kind: str, event: Event, version: Version, cause: Event, known: Version, *, write: bool = False) -> Fault:
+    """Describe a version of an event that lacks a version which an earlier event shows."""
+    reason = (
+        f"{placed(event)}: its version{of_key(event)} is {version}, but {placed(cause)}, which it knows, has {known}"
+        + (", and a write must dominate that" if write else "")
+    )
+    return Fault(kind, reason, (witness(event, str(version)), witness(cause, str(known))))
 
 
 def _shown(versions: Sequence[Version]) -> str:

@@ -1,0 +1,108 @@
+"""The events whose versions are checked, and the messages and operations that connect them.
+
+The versions of a failed write are dropped, a delivery gets the key of its send, and the two ends of an operation get
+each other's fields. All rules read the events in this form.
+"""
+
+from collections.abc import Hashable, Mapping
+from dataclasses import replace
+
+from dscheck.traces.causality.columns import Columns
+from dscheck.traces.causality.version_records import VERSION_FIELDS, Unused, disagreements, joined_ends, names_a_write
+from dscheck.traces.events.arrays import Marks, np
+from dscheck.traces.events.event import Event
+from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
+from dscheck.traces.events.recorded_values import frozen
+
+Key = Hashable
+
+
+class VersionedEvents:
+    """The events of a trace that have a version field. They are identified by their indices in the trace.
+
+    Attributes:
+        recorded: all events of the trace, unchanged.
+        events: the versioned events, in program order.
+        keys: the frozen key of each.
+        send_of: maps a delivery to its send, whether or not they are versioned.
+        invocations: maps a completion to its invocation, likewise.
+        steps: the versioned events and the deliveries of versioned sends, in program order. Each has its index, its
+            node and its send, if that is versioned.
+        row: the position of each event in program order.
+        has_context: marks the events that record a context themselves, and not at the other end of their operation.
+        incomplete: the keys that have a write without a version.
+        unused: the events whose field, for some reason, no rule covers.
+    """
+
+    def __init__(self, columns: Columns, send_of: Mapping[int, int], invocations: Mapping[int, int]) -> None:
+        self.recorded = recorded = columns.events
+        self.send_of = dict(send_of.items())
+        self.invocations = invocations
+        self.row: list[int] = columns.row.tolist()
+        self.has_context = marks_of(recorded, "context")
+        self.unused: dict[tuple[Unused, str], list[Event]] = {}
+        self._completions = {call: end for end, call in invocations.items()}
+
+        is_named_write = self._at_either_end(recorded.map_rows(lambda row: names_a_write(row.function), bool))
+        failed = self._at_either_end(kinds_of(recorded, ("fail",)))
+        is_ignored = failed & (is_named_write | ~self._at_either_end(marks_of(recorded, "function")))
+        marked = np.logical_or.reduce([marks_of(recorded, field) for field in VERSION_FIELDS]) & ~is_ignored
+        self.events: dict[int, Event] = {at: recorded[at] for at in columns.index[marked[columns.index]].tolist()}
+        self._share_fields()
+        self.keys: dict[int, Key] = {index: frozen(event.key) for index, event in self.events.items()}
+
+        has_version = self._at_either_end(marks_of(recorded, "version") | marks_of(recorded, "dot"))
+        unversioned = np.flatnonzero(is_named_write & ~failed & ~has_version)
+        self.incomplete = {frozen(recorded[index].key) for index in unversioned.tolist()}
+        nodes = column_of(recorded, "node")
+        sends = {delivery: send for delivery, send in self.send_of.items() if send in self.events}
+        self.steps: list[tuple[int, str, int | None]] = [
+            (at, nodes[at], sends.get(at)) for at in columns.index.tolist() if at in self.events or at in sends
+        ]
+        self._operations = {  # the node and the two sequence numbers of those that have versions at both ends
+            (self.events[call].node, self.events[call].seq, self.events[end].seq)
+            for end, call in invocations.items()
+            if end in self.events and call in self.events
+        }
+
+    def note(self, why: Unused, field: str, event: Event) -> None:
+        """Note that no rule covers a field of an event."""
+        events = self.unused.setdefault((why, field), [])
+        if not events or events[-1] is not event:
+            events.append(event)
+
+    def other_end(self, index: int) -> int:
+        """Return the index of the other end of an operation, or -1."""
+        return self.invocations.get(index, self._completions.get(index, -1))
+
+    def one_operation(self, event: Event, other: Event) -> bool:
+        """Return whether two events belong to one operation. Its id may be used again after its completion."""
+        if event.node != other.node:
+            return False
+        if event.kind in OPERATION_KINDS and other.kind in OPERATION_KINDS:
+            return (event.node, min(event.seq, other.seq), max(event.seq, other.seq)) in self._operations
+        return event.op is not None and event.op == other.op
+
+    def _at_either_end(self, chosen: Marks) -> Marks:
+        """Extend a mask to the other end of each operation."""
+        completions, calls = list(self.invocations), list(self.invocations.values())
+        both = chosen.copy()
+        both[calls] = both[completions] = chosen[calls] | chosen[completions]
+        return both
+
+    def _share_fields(self) -> None:
+        """Give each delivery the key of its send, and each end of an operation the fields of the other."""
+        events = self.events
+        for index, event in events.items():
+            if event.key is None and index in self.send_of:
+                send = events.get(self.send_of[index]) or self.recorded[self.send_of[index]]
+                if send.key is not None:
+                    events[index] = replace(event, key=send.key)
+        for end, call in self.invocations.items():
+            if call in events or end in events:
+                invocation, completion = (events.get(at) or self.recorded[at] for at in (call, end))
+                joined = joined_ends(invocation, completion)
+                for field in disagreements(invocation, completion, joined):
+                    self.note(Unused.ENDS_DIFFER, field, completion)
+                events |= {index: event for index, event in zip((call, end), joined, strict=True) if index in events}
