@@ -182,9 +182,16 @@ def context_of_dot(event: Event) -> Mapping[str, int] | None:
 
 
 def returns_context(event: Event) -> bool:
-    """Whether the context of a read is the one for the client. One that lacks the dot is that of its write."""
-    is_included = event.context is not None and (event.dot is None or Version(event.context).knows(event.dot))
-    return is_included and names_a_read(event.function)
+    """Whether the context of a read is the one for the client. One that lacks the dot is that of its write.
+
+    If the context includes the dot, an operation with an unknown `f` counts as a read too. An acceptance names it.
+    """
+    if event.context is None:
+        return False
+    if event.dot is None:
+        return names_a_read(event.function)
+    is_unknown = event.function is not None and event.kind not in ("send", "recv") and not names_a_write(event.function)
+    return Version(event.context).knows(event.dot) and (is_unknown or names_a_read(event.function))
 
 
 def is_write(event: Event, seen: Mapping[str, int]) -> bool:

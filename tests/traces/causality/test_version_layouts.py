@@ -39,6 +39,7 @@ def test_a_trace_that_breaks_a_rule_gets_no_plain_acceptance(seeds):
 
 
 NO_F = {"f": None}
+FETCH = {"node": "c", "f": "fetch", "dot": A1, "vv_context": BOTH}
 RULED = {
     "a delivery adds a write by the vector of its dot": (
         [*CONCURRENT, SEND | {"dot": A1}, DELIVERY | {"dot": A1, "vv": BOTH, "siblings": [BOTH]}],
@@ -245,6 +246,25 @@ def test_a_write_that_began_early_hides_no_later_one(header, is_invoked):
 def test_a_copy_or_a_failure_without_doubt_is_no_assumption(events):
     (finding,) = result_of([*CONCURRENT, *events], gaps=False).findings
     assert (finding.outcome, finding.data) == ("accepted", {})
+
+
+@pytest.mark.parametrize(
+    ("events", "outcome"),
+    [
+        ([FETCH], "accepted"),
+        (operation({"f": "fetch"}, {"f": None, "dot": A1, "vv_context": BOTH}), "accepted"),
+        ([FETCH | {"dot": C1, "vv_context": {"c": 1}}], "rejected"),
+        ([FETCH | {"siblings": [A1, B1], "vv_context": {"a": 1}}], "rejected"),
+        ([FETCH | {"f": "put"}], "rejected"),
+        ([FETCH | SEND], "rejected"),
+        ([SEND | {"dot": A1}, FETCH | DELIVERY], "rejected"),
+    ],
+    ids=["a read", "two ends", "no such write", "a sibling is not returned", "a write", "a send", "a delivery"],
+)
+def test_an_unknown_operation_may_return_a_context_that_includes_its_dot(events, outcome):
+    (finding,) = result_of([*CONCURRENT, *events], gaps=False).findings
+    assert finding.outcome == outcome
+    assert outcome == "rejected" or finding.data == {"taken_for_reads": ["fetch"]}
 
 
 def test_a_node_that_only_siblings_name_is_a_replica():
