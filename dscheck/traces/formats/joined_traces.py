@@ -61,7 +61,10 @@ _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
 _ONCE = ("skew", "drift_ppm", "delay_min", "delay_max", "spec")
 _MAX_SETTINGS = 12  # in a note
-_OF_MAPPING = lazy_pattern(r":\d+: (?:no record|the attribute) |, values such as |^No record matches | no effect ")
+_OF_MAPPING = lazy_pattern(
+    r":\d+: (?:no record|the attribute|only one line|.* is incomplete\.) "
+    r"|, values such as |^No record matches | no effect "
+)
 _NOT_RECOGNIZED = (
     "{} was not read with the named mapping of the other files, so its elections may have been skipped. Pass --mapping "
     "with that name, or check the file separately."

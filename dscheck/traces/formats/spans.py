@@ -21,12 +21,14 @@ from dscheck.traces.events.event import EventKind, Place, Trace
 from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import EventBuilder
+from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.json_text import conflicting_keys
 from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.service_logs.log_lines import FILE
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.span_attributes import STATE_FIELDS
@@ -251,6 +253,20 @@ def _plain(value: Any) -> Any:
     return inner if kind in _SCALARS else value
 
 
+def _unwrapped(value: Any) -> Any:
+    """Unwrap an `AnyValue` with all its parts, as the paths of a mapping see it."""
+    if isinstance(value, dict) and len(value) == 1:
+        ((kind, inner),) = value.items()
+        parts = inner.get("values", []) if isinstance(inner, dict) else None
+        if isinstance(parts, list) and all(isinstance(part, dict) for part in parts):
+            if kind.startswith("array"):
+                return [_unwrapped(part) for part in parts]
+            pairs = [(str(part.get("key")), _unwrapped(part.get("value"))) for part in parts]
+            if kind.startswith("kvlist") and not conflicting_keys(pairs):
+                return dict(pairs)
+    return None if value == {} else _plain(value)
+
+
 def trace_of_spans(
     spans: list[Span], file: str, options: ReadOptions, name: str, why: str, unit: Literal["ns", "us"]
 ) -> Trace:
@@ -266,8 +282,10 @@ def trace_of_spans(
     mapping = mapping_of(options)
     competing: dict[str, Place] = {}
     if mapping.rules and maps_attributes(mapping):
-        paths = mapping.source_paths
-        spans = [_with_mapped_attributes(span, mapping, paths, competing) for span in spans]
+        # `with_mapped_header` applies the header rules, and `with_unused_settings` names the other ones.
+        mapping = replace(mapping, rules=tuple(rule for rule in mapping.rules if rule.kind is None), header_rules=())
+        paths, stem = mapping.source_paths, node_of_file(file, options.files)
+        spans = [_with_mapped_attributes(span, mapping, paths, stem, competing) for span in spans]
     read = tuple(spans)
     spans, repeated = _deduplicate(spans)
     states = SpanStates(spans)
@@ -354,16 +372,19 @@ def maps_attributes(mapping: FieldMapping) -> bool:
     return bool(mapping.fields) and mapping.fields <= STATE_FIELDS and not mapping.keep
 
 
-def _with_mapped_attributes(span: Span, mapping: FieldMapping, paths: frozenset[str], notes: dict[str, Place]) -> Span:
+def _with_mapped_attributes(
+    span: Span, mapping: FieldMapping, paths: frozenset[str], stem: str, notes: dict[str, Place]
+) -> Span:
     """Add the fields that a mapping computes from the name and the attributes of a span, and of its events.
 
     Args:
+        stem: the value of `@file`.
         notes: receives each attribute that competes with a rule, as a sentence with its first location.
     """
 
     def mapped(name: str, attributes: Mapping[str, Any], by: FieldMapping, shared: Mapping[str, Any]) -> dict[str, Any]:
-        logged = {"name": name, **attributes}
-        fields = by.record(logged, span.place, of_texts=False, defaults={})
+        logged = {"name": name, **{key: _unwrapped(value) for key, value in attributes.items()}, FILE: stem}
+        fields = by.record(logged, span.place, {}, span.node)
         for rule in by.rules:
             if rule.name in attributes and rule.name not in fields:
                 reading = f"`{rule.name}` is read where this rule gives no value"
@@ -374,7 +395,11 @@ def _with_mapped_attributes(span: Span, mapping: FieldMapping, paths: frozenset[
             notes.setdefault(f"{by.file}:{rule.line}: the attribute {reading}", span.place)
         for field in ("lock", "group"):  # A constant is only a default, which must not hide the value of the span.
             rules = (rule for rule in by.rules if rule.name == field and rule.paths)
-            if field in shared and field in fields and all(rule.value(logged, "") is ABSENT for rule in rules):
+            if (
+                field in shared
+                and field in fields
+                and all(rule.value(logged, span.node) in (ABSENT, None) for rule in rules)
+            ):
                 fields[field] = shared[field]
         return {**attributes, **fields}
 

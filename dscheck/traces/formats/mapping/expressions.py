@@ -1,6 +1,7 @@
 """The expressions of a mapping file: paths, constants, functions, concatenations and translations.
 
-Each is parsed to a function that computes its value for a logged record.
+Each is parsed to a function that computes its value for a logged record. No expression knows the format of the log: a
+value that was logged without a type is a `Text`, and every other value has the type that it would have in JSON.
 """
 
 import json
@@ -14,10 +15,10 @@ from typing import Any
 from dscheck.record import mutable
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.header_fields import (
-    constant,
-)
+from dscheck.traces.formats.clock_parsing import clock_in_text
+from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.json_text import DECODER
+from dscheck.traces.formats.service_logs.log_lines import FILE, LogRecord, TextRecord, nested_object
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,
     UTC,
@@ -34,6 +35,7 @@ _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
 _HEXADECIMAL = re.compile(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
 _JSON_OBJECT = re.compile(r'[\s\[]*\{\s*"')
+_ENCODED = re.compile(r'\s*"?[\[{]')
 _SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
 _PLUS = re.compile(r'"(?:[^"\\]|\\.)*"|( \+ )')
 _QUOTED_VALUE = re.compile(r'(.*)(->)(\s*"[^"]*")')
@@ -44,6 +46,30 @@ Term = Callable[[Mapping[str, Any], str], Any]
 
 class Dropped(str):
     """The text of a logged value of which a rule can make nothing."""
+
+    __slots__ = ()
+
+
+class Text(str):
+    """A string that was logged without a type, such as a cell, a group or the value of a pair."""
+
+    __slots__ = ()
+
+
+class NullText(Text):
+    """The text `null`."""
+
+    __slots__ = ()
+
+
+class Joined(Text):
+    """A concatenation that includes a `Text`."""
+
+    __slots__ = ()
+
+
+class JoinedWithNull(Joined):
+    """A concatenation that includes a `NullText`."""
 
     __slots__ = ()
 
@@ -63,6 +89,9 @@ class MappingLine:
         invalid_json: for a rule, a string that its path enters, and that only begins like a JSON object.
         times: for a rule, the zone and the year that `date` adds where it returns a number.
         incomplete_date: the first date that they leave open.
+        nodes: for a rule, `header.nodes`, by which `own` finds an entry of a list.
+        lacks_node: for a rule, `own` was applied before the node was known.
+        several: for a rule, the first value whose lines have different translations.
     """
 
     number: int
@@ -77,6 +106,9 @@ class MappingLine:
     invalid_json: str = field(default="", compare=False)
     times: TimeDefaults = field(default=NO_DEFAULTS, compare=False)
     incomplete_date: str = field(default="", compare=False)
+    nodes: tuple[str, ...] = field(default=(), compare=False)
+    lacks_node: bool = field(default=False, compare=False)
+    several: str = field(default="", compare=False)
 
     def drop(self, value: Dropped, place: Place) -> None:
         """Account for a value that the rule in this line drops."""
@@ -102,7 +134,7 @@ def expression(text: str, place: Place, line: MappingLine, *, is_time: bool = Fa
     """
     function = _FUNCTION.fullmatch(text)
     if is_time and function and function[1] != "own" and " + " not in text:
-        return _timestamp(function[1], _path(function[2], place, line))
+        return _applied(_timestamp if function[1] == "date" else _seconds, _path(function[2], place, line))
     return _joined([_term(word, place, line) for word in _terms_in(text)])
 
 
@@ -123,20 +155,29 @@ def paths_in(text: str) -> list[str]:
     return [_FUNCTION.sub(r"\2", term).replace('"', "") for term in terms if not re.fullmatch('"[^"]*"', term)]
 
 
-def _timestamp(function: str, look_up: Term) -> Term:
-    """Validate the argument of `date` or `seconds`, but leave it to the reader, which keeps its resolution and zone."""
+def _applied(function: Term, look_up: Term) -> Term:
+    """Apply a function to the value at a path. Null and an empty text have no result."""
 
-    def written(of: Mapping[str, Any], node: str) -> Any:
+    def applied(of: Mapping[str, Any], node: str) -> Any:
         found = look_up(of, node)
-        if found is ABSENT or found is NULL:
-            return found
-        if function == "date":
-            date_in_nanoseconds(found)
-            return found
-        seconds_in_nanoseconds(found)
-        return Seconds(found)
+        if found is NULL or found.__class__ is NullText:
+            return NULL
+        if isinstance(found, Text):
+            found = found.strip() or ABSENT
+        return found if found is ABSENT else function(found, node)
 
-    return written
+    return applied
+
+
+def _timestamp(value: Any, _: str) -> Any:
+    """Validate a date, but leave it to the reader, which keeps its resolution and zone."""
+    date_in_nanoseconds(value)
+    return value
+
+
+def _seconds(value: Any, _: str) -> Seconds:
+    seconds_in_nanoseconds(value)
+    return Seconds(value)
 
 
 def _joined(terms: list[Term]) -> Term:
@@ -146,39 +187,42 @@ def _joined(terms: list[Term]) -> Term:
 
     def joined(of: Mapping[str, Any], node: str) -> Any:
         text = ""
+        kind: type[str] = str
         for term in terms:
             value = term(of, node)
             if value.__class__ is str:
                 text += value
+            elif isinstance(value, Text):
+                text += value
+                kind = JoinedWithNull if kind is JoinedWithNull or value.__class__ is NullText else Joined
             elif value.__class__ is Dropped:
                 return value
             elif value is ABSENT or value is NULL:
-                return value if (part := _other_part(terms, of, node)) is ABSENT else part
+                return _other_part(terms, of, node)
             else:
                 text += as_text(value)
-        return text
+        return kind(text)
 
     return joined
 
 
 def _other_part(terms: list[Term], of: Mapping[str, Any], node: str) -> Any:
-    """Return a logged value that a concatenation drops because another of its parts has none, or ABSENT."""
+    """Return a logged value that a concatenation drops because another of its parts has none, else NULL or ABSENT."""
+    missing = ABSENT
     for term in terms:
         with suppress(ValueError):  # an invalid date
-            is_constant = term({}, node) is not ABSENT
-            if not is_constant and (part := term(of, node)) is not ABSENT and part is not NULL:
+            if (part := term(of, node)) is NULL or part.__class__ is NullText:
+                missing = NULL
+            elif part is not ABSENT and term({}, node) is ABSENT:  # no constant
                 return Dropped(as_text(part))
-    return ABSENT
+    return missing
 
 
 def _term(text: str, place: Place, line: MappingLine) -> Term:
     function = _FUNCTION.fullmatch(text)
     if function:
-        look_up = _path(function[2], place, line)
-        if function[1] == "own":
-            return lambda of, node: _own(look_up(of, node), node)
-        convert = partial(_date, line) if function[1] == "date" else seconds_in_nanoseconds
-        return lambda of, node: found if (found := look_up(of, node)) in (ABSENT, NULL) else convert(found)
+        functions = {"own": partial(_own, line), "date": partial(_date, line), "seconds": _nanoseconds}
+        return _applied(functions[function[1]], _path(function[2], place, line))
     try:
         value = DECODER.decode(text)
     except (ValueError, RecursionError):
@@ -186,18 +230,44 @@ def _term(text: str, place: Place, line: MappingLine) -> Term:
     return lambda _, __: value
 
 
-def _date(line: MappingLine, value: Any) -> int:
+def _nanoseconds(value: Any, _: str) -> int:
+    return seconds_in_nanoseconds(value)
+
+
+def _date(line: MappingLine, value: Any, _: str) -> int:
     found = required_date(value, line.times.zone, line.times.year)
     if found.scale != UTC or found.period:
         line.incomplete_date = line.incomplete_date or value
     return found.time
 
 
-def _own(vector: Any, node: str) -> Any:
-    if vector is NULL or vector is ABSENT:
-        return vector
-    entries = constant(vector) if isinstance(vector, str) else vector
+def _own(line: MappingLine, vector: Any, node: str) -> Any:
+    entries = (clock_in_text(vector) or _decoded(vector)) if isinstance(vector, str) else vector
+    if isinstance(entries, list) and len(entries) == len(line.nodes):
+        entries = dict(zip(line.nodes, entries, strict=True))
+    line.lacks_node |= not node
     return entries[node] if isinstance(entries, dict) and node in entries else Dropped(as_text(vector))
+
+
+def _decoded(text: str) -> Any:
+    """Return the collection that a string holds as JSON, which may be quoted, or as a Python dict; else a string."""
+    if not _ENCODED.match(text):
+        return text
+    value = constant(text)
+    if value is not text:
+        return constant(value) if isinstance(value, str) else value
+    members = nested_object(text) if text.startswith("{'") else None
+    return dict(members) if isinstance(members, LogRecord) and not members.conflicts else text
+
+
+def _member(of: Mapping[str, Any], key: str) -> Any:
+    """Return the value of a key of a record. Only here does the format matter: it says which strings have no type."""
+    found = of.get(key, ABSENT)
+    if found.__class__ is not str:
+        return NULL if found is None else found
+    if key != FILE and isinstance(of, LogRecord) and (isinstance(of, TextRecord) or key in of.following):
+        return NullText(found) if found.strip() == "null" else Text(found)
+    return found
 
 
 def _path(text: str, place: Place, line: MappingLine) -> Term:
@@ -211,15 +281,16 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
 
     if len(names) == 1:
         only = names[0]
-        return lambda of, _: NULL if (found := of.get(only, ABSENT)) is None else found
+        return lambda of, _: _member(of, only)
 
+    whole = ".".join(names)
     dotted = {".".join(names[start:end]) for end in range(len(names) + 1) for start in range(end - 1)}
 
     def look_up(of: Mapping[str, Any], _: str) -> Any:
         found: Any = of
         for name in names:
-            if found.__class__ is str and found.lstrip()[:1] in ("[", "{"):  # JSON in a string or a regex group
-                found = constant(found)
+            if found.__class__ is str:
+                found = _decoded(found)
                 if found.__class__ is str and _JSON_OBJECT.match(found) and f'"{name}"' in found:
                     line.invalid_json = line.invalid_json or found
             if isinstance(found, dict) and name in found:
@@ -230,6 +301,8 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
                 # logfmt has flat keys with dots in them, and ECS mixes them with objects
                 is_nested = isinstance(found, dict) and not found.keys().isdisjoint(dotted)
                 flat = _at_dotted_keys(of, names) if is_nested or not of.keys().isdisjoint(dotted) else ABSENT
+                if flat is not ABSENT and flat is of.get(whole):
+                    return _member(of, whole)
                 found = None if found is None and flat is ABSENT else flat  # as for `leader.id` without a leader
                 break
         return NULL if found is None else found
@@ -241,7 +314,7 @@ def _at_dotted_keys(of: Any, names: list[str]) -> Any:
     """Return the value at a path, several of whose names may form one key, or ABSENT."""
     if not names:
         return of
-    of = constant(of) if isinstance(of, str) else of
+    of = _decoded(of) if isinstance(of, str) else of
     of = {str(at): element for at, element in enumerate(of)} if isinstance(of, list) else of
     for at in range(1, len(names) + 1) if isinstance(of, Mapping) else ():
         if (key := ".".join(names[:at])) in of and (found := _at_dotted_keys(of[key], names[at:])) is not ABSENT:
@@ -260,15 +333,17 @@ def _format_string(written: str) -> str:
     return _GROUP.sub(r"{\1\2}", written.replace("{", "{{").replace("}", "}}"))
 
 
-def _substitution(written: str) -> Callable[[re.Match[str]], Any]:
-    """Parse the value of a translation, which may use the groups of a match. `hex(…)` reads a hexadecimal number."""
+def _written_value(text: str, *, is_name: bool) -> Any:
+    """Read the value of a translation as JSON if possible. A name such as `1.10` keeps its text."""
+    value = constant(text)
+    return text if is_name and isinstance(value, int | float) else value
 
-    def substituted(found: re.Match[str]) -> Any:
-        text = expanded(found, written)
-        number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
-        return constant(text) if number is None else int(number[1], 16)
 
-    return substituted
+def _substituted(found: re.Match[str], written: str, *, is_name: bool) -> Any:
+    """Compute the value of a translation from the groups of a match. `hex(…)` reads a hexadecimal number."""
+    text = expanded(found, written)
+    number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
+    return _written_value(text if number is None else str(int(number[1], 16)), is_name=is_name)
 
 
 def split_at_arrow(text: str) -> tuple[str, ...]:
@@ -294,17 +369,15 @@ def pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, bo
     return compiled, written, regular
 
 
-def translation(text: str, place: Place) -> Callable[[str, Any], Any]:
-    """Parse a line of the form `PATTERN -> VALUE`."""
+def translation(text: str, place: Place, *, is_name: bool = False) -> Callable[[str, Any], Any]:
+    """Parse a line of the form `PATTERN -> VALUE`. `is_name` says that the field holds only strings."""
     compiled, written, regular = pattern_and_value(text, place)
-    value, substituted = constant(written), _substitution(written)
+    value = _written_value(written, is_name=is_name)
 
     def translated(of: str, original: Any) -> Any:
-        if regular:
-            found = compiled.search(of)
-            return ABSENT if found is None else original if written == "=" else substituted(found)
-        if compiled.fullmatch(of) is None:
+        found = compiled.search(of) if regular else compiled.fullmatch(of)
+        if found is None:
             return ABSENT
-        return original if written == "=" else value
+        return original if written == "=" else _substituted(found, written, is_name=is_name) if regular else value
 
     return translated

@@ -2,134 +2,41 @@
 
 A rule such as `node = event.nid` gives a field the value of an expression. Indented lines such as `Send* -> send`
 translate that value. docs/mapping-files.md describes the syntax, and `header_fields` handles the `header.` rules.
+
+This is the only evaluator. A reader supplies records, as a `TextRecord` if their strings have no types, and passes no
+other sign of its format.
 """
 
 import re
-from collections.abc import Callable, Container, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from dataclasses import field, replace
+from dataclasses import replace
 from functools import cached_property
 from typing import Any, Literal
 
 from dscheck.record import record
-from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import REPORTED_LEADER, OrderKind, Place, TraceHeader
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.header_fields import (
-    check_setting,
-    constant,
-    header_with,
-)
+from dscheck.traces.formats.header_fields import check_setting, constant, header_with
 from dscheck.traces.formats.mapping.expressions import (
     ABSENT,
-    NULL,
     Dropped,
+    JoinedWithNull,
     MappingLine,
-    Term,
-    as_text,
+    NullText,
+    Text,
     expanded,
     expression,
-    paths_in,
 )
 from dscheck.traces.formats.mapping.log_pattern import put
-from dscheck.traces.formats.timestamps import (
-    NO_DEFAULTS,
-    Seconds,
-    TimeDefaults,
-)
+from dscheck.traces.formats.mapping.rules import OBJECT_FIELDS, Rule
+from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS
+from dscheck.traces.formats.service_logs.log_lines import TEXT
+from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 
-OBJECT_FIELDS = ("vars", "vars_before", "args", "vc", "vv", "other")
-_MAX_CACHED = 10_000
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
-_COMPARED_FIELDS = ("key", "value", "result")  # Their type depends on the log alone.
-_NULLABLE_FIELDS = frozenset({*_COMPARED_FIELDS, "vars", "vars_before", "args", "other"})
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
-
-
-@record
-class Rule:
-    """The rule for one field.
-
-    Attributes:
-        name: the field, such as `node` or `vars.term`.
-        kind: restricts the rule to events of this kind.
-        source: computes the value before translation.
-        table: the translations, tried in order. Each returns a value or ABSENT.
-        known: a cache of translated strings; most logs have few distinct ones.
-    """
-
-    name: str
-    kind: str | None
-    source: Term
-    table: tuple[Callable[[str, Any], Any], ...]
-    lines: tuple[MappingLine, ...]
-    known: dict[str, Any] = field(default_factory=dict, compare=False, repr=False)
-
-    @property
-    def line(self) -> int:
-        """The line number in the mapping file."""
-        return self.lines[0].number
-
-    @property
-    def is_in_seconds(self) -> bool:
-        """Whether its source is `seconds(…)`."""
-        return "= seconds(" in self.lines[0].text
-
-    @property
-    def is_concatenation(self) -> bool:
-        """Whether its source has several terms. In a format without types, `null` is then a text like any other."""
-        return " + " in self.lines[0].text
-
-    @cached_property
-    def paths(self) -> list[str]:
-        """The paths in its source."""
-        return paths_in(self.lines[0].text.partition("=")[2])
-
-    def value(self, of: Mapping[str, Any], node: str, place: Place | None = None) -> Any:
-        """Return the value of the field for a record, or ABSENT. Given its place, account for a dropped value."""
-        value = self.source(of, node)
-        if value is ABSENT:
-            return value
-        if value is NULL and any(line.text.partition("->")[0].strip() == "null" for line in self.lines[1:]):
-            value = None
-        elif value is NULL:
-            self.lines[0].drops_null = True
-            if not self.table:
-                return ABSENT
-            value = Dropped("null")
-        if value.__class__ is not Dropped:
-            self.lines[0].fits = True
-            if not self.table:
-                return value
-            if value.__class__ is not str:
-                value = self._translated(as_text(value), value)
-            elif (value := self.known.get(text := value, self)) is self:
-                value = self._translated(text, text)
-                if len(self.known) < _MAX_CACHED:
-                    self.known[text] = value
-        if value.__class__ is not Dropped:
-            return value
-        if place is not None:
-            self.lines[0].drop(value, place)
-        return ABSENT
-
-    def typed(self, text: str, of: Mapping[str, Any], *, is_untyped: bool) -> Any:
-        """Convert a string to the type of the field. Remember one that loses its quotes or zeros in doing so."""
-        value = typed(self.name, text, written_as_text=is_untyped)
-        line = self.lines[0]
-        if self.name not in _COMPARED_FIELDS or line.retyped or isinstance(value, str | list | tuple | dict):
-            return value
-        # `Spellings` compares the fractions that a record holds in the same way.
-        if text not in map(of.get, self.paths) or (value.__class__ is int and text != str(value)):
-            line.retyped = f"{shortened(text)} is read as {as_text(value)}"
-        return value
-
-    def _translated(self, text: str, value: Any) -> Any:
-        for at, translated in enumerate(self.table, 1):
-            if (result := translated(text, value)) is not ABSENT:
-                self.lines[at].fits = True
-                return Seconds(result) if value.__class__ is Seconds and result is not None else result
-        return Dropped(text)
 
 
 @record
@@ -198,9 +105,9 @@ class FieldMapping:
         """Whether a setting or a header rule asks to sort the events."""
         return bool(self.sort) or any(rule.name == "sort" for rule in self.header_rules)
 
-    def keeps(self, of: Mapping[str, Any], place: Place | None = None, *, of_texts: bool = False) -> bool:
+    def keeps(self, of: Mapping[str, Any], place: Place | None = None, node: str = "") -> bool:
         """Return whether the `keep` rules accept a record. Given its place, account for a dropped value."""
-        return not self.keep or self._keep_value(of, place, of_texts=of_texts) is True
+        return not self.keep or self._keep_value(of, place, node) is True
 
     def drops_other_kind(self, of: Mapping[str, Any]) -> bool:
         """Return whether a rule such as `send.keep`, which filters all records, has dropped one of another kind."""
@@ -217,20 +124,36 @@ class FieldMapping:
             return next((str(value) for value in values if value is not ABSENT and value is not None), "")
         return ""
 
-    def _keep_value(self, of: Mapping[str, Any], place: Place | None = None, *, of_texts: bool = False) -> bool | None:
+    def _keep_value(self, of: Mapping[str, Any], place: Place | None = None, node: str = "") -> bool | None:
         """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
-        with_nulls = _with_nulls(of) if of_texts else of
+        node = self._node_in(of, node)
         for rule in reversed(self.keep):
-            try:
-                value = rule.value(of if with_nulls is of or rule.is_concatenation else with_nulls, "", place)
-            except ValueError as error:
-                raise self._error(rule, error, place) from None
-            if value.__class__ is str:  # tables and text have no other Booleans
+            value = self._outcome(rule, of, node, place)
+            if value.__class__ is Dropped:
+                if place is not None and not rule.drops_on_purpose:
+                    rule.lines[0].drop(value, place)
+            elif isinstance(value, str):  # tables and text have no other Booleans
                 text = value.strip().lower()
-                return text != "false" and not (of_texts and rule.table and constant(text) == 0)
-            if value is not ABSENT and value is not None:
+                return text != "false" and not (isinstance(value, Text) and rule.table and constant(text) == 0)
+            elif value is not ABSENT and value is not None:
                 return value != 0 if rule.table else value is not False
         return None
+
+    @cached_property
+    def _needs_node_early(self) -> bool:
+        early = (*self.keep, *(rule for rule in self.rules if rule.name == "kind"))
+        return any("own(" in rule.lines[0].text for rule in early)
+
+    def _node_in(self, of: Mapping[str, Any], default: str) -> str:
+        """Return the node for `own` in `keep` and `kind`, which are evaluated before the rules for `node`."""
+        return (self._needs_node_early and self.text_of("node", of).strip()) or default
+
+    def _outcome(self, rule: Rule, of: Mapping[str, Any], node: str, place: Place | None) -> Any:
+        try:
+            return rule.outcome(of, node)
+        except ValueError as error:
+            own = Place(self.file, rule.line)
+            raise TraceError(place or own, f"`{rule.name}` cannot be computed: {error}", str(own)) from None
 
     def knows(self, of: Mapping[str, Any]) -> bool:
         """Return whether the mapping gives a record a role or a reported leader, or skips it with `false`."""
@@ -242,44 +165,36 @@ class FieldMapping:
         """Return the nodes that the `mentions` settings find in a message."""
         return [expanded(match, name) for pattern, name in self.mentions for match in pattern.finditer(text)]
 
-    def record(
-        self, of: Mapping[str, Any], place: Place, *, of_texts: bool, defaults: dict[str, Any]
-    ) -> dict[str, Any]:
+    def record(self, of: Mapping[str, Any], place: Place, defaults: dict[str, Any], node: str = "") -> dict[str, Any]:
         """Translate a logged record to a native one.
 
         Args:
-            of_texts: the record comes from a format without types, so that strings may denote other values.
             defaults: the values of fields that have no rule.
+            node: the node of the record unless a rule gives one, if the format knows it.
         """
         if not self.rules:
             return defaults
         native = {name: value for name, value in defaults.items() if name not in self.fields}
-        node = str(native.get("node", ""))
-        pairs = _untyped_keys(of)
+        node = self._node_in(of, str(native.get("node", node)))
         objects = _Objects(native, defaults, of)
         is_whole = "call" in self.fields or ("call" in defaults and "f" in (*defaults, *self.fields))
-        with_nulls = _with_nulls(of) if of_texts else of
-        given: set[str] = set()
+        given: dict[str, int] = {}  # the line of the rule that decides each field, and so makes earlier drops harmless
+        drops: list[tuple[str, Rule, Dropped]] = []
         for rule in self.rules:
             if rule.kind is not None and rule.kind not in _kinds_of(native, is_whole):
                 continue
-            # The text `null` is a value of an operation or a variable, but does not replace that of an earlier rule.
+            if (value := self._outcome(rule, of, node, place)) is ABSENT:
+                continue
             is_whole_result = is_whole and rule.name == "value" and rule.kind not in (None, "invoke")
             name = "result" if is_whole_result else rule.name
-            as_logged = with_nulls is of or (name.partition(".")[0] in _NULLABLE_FIELDS and name not in given)
-            as_logged = as_logged or (rule.is_concatenation and (bool(rule.table) or name not in given))
-            try:
-                value = rule.value(of if as_logged else with_nulls, node, place)
-            except ValueError as error:
-                raise self._error(rule, error, place) from None
-            if value is ABSENT:
+            if value.__class__ is Dropped:
+                drops.append((name, rule, value))
                 continue
-            if value is None:
-                rule.lines[0].drops_null = True
+            if value is None or (name in given and _has_null(rule, value)):
+                rule.lines[0].drops_null |= not rule.drops_on_purpose or value is not None
                 continue
-            given.add(name)
-            if value.__class__ is str:
-                value = rule.typed(value, of, is_untyped=of_texts or rule.lines[0].path in pairs)
+            given[name] = rule.line
+            value = rule.typed(value)
             if "." in rule.name:
                 objects.set_entry(rule.name, value)
             elif rule.name in OBJECT_FIELDS:
@@ -291,39 +206,33 @@ class FieldMapping:
                 native[rule.name] = value
                 if rule.name == "node":
                     node = str(value)
+        for name, rule, value in drops:
+            is_skipped = rule.lines[0].path == TEXT and EVENT_FIELDS.isdisjoint(native)  # and quoted as unread text
+            if given.get(name, 0) <= rule.line and not rule.drops_on_purpose and not is_skipped:
+                rule.lines[0].drop(value, place)
         return native
 
-    def _error(self, rule: Rule, error: ValueError, place: Place | None = None) -> TraceError:
-        own = Place(self.file, rule.line)
-        return TraceError(place or own, f"`{rule.name}` cannot be computed: {error}", str(own))
-
     def header(
-        self,
-        known: TraceHeader,
-        of: Mapping[str, Any] | None = None,
-        order: OrderKind | None = None,
-        *,
-        of_texts: bool = False,
+        self, known: TraceHeader, of: Mapping[str, Any] | None = None, order: OrderKind | None = None
     ) -> TraceHeader:
         """Apply the `header.` rules to a header.
 
         Args:
             of: the record to which their paths refer, which is not an event.
             order: the option of this name, which takes precedence.
-            of_texts: as for `record`.
         """
         found: dict[str, Any] = {}
         for rule in self.header_rules:
-            try:
-                value = rule.value(of or {}, "")
-            except ValueError as error:
-                raise self._error(rule, error) from None
-            if value.__class__ is str and rule.paths and (of_texts or rule.lines[0].path in _untyped_keys(of)):
-                read = typed("value", value)
-                value = read if rule.name.startswith("init.") or isinstance(read, str | int | float) else value
-            if value is not ABSENT:
-                check_setting(rule.name, value, Place(self.file, rule.line))
-                found[rule.name] = value
+            value = self._outcome(rule, of or {}, "", None)
+            if value is ABSENT or value.__class__ is Dropped or (rule.name in found and _has_null(rule, value)):
+                continue
+            if value is None and rule.table and (rule.name in found or rule.drops_on_purpose):
+                continue
+            if isinstance(value, Text):
+                read = typed("value", text := str(value))
+                value = read if rule.holds_any_value or isinstance(read, str | int | float) else text
+            check_setting(rule.name, value, Place(self.file, rule.line))
+            found[rule.name] = value
         return header_with(known, found | {"order": order} if order else found, self.file)
 
     @property
@@ -336,20 +245,22 @@ class FieldMapping:
         """Whether `ts_err` comes from `seconds(…)`, which returns nanoseconds."""
         return any(rule.name == "ts_err" and rule.is_in_seconds for rule in self.rules)
 
+    @cached_property
+    def allows_crashes(self) -> bool:
+        """Whether `header.crashes` is true, so that every record with a time shows that its node was running."""
+        return next(
+            (rule.value({}, "") is True for rule in reversed(self.header_rules) if rule.name == "crashes"), False
+        )
+
     @property
     def names_a_spec(self) -> bool:
         """Whether the mapping names a spec, in which case every field of the events may be needed."""
         return any(rule.name == "spec" for rule in self.header_rules)
 
 
-def _untyped_keys(of: Mapping[str, Any] | None) -> Container[str]:
-    """Return the keys of the pairs before a JSON object, which have no types."""
-    return getattr(of, "following", ())
-
-
-def _with_nulls(of: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return a record of a format without types, with null for the text `null`."""
-    return {key: None if text == "null" else text for key, text in of.items()} if "null" in of.values() else of
+def _has_null(rule: Rule, value: Any) -> bool:
+    """Return whether a value would be null or absent in JSON, so that it must not replace that of an earlier rule."""
+    return value.__class__ is NullText or (value.__class__ is JoinedWithNull and not rule.table)
 
 
 def _kinds_of(native: Mapping[str, Any], is_whole: bool) -> tuple[Any, ...]:

@@ -37,6 +37,11 @@ def compiled(pattern: str, place: Place, needed: tuple[str, ...], *, several_lin
     return expression
 
 
+def matched_groups(match: re.Match[str]) -> dict[str, str]:
+    """Return the named groups that take part in a match. The others are absent, like empty cells."""
+    return {name: text for name, text in match.groupdict().items() if text is not None}
+
+
 def text_fields(groups: Mapping[str, str | None]) -> dict[str, Any]:
     """Convert named groups or table cells to a native record, omitting those that did not match.
 

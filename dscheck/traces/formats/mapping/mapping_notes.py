@@ -10,14 +10,17 @@ from dataclasses import replace
 from dscheck.spelling import closest
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER
-from dscheck.traces.formats.mapping.expressions import MappingLine, split_at_arrow
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping, Rule
+from dscheck.traces.formats.mapping.expressions import MappingLine
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.named_mappings import shipped_lines
+from dscheck.traces.formats.mapping.rules import Rule, sides_of
+from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.wording import counted
 
 _MAX_NOTES = 12
 _EXAMPLE_LENGTH = 40
 _NEVER_NULL = tuple(f"other.{name}" for name in ("step", "message", "observes", REPORTED_LEADER))
+_ON_PURPOSE = " If that is intended, end the rule with `* -> null`."
 _COMMENT = re.compile(r'(?:"[^"]*"|[^"]*?)\s#\s')
 
 
@@ -30,9 +33,14 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
             for rule in rules
         ]
         return _unused_line_notes(mapping.file, own, names)
-    notes = _unused_line_notes(mapping.file, [rule.lines for rule in rules], names)
+    notes = _unused_line_notes(mapping.file, [_telling_lines(rule, rules, names) for rule in rules], names)
     if drops := "; ".join(_describe_drops(rule) for rule in rules if rule.lines[0].dropped):
-        notes = (*notes, f"In {mapping.file}, values such as {drops}.")
+        remedy = _ON_PURPOSE if any(rule.table and rule.lines[0].dropped for rule in rules) else ""
+        notes = (*notes, f"In {mapping.file}, values such as {drops}.{remedy}")
+    for line in (rule.lines[0] for rule in rules if rule.lines[0].lacks_node and rule.lines[0].dropped):
+        notes = (*notes, f"{mapping.file}:{line.number}: `own` needs a rule that gives `node` in the same record.")
+    for line in (rule.lines[0] for rule in rules if rule.lines[0].several):
+        notes = (*notes, f"{mapping.file}:{line.number}: only one line is read of {shortened(line.several)}.")
     for rule in (rule for rule in mapping.rules if rule.lines[0].retyped):
         notes = (*notes, f"{mapping.file}:{rule.line}: the string {rule.lines[0].retyped}, and assumed to equal it.")
     for line in (rule.lines[0] for rule in rules if rule.lines[0].incomplete_date):
@@ -52,6 +60,21 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
     return notes
 
 
+def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) -> tuple[MappingLine, ...]:
+    """Return the lines of a rule, without those that are unused for a reason other than a mistake in them."""
+    first, *translations = rule.lines
+    if not first.fits:
+        others = (other for other in rules if other.name == rule.name and rule.kind is None)
+        is_alternative = any(other.lines[0].fits and other.paths for other in others)
+        is_spelled_right = rule.paths and all(path in names for path in rule.paths) and not first.drops_null
+        return (replace(first, fits=True),) if is_alternative and is_spelled_right and not first.dropped else rule.lines
+    patterns = [sides_of(line)[0] for line in translations if line.fits]
+    may_drop = first.dropped or first.path == TEXT  # Skipped lines are quoted elsewhere.
+    if patterns and not may_drop and not any("*" in pattern or pattern.startswith("/") for pattern in patterns):
+        return (first,)  # Every value had a line of its own, so none was meant for another line.
+    return rule.lines[:-1] if rule.drops_on_purpose else rule.lines
+
+
 def _describe_drops(rule: Rule) -> str:
     line = rule.lines[0]
     examples = ", ".join(shortened(value, _EXAMPLE_LENGTH) for value in line.dropped)
@@ -64,7 +87,7 @@ def mapping_doubts(mapping: FieldMapping) -> Iterator[str]:
     for line in (rule.lines[0] for rule in (*mapping.rules, *mapping.keep) if rule.lines[0].invalid_json):
         yield f"has invalid JSON where {mapping.file}:{line.number} reads a string: {shortened(line.invalid_json)}"
     for line in (line for rule in (*mapping.rules, *mapping.keep) for line in rule.lines[1:] if line.fits):
-        if _COMMENT.match(split_at_arrow(line.text)[2].strip()):
+        if _COMMENT.match(sides_of(line)[1]):
             remedy = "give a comment a line of its own, or quote the value"
             yield f"gets a value from {mapping.file}:{line.number} that includes the text after `#`; {remedy}"
 

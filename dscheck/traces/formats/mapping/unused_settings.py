@@ -14,6 +14,7 @@ from dscheck.traces.formats.header_fields import may_be_a_path
 from dscheck.traces.formats.line_order import SORTED, has_falling_times
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled
+from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
 
@@ -71,6 +72,10 @@ def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterat
             yield subject, "on integers, which have the unit of `header.unit`"
         elif name == "carry" and "node" not in mapping.fields:
             yield subject, "without a rule for `node`"
+    for rule in mapping.rules:
+        is_for_operation = rule.name in FIELDS_OF_OPERATIONS and trace.format == "shiviz"
+        if is_for_operation or (rule.kind is not None and trace.spans):
+            yield f"`{rule.lines[0].text.partition(' =')[0]}` ({Place(mapping.file, rule.line)})", of_format
     constants = [(f"header.{rule.name}", rule.line) for rule in mapping.header_rules if not may_be_a_path(rule.name)]
     last = dict(given := [*mapping.settings, *constants])
     for name, line in given:

@@ -11,7 +11,7 @@ from itertools import chain, islice
 from typing import Any
 
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
-from dscheck.traces.events.event import Event, FileEdges, Place, Trace, TraceHeader
+from dscheck.traces.events.event import REPORTED_LEADER, Event, FileEdges, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import EventList, kinds_of
 from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.clock_parsing import with_names
@@ -19,6 +19,7 @@ from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
+from dscheck.traces.formats.mapping.expressions import as_text
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
@@ -103,6 +104,7 @@ class MappedReader:
         self._ambiguities = Ambiguities(self.mapping, self._spellings, has_spec=has_spec)
         self._reading = GuessedReading(self.mapping, has_spec=has_spec)
         self._file = file
+        self._groups = tuple(groups)
         self._options = options
         self._default_fields = default_fields
         self._has_chatter = has_chatter
@@ -175,7 +177,7 @@ class MappedReader:
             *order_notes,
             *clock_notes,
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
-            *mapping_notes(self.mapping, self._keys()),
+            *mapping_notes(self.mapping, (*self._keys(), *self._groups)),
         )
         advice = "" if self.mapping.rules else self._advice()
         trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
@@ -192,8 +194,7 @@ class MappedReader:
         return self.skipped.attach_to(trace)
 
     def _header(self, known: TraceHeader) -> TraceHeader:
-        of = self._header_record
-        return self.mapping.header(known, of, self._options.order, of_texts=isinstance(of, TextRecord))
+        return self.mapping.header(known, self._header_record, self._options.order)
 
     def _edges(self) -> FileEdges:
         times, given = [], self._options.times
@@ -259,14 +260,13 @@ class MappedReader:
             if mapping.mentions:
                 self._mentioned.update(mapping.mentioned_in(str(logged.get(LINE) or message_text(logged))))
             place = Place(self._file, line)
-            of_texts = isinstance(logged, TextRecord)
-            if not mapping.keeps(logged, place, of_texts=of_texts):
+            if not mapping.keeps(logged, place, str(defaults.get("node", ""))):
                 self._header_record = self._header_record or logged
                 self.skipped.add(line)
                 if mapping.drops_other_kind(logged):
                     self.skipped.doubt(line, "is dropped by a `keep` for another kind, which applies to all records")
                 continue
-            native = mapping.record(logged, place, of_texts=of_texts, defaults=defaults)
+            native = mapping.record(logged, place, defaults)
             entry = Entry(place, logged, native)
             whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
             if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
@@ -284,7 +284,7 @@ class MappedReader:
                 if mapping.carry and "node" in mapping.fields and "node" in native:
                     yield Entry(place, logged, {"node": native["node"], ONLY_NAMES: True})
                 continue
-            is_parsed = translates_values or of_texts or getattr(logged, "following", None)
+            is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
             if is_parsed and (problem := self._spellings.record_problem(logged, native, place)):
                 self.skipped.doubt(line, problem)
             yield entry
@@ -315,7 +315,10 @@ class MappedReader:
         # A JSON record that only has a node is an event without details, as in the native format.
         is_mapped_json = "node" in self.mapping.fields and not isinstance(logged, TextRecord)
         is_observation = self.skipped.has_spec and native.get("other", {}).get("observes") in (True, "true", "quiet")
-        if is_event or is_mapped_json or is_observation or ("node" in native and not text):
+        is_report = "node" in self.mapping.fields and native.get("other", {}).get(REPORTED_LEADER) is not None
+        is_sign_of_life = self.mapping.allows_crashes and not is_partial and "node" in native and "ts" in native
+        is_checked = is_observation or is_report or is_sign_of_life
+        if is_event or is_mapped_json or is_checked or ("node" in native and not text):
             return True
         self.skipped.add(place.line)
         return False
@@ -440,7 +443,7 @@ class MappedReader:
 
     def _event(self, native: dict[str, Any], place: Place) -> Event:
         if self.mapping.messages and "msg" in native and native.get("kind") in ("send", "recv"):
-            occurrence = (native["kind"], str(native["msg"]))
+            occurrence = (native["kind"], text := as_text(native["msg"]))
             self._message_counts[occurrence] += 1
-            native["msg"] = f"{native['msg']}#{self._message_counts[occurrence]}"
+            native["msg"] = f"{text}#{self._message_counts[occurrence]}"
         return self._builder.event(native, place)

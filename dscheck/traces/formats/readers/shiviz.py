@@ -20,6 +20,7 @@ from dscheck.traces.events.event import Event, FileEdges, OrderKind, Place, Time
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
+from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
 from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
@@ -38,6 +39,7 @@ from dscheck.traces.formats.readers.json_lines import (
     zeros_in,
 )
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.service_logs.log_lines import FILE, TextRecord
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.spellings import Spellings
@@ -230,6 +232,7 @@ class _Execution:
         self.last_line = last_line
         self.skip = options.unmatched != "refuse"  # skipping is ShiViz's own behaviour
         self.mapping = mapping
+        self._file_node = node_of_file(file, options.files) if FILE in mapping.source_paths else ""
         self.builder = EventBuilder(times=options.times)
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self.header: TraceHeader | None = None
@@ -306,11 +309,13 @@ class _Execution:
             record.update(whole)
         elif _OWN_CLOCK.match(action := groups["event"] or ""):
             self.skipped.doubt(line, f"begins an event whose text is another clock: {shortened(action)}")
-        if self.mapping.keep and not self.mapping.keeps({**groups, "clock": clock}, of_texts=True):
-            self.skipped.doubt(line, "is checked although `keep` excludes it, because the clocks count every event")
-        if self.mapping.rules:
+        if self.mapping.keep or self.mapping.rules:
+            logged = TextRecord({name: text for name, text in groups.items() if text is not None})
+            logged |= {"clock": clock, FILE: self._file_node}
+            if not self.mapping.keeps(logged, place, host):
+                self.skipped.doubt(line, "is checked although `keep` excludes it, because the clocks count every event")
             needed = {name: record[name] for name in ("node", "vc", "action")}
-            record = needed | self.mapping.record({**groups, "clock": clock}, place, of_texts=True, defaults=record)
+            record = needed | self.mapping.record(logged, place, record, host)
         if written is None and (problem := self.spellings.record_problem(groups, record, place)):
             self.skipped.doubt(line, problem)
         return self.builder.event(record, place)

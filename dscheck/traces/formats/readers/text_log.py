@@ -8,7 +8,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
-from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
+from dscheck.traces.formats.mapping.log_pattern import compiled, matched_groups, text_fields
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
@@ -92,8 +92,8 @@ def _records(
         elif match := expression.search(line) if searches else _full_match(expression, line):
             if reads_events and _matches_again(match, searches=searches):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
-            groups = match.groupdict()  # A field of the collector must not replace a part of the line.
-            yield number, TextRecord(groups | {key: value for key, value in prefix.items() if groups.get(key) is None})
+            groups = matched_groups(match)  # A field of the collector must not replace a part of the line.
+            yield number, TextRecord(groups | {key: value for key, value in prefix.items() if key not in groups})
         elif is_specific and expression.search(line[:_SEARCH_LENGTH]):
             skipped.add_partial_match(number, line)
         elif number == source.unterminated_line and number > 1:

@@ -20,10 +20,12 @@ def test_translated_seconds_stay_seconds(translation):
     assert trace.events[0].time == one(as_log([{"node": "a", "t": 3}]), mapping="ts = seconds(t)").events[0].time
 
 
-@pytest.mark.parametrize(
-    ("cells", "source"),
-    [('"1" -', "a\n  /(.*)/ -> \\1"), ('{"v":"1"} -', "a.v"), ("1 10", 'a + "." + b'), ("1.0 -", "a")],
-)
+@pytest.mark.parametrize(("cells", "source"), [('"1" -', "a\n  /(.*)/ -> \\1"), ('{"v":"1"} -', "a.v"), ("- -", '"1"')])
+def test_a_string_stays_a_string(cells, source):
+    assert one(f"n {cells}\n", mapping=f"{CELLS}value = {source}\n").events[0].value == "1"
+
+
+@pytest.mark.parametrize(("cells", "source"), [("1 10", 'a + "." + b'), ("1.0 -", "a")])
 @pytest.mark.parametrize("field", ["key", "value"])
 def test_a_string_that_is_read_as_a_number_is_noted(field, cells, source):
     assert "is read as 1" in notes(f"n {cells}\n", f"{CELLS}{field} = {source}\n")

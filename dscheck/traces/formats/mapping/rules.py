@@ -1,0 +1,165 @@
+"""One rule of a mapping file: its source, its translations, and the conversion of its value to the type of a field."""
+
+from collections.abc import Callable, Mapping
+from dataclasses import field
+from functools import cached_property
+from typing import Any
+
+from dscheck.record import record
+from dscheck.traces.errors import shortened
+from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.mapping.expressions import (
+    ABSENT,
+    NULL,
+    Dropped,
+    Joined,
+    MappingLine,
+    NullText,
+    Term,
+    Text,
+    as_text,
+    paths_in,
+    split_at_arrow,
+)
+from dscheck.traces.formats.timestamps import Seconds
+
+OBJECT_FIELDS = ("vars", "vars_before", "args", "vc", "vv", "other")
+NAME_FIELDS = frozenset({"node", "peer", "msg", "op", "lock", "f", "action", "role"})
+_COMPARED_FIELDS = ("key", "value", "result")  # Their type depends on the log alone.
+_FREE_ENTRIES = ("vars.", "vars_before.", "args.", "other.", "init.")
+_STATE_FIELDS = ("node", "role", "term", "hold")
+_MAX_CACHED = 10_000
+_UNCHANGED: Any = object()  # the result of a translation that keeps the value
+
+
+def sides_of(line: MappingLine) -> tuple[str, str]:
+    """Return the pattern and the value of a translation, as they are written."""
+    pattern, _, value = split_at_arrow(line.text)
+    return pattern.strip(), value.strip()
+
+
+@record
+class Rule:
+    """The rule for one field.
+
+    Attributes:
+        name: the field, such as `node` or `vars.term`.
+        kind: restricts the rule to events of this kind.
+        source: computes the value before translation.
+        table: the translations, tried in order. Each returns a value or ABSENT.
+        known: a cache of translated strings; most logs have few distinct ones.
+    """
+
+    name: str
+    kind: str | None
+    source: Term
+    table: tuple[Callable[[str, Any], Any], ...]
+    lines: tuple[MappingLine, ...]
+    known: dict[str, Any] = field(default_factory=dict, compare=False, repr=False)
+
+    @property
+    def line(self) -> int:
+        """The line number in the mapping file."""
+        return self.lines[0].number
+
+    @property
+    def is_in_seconds(self) -> bool:
+        """Whether its source is `seconds(…)`."""
+        return "= seconds(" in self.lines[0].text
+
+    @cached_property
+    def paths(self) -> list[str]:
+        """The paths in its source."""
+        return paths_in(self.lines[0].text.partition("=")[2])
+
+    @cached_property
+    def drops_on_purpose(self) -> bool:
+        """Whether its last translation is `* -> null`."""
+        return bool(self.table) and sides_of(self.lines[-1]) == ("*", "null")
+
+    @cached_property
+    def holds_any_value(self) -> bool:
+        """Whether its field has no type of its own, so that null and an empty string may be values."""
+        return self.name in _COMPARED_FIELDS or self.name.startswith(_FREE_ENTRIES)
+
+    @cached_property
+    def _holds_strings(self) -> bool:
+        return self.holds_any_value or self.name in (*NAME_FIELDS, "group", "keep") or self.name.startswith("set.")
+
+    @cached_property
+    def _translates_null(self) -> bool:
+        return any(sides_of(line)[0] == "null" for line in self.lines[1:])
+
+    def value(self, of: Mapping[str, Any], node: str) -> Any:
+        """Return the value of the rule for a record, or ABSENT."""
+        value = self.outcome(of, node)
+        return ABSENT if value.__class__ is Dropped else value
+
+    def outcome(self, of: Mapping[str, Any], node: str) -> Any:
+        """Like `value`, but return what the rule can make nothing of as a `Dropped`."""
+        value = self.source(of, node)
+        if value is NULL or value.__class__ is NullText:
+            return self._of_null(value)
+        if value is ABSENT or value.__class__ is Dropped:
+            return value
+        self.lines[0].fits = True
+        if self.table:
+            value = self._translated(value)
+        return ABSENT if value.__class__ is Text and not self._holds_strings and not value.strip() else value
+
+    def _of_null(self, null: Any) -> Any:
+        """Only a line `null -> …` translates null. As a text, it also reaches a field that holds any value."""
+        line = self.lines[0]
+        is_value = null is not NULL and self.holds_any_value
+        if self._translates_null:
+            line.fits = True
+            value = self._translated(None)
+            return null if is_value and self.known.get("null") is _UNCHANGED else value
+        if is_value and (not self.table or self._translated(null) is null):
+            line.fits = True
+            return null
+        line.drops_null = True
+        return Dropped("null") if self.table else ABSENT
+
+    def _translated(self, value: Any) -> Any:
+        text = as_text(value)
+        if (result := self.known.get(text, ABSENT)) is ABSENT:
+            result = self._first_match(text)
+            if len(self.known) < _MAX_CACHED or value is None:
+                self.known[text] = result
+            if "\n" in text and self.name in _STATE_FIELDS:
+                self._watch_lines(text)
+        if result is _UNCHANGED:
+            return value
+        is_time = value.__class__ is Seconds and result is not None and result.__class__ is not Dropped
+        return Seconds(result) if is_time else result
+
+    def _first_match(self, text: str) -> Any:
+        for line, translated in zip(self.lines[1:], self.table, strict=True):
+            if (result := translated(text, _UNCHANGED)) is not ABSENT:
+                line.fits = True
+                return result
+        return Dropped(text)
+
+    def _watch_lines(self, text: str) -> None:
+        """Remember a message whose lines may be several events. A translation that matches anything finds none."""
+        specific = [translated for translated in self.table if translated("", "") is ABSENT]
+        results = ((translated(part, part) for translated in specific) for part in text.splitlines())
+        found = {as_text(next((one for one in of_line if one is not ABSENT), None)) for of_line in results}
+        if len(found - {"null"}) > 1:
+            self.lines[0].several = self.lines[0].several or str(text)
+
+    def typed(self, value: Any) -> Any:
+        """Convert a value to the type of the field. Remember a text that may change in doing so."""
+        if value.__class__ is not str and not isinstance(value, Text):
+            return value
+        if value.__class__ is NullText:
+            return None
+        is_joined = isinstance(value, Joined)
+        is_text = isinstance(value, Text) and (self.holds_any_value or not is_joined)
+        read = typed(self.name, text := str(value), written_as_text=is_text or not self._holds_strings)
+        # `Spellings` compares the fractions that a record holds in the same way.
+        may_differ = is_joined or (read.__class__ is int and text != str(read))
+        if may_differ and self.name in _COMPARED_FIELDS and not isinstance(read, str | list | tuple | dict):
+            self.lines[0].retyped = self.lines[0].retyped or f"{shortened(text)} is read as {as_text(read)}"
+        return read
