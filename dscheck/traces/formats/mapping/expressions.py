@@ -155,7 +155,7 @@ def paths_in(text: str) -> list[str]:
     return [_FUNCTION.sub(r"\2", term).replace('"', "") for term in terms if not re.fullmatch('"[^"]*"', term)]
 
 
-def _applied(function: Term, look_up: Term) -> Term:
+def _applied(function: Callable[[Any, str], Any], look_up: Term) -> Term:
     """Apply a function to the value at a path. Null and an empty text have no result."""
 
     def applied(of: Mapping[str, Any], node: str) -> Any:
@@ -221,8 +221,8 @@ def _other_part(terms: list[Term], of: Mapping[str, Any], node: str) -> Any:
 def _term(text: str, place: Place, line: MappingLine) -> Term:
     function = _FUNCTION.fullmatch(text)
     if function:
-        functions = {"own": partial(_own, line), "date": partial(_date, line), "seconds": _nanoseconds}
-        return _applied(functions[function[1]], _path(function[2], place, line))
+        convert = _nanoseconds if function[1] == "seconds" else partial(_own if function[1] == "own" else _date, line)
+        return _applied(convert, _path(function[2], place, line))
     try:
         value = DECODER.decode(text)
     except (ValueError, RecursionError):

@@ -185,7 +185,7 @@ class FieldMapping:
                 continue
             if (value := self._outcome(rule, of, node, place)) is ABSENT:
                 continue
-            is_whole_result = is_whole and rule.name == "value" and rule.kind not in (None, "invoke")
+            is_whole_result = is_whole and rule.name == "value" and rule.gives_result
             name = "result" if is_whole_result else rule.name
             if value.__class__ is Dropped:
                 drops.append((name, rule, value))

@@ -73,6 +73,11 @@ class Rule:
         return paths_in(self.lines[0].text.partition("=")[2])
 
     @cached_property
+    def gives_result(self) -> bool:
+        """Whether it gives the result of a record that holds a whole operation."""
+        return self.name == "result" or (self.name == "value" and self.kind not in (None, "invoke"))
+
+    @cached_property
     def drops_on_purpose(self) -> bool:
         """Whether its last translation is `* -> null`."""
         return bool(self.table) and sides_of(self.lines[-1]) == ("*", "null")

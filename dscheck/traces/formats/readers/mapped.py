@@ -97,9 +97,10 @@ class MappedReader:
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self._times = TimestampParser(point, options.times)
         self._spellings = Spellings((*self.mapping.sources, *columns))
-        # In a table without results, one column holds the arguments of writes and the results of reads.
-        fields = {*(rule.name for rule in self.mapping.rules), *(field for _, field in columns)}
-        self._value_is_result = bool(columns) and "result" not in fields
+        # If all fields are known and none is a result, one holds the arguments of writes and the results of reads.
+        named = {*groups, *(field for _, field in columns)} if self.mapping.is_partial else self.mapping.fields
+        has_result = "result" in named or any(rule.gives_result for rule in self.mapping.rules)
+        self._value_is_result = bool(named) and not has_result
         has_spec = self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
         self._ambiguities = Ambiguities(self.mapping, self._spellings, has_spec=has_spec)
         self._reading = GuessedReading(self.mapping, has_spec=has_spec)

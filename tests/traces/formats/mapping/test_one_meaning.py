@@ -8,6 +8,7 @@ from tests.support.log_reading import one
 from tests.traces.formats.mapping.test_accounting import as_log
 from tests.traces.formats.mapping.test_named_mappings import verify
 from tests.traces.formats.mapping.test_other_formats import SHIVIZ, span
+from tests.traces.formats.mapping.test_untyped_formats import written
 
 SHIPPED = Path(__file__).parents[4] / "traces" / "mappings"
 ELECTION = "node = n\nrole = r\n"
@@ -97,3 +98,10 @@ def test_what_a_mapping_cannot_do_is_named(log, mapping, note):
 )
 def test_an_ordinary_log_gets_no_note_about_rules(log, mapping):
     assert "mapping" not in notes(log, mapping if isinstance(mapping, str) else mapping.read_text("utf-8"))
+
+
+@pytest.mark.parametrize("form", ["json", "csv", "text"])
+@pytest.mark.parametrize(("rule", "result"), [("", 5), ("ok.value = absent", None)])
+def test_value_is_the_result_of_an_operation_unless_a_rule_gives_one(form, rule, result):
+    log, start = written(form, [("a", "read", 1, 5)])
+    assert one(log, mapping=f"{start}f = r\ncall = t\nreturn = t\nvalue = u\n{rule}").events[1].value == result
