@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from tests.support.mapping_oracle import Writing, text_of
 
 Records = list[dict[str, Any]]
-KEYS = "newibocldsz"  # each letter is a key
+KEYS = (*"newibocldsz", "node", "term", "action")
 TARGETS = (
     *("role", "term", "group", "lock", "hold", "action", "f", "key", "value", "lc", "msg", "send.peer", "recv.value"),
     *("vars.x", "vars_before.x", "args.x", "other.x", "internal.vars.x", "vc.k", "keep", "header.init.x"),
@@ -34,6 +34,7 @@ TABLES = (
 STATEMENTS = list(product(TARGETS, SOURCES, TABLES))
 SETTINGS = ("", "header.nodes = a, b", "sort = time", "carry = node", "messages = in-order")
 _START = 1741946400
+_PAIRS = ("w", "i", "b")
 
 
 def statement(target: str, source: str, table: tuple[str, ...]) -> str:
@@ -88,7 +89,7 @@ def _logfmt(record: dict[str, Any]) -> str:
 
 
 def _pairs_and_json(record: dict[str, Any]) -> str:
-    pairs = {key: value for key, value in record.items() if key in "wib"}
+    pairs = {key: value for key, value in record.items() if key in _PAIRS}
     return f"INFO raft: {_logfmt(pairs)} {json.dumps({key: record[key] for key in record if key not in pairs})}"
 
 
@@ -172,7 +173,7 @@ _TEXTS = Writing(KEYS, null_is_text=True)
 LOGS = {
     "json": Format("ndjson", _lines(json.dumps)),
     "logfmt": Format("log", _lines(_logfmt), Writing(KEYS)),
-    "pairs and json": Format("log", _lines(_pairs_and_json), Writing("wib")),
+    "pairs and json": Format("log", _lines(_pairs_and_json), Writing(_PAIRS)),
     "csv": Format("csv", _table, _TEXTS),
     "pattern": Format("text", _lines(_groups), _TEXTS, f"pattern = {_GROUPS}\n"),
     "journald": Format("journald", _journal(json.dumps)),

@@ -14,6 +14,7 @@ NAMES = ("node", "peer", "msg", "op", "lock", "f", "action", "role")
 FREE = ("key", "value", "vars", "vars_before", "args", "other", "header")
 KINDS = ("internal", "send", "recv")
 SETTINGS = ("sort", "carry", "messages", "header.nodes")
+NATIVE = ("node", "term", "action")  # the keys that have a default meaning
 FILE = "log"
 
 
@@ -29,7 +30,7 @@ class Writing(NamedTuple):
         null_is_text: such a key cannot be null, and has the text `null` instead.
     """
 
-    untyped: str = ""
+    untyped: tuple[str, ...] = ()
     null_is_text: bool = False
 
 
@@ -175,7 +176,8 @@ class Mapping:
     def fields(self, record: dict[str, Any], node: str | None) -> dict[str, Any]:
         """Return the fields that the rules give a record, with entries under names such as `vars.x`."""
         kind = self.field("kind", record, node)
-        fields = {}
+        ruled = {rule.name for rule in self.rules if rule.kind is None}
+        fields = {name: record[name] for name in NATIVE if name in record and not {name, "node"} & ruled}
         for name in {rule.name for rule in self.rules} - {"keep"}:
             value = self.field(name, record, node, kind.data if kind else "internal")
             if value and name == "msg" and "messages" in self.settings and kind:
@@ -192,7 +194,7 @@ class Mapping:
         """
         events, skipped = [], []
         for record in records:
-            node = (value := self.field("node", record, None)) and value.data
+            node = value.data if (value := self.field("node", record, None)) else record.get("node")
             if self.keeps(record, node):
                 events.append(self.fields(record, node))
             else:

@@ -91,6 +91,10 @@ def compare(statements, seed):
         for form in LOGS.values():
             compare_log(form, records, rules + setting)
         compare_shiviz(records, rules, setting)
+        partial = statement(*first) + statement(*random.choice(STATEMENTS))
+        native = [record | {"node": record["n"], "term": 4, "action": "go"} for record in records_for("", random)]
+        for form in random.sample([LOGS[name] for name in ("json", "logfmt", "csv", "pattern")], 2):
+            compare_log(form, native, partial)
         if first[0] in STATE:
             second = statement(random.choice((first[0], *STATE)), *random.choice(STATEMENTS)[1:])
             for form in SPANS.values():
@@ -98,7 +102,7 @@ def compare(statements, seed):
 
 
 def test_some_statements():
-    compare(Random(0).sample(STATEMENTS, 6), 0)
+    compare(Random(0).sample(STATEMENTS, 3), 0)
 
 
 @pytest.mark.second_tier
