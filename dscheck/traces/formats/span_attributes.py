@@ -133,8 +133,8 @@ def unread_part(span: Span, *, has_state: bool, has_unix_times: bool) -> str:
         keys = [key for _, field, key in sorted(filter(None, map(meaning_of, attributes))) if field == "lock"]
         names = {_LOCK_SUFFIX.sub("", key): attributes[key] for key in reversed(keys)}
         locks = [name for name in names.values() if name is not None and str(name).lower() not in ("true", "false")]
-        # A plain `lock` takes precedence, since it is what a mapping file sets.
-        is_named = isinstance(attributes.get("lock"), str) and attributes["lock"] in locks
+        chosen = attributes.get("lock") if "lock" in span.mapped_fields else None
+        is_named = isinstance(chosen, str) and chosen in locks
         if not is_named and (len(set(map(str, locks))) > 1 or any(isinstance(name, dict | list) for name in locks)):
             return f"{subject} names several locks. Record one span per lock, or pass a mapping with `lock = NAME`."
     return ""

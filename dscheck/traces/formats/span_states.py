@@ -129,8 +129,10 @@ class SpanStates:
         notes = [f"Read the attributes {read}."] if read else []
         if self.fields:
             spans = f"{len({position for position, _ in self.fields}):,} of {counted(self._span_count, 'span')}"
-            keys = [f"`{key}`" for key in sorted(self._unread, key=_is_unrelated) if key not in self._mapped]
-            unread = listed((*(f"`{key}` of a resource" for key in self._resource_keys), *keys), _MAX_LISTED)
+            unused = dict.fromkeys(key for key, field in self._sources.items() if field not in used)
+            keys = sorted((key for key in unused | self._unread if key not in self._mapped), key=_is_unrelated)
+            names = (*(f"`{key}` of a resource" for key in self._resource_keys), *(f"`{key}`" for key in keys))
+            unread = listed(names, max(_MAX_LISTED, len(names) - sum(map(_is_unrelated, keys))))
             notes.append(f"Locks and roles come from {spans}." + (f" Attributes not read: {unread}." if unread else ""))
             notes += filter(None, (self._without_role,))
             for reading, names in self._readings.items():
@@ -458,7 +460,7 @@ def _wins_one_term(span: Span, fields: Mapping[str, Any]) -> bool:
 
 
 def _is_unrelated(key: str) -> bool:
-    return not any(field in key.lower() for field in STATE_FIELDS)
+    return not (may_record_state(key) or any(field in key.lower() for field in STATE_FIELDS))
 
 
 def _is_own_section(record: Mention, changes: Sequence[tuple[int, bool]]) -> bool:

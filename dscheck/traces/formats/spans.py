@@ -48,6 +48,7 @@ _HOST_ATTRIBUTES = ("service.namespace", "k8s.pod.name", "host.name", "hostname"
 _DROPPED = ("droppedEventsCount", "dropped_events_count", "droppedAttributesCount", "dropped_attributes_count")
 _STARTS = ("startTimeUnixNano", "start_time_unix_nano", "startTime", "start_time")
 _ENDS = ("endTimeUnixNano", "end_time_unix_nano")
+_PARTS = frozenset({"attributes", "events", "tags", "logs"})  # of a span, which are read
 DROPPED_LINK = "dropped"  # stands for the links that the SDK dropped, and is the key of no span
 
 
@@ -90,6 +91,7 @@ def doubt_other_spans(source: Source, documents: list[Any], read: list[Any], lin
             continue
         elif id(value) in known or _looks_like_span(value):
             found[id(value) in known].append((resource, value))
+            stack += [(resource, part) for name, part in value.items() if name not in _PARTS and type(part) is not str]
         else:
             stack += [(value.get("resource", resource), child) for child in reversed(value.values())]
     copies = set(map(frozen, found[True] if found[False] else ()))
@@ -352,8 +354,8 @@ def trace_of_spans(
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"
         notes = (*notes, f"{spans_last} longer than the client waited for {them}, the first at {late[0].place}.")
-    trace = Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=tuple(states.doubts))
-    return invalid.attach_to(trace)
+    doubts = (*states.doubts, *_shared_id(spans, messages))
+    return invalid.attach_to(Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=doubts))
 
 
 def _assumed(spans: list[Span], claim: str) -> str:
@@ -443,9 +445,9 @@ def _deduplicate(spans: list[Span]) -> tuple[list[Span], int]:
             same = (number,)  # the copies differ, and either may have the lock or the role
         copy = span
         if span.kind == "server" and (span.key, span.node) in shared:
-            copy = replace(span, key=f"{span.key}/server", causes=(span.key, *span.causes[bool(span.parent) :]))
+            copy = replace(span, key=f"{span.key}/{span.node}", causes=(span.key, *span.causes[bool(span.parent) :]))
         elif span.parent and span.kind != "server" and (span.causes[0], span.node) in shared:
-            copy = replace(span, causes=(f"{span.causes[0]}/server", *span.causes[1:]))
+            copy = replace(span, causes=(f"{span.causes[0]}/{span.node}", *span.causes[1:]))
         if not span.span_id:
             copy = replace(copy, key=f"{span.key}#{number}")
         if (first := unique.setdefault(same, copy)).causes != copy.causes:
@@ -577,6 +579,15 @@ def _messages(spans: list[Span]) -> tuple[_Messages, list[Span], list[Span]]:
         elif sender.kind == "client":
             unanswered += nodes.values()
     return endpoints, late, unanswered
+
+
+def _shared_id(spans: list[Span], messages: _Messages) -> Iterator[str]:
+    """Describe the first two spans that have one id and a message, which may belong to either."""
+    owners: dict[str, Span] = {}
+    for span in (span for span in spans if (span.key, "start") in messages or (span.key, "end") in messages):
+        if (first := owners.setdefault(span.key, span)) is not span:
+            yield f"The spans at {first.place} and {span.place} differ, but have one id. Give each its own."
+            return
 
 
 def _unpaired(spans: list[Span], messages: _Messages) -> list[Span]:

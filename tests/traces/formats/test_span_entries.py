@@ -216,3 +216,37 @@ def test_repeated_attributes_are_named(verify):
     assert "several, such as 'event'" in notes
     assert "@repeated" not in notes
     assert "such as 'host.name'" in said(verify(on_host("h1", on_host("h2", FIRST)) + HOLDS, skew=0))
+
+
+@pytest.mark.parametrize("key", ["term", "raft.epoch", "shard", "is_leader", "db.mutex.owner"])
+def test_unread_attribute_of_a_state_is_always_named(verify, key):
+    many = {f"a.lock.k{number}": "x" for number in range(10)}
+    text = FIRST + span("a", "tick", 6, 7, many | {key: "5"}) + span("a", "tick", 8, 9, {key: "3"})
+    assert f"`{key}`" in said(verify(text + HOLDS, skew=0)).partition("Attributes not read")[2]
+
+
+def test_only_a_mapping_chooses_between_two_locks(verify, tmp_path):
+    text = FIRST + hold(22, 25, values={"lock": "k", "app.mutex": "jobs"}) + HOLDS
+    assert verify(text, skew=0).outcome == "unknown"
+    (mapping := tmp_path / "spans.map").write_text("lock = lock\n")
+    assert verify(text, skew=0, mapping=mapping).outcome == "accepted"
+
+
+def test_span_within_a_span(verify):
+    inner = json.loads(hold(22, 25))["resourceSpans"][0]["scopeSpans"][0]
+    assert verify(hold(1, 5, **inner) + HOLDS, skew=0).outcome == "unknown"
+
+
+ASK = span("a", "ask", 10, 40, {}, spanId="08", kind=3)
+
+
+@pytest.mark.parametrize(("own", "outcome"), [("07", "rejected"), ("08", "unknown")])
+def test_span_with_the_id_of_a_client_is_no_proof_of_a_reply(verify, own, outcome):
+    call = ASK + span("b", "do", 12, 38, {}, spanId="09", parentSpanId="08", kind=2)
+    text = span("a", "other", 1, 35, {}, spanId=own) + call + HOLDS + hold(36, 39)
+    assert verify(text, checks=["mutual-exclusion"]).outcome == outcome
+
+
+def test_two_servers_share_the_id_of_their_client(verify):
+    servers = "".join(span(node, "do", 12, 38, {}, spanId="08", kind=2) for node in "bc")
+    assert "several servers" in said(verify(ASK + servers))
