@@ -92,6 +92,7 @@ class Stores:
         """Deliver a versioned send to a node. Return the versions that it carries, or None if it has only a context."""
         event, key = self._trace.events[send], self._trace.keys[send]
         store = self._stores[node, key]
+        sent: HeldVersions | None
         if event.siblings is not None:
             sent = HeldVersions(event, self._writes.siblings_of(key, event))
         else:
