@@ -282,3 +282,59 @@ def test_quotes_around_some_numbers_are_noted(first, second, is_noted):
 def test_a_custom_role_accounts_for_a_further_line():
     journal = lines([entry("A", 1, 0, MESSAGE="x\nbecame leader", ROLE="leader", TERM="2")])
     assert not one(journal, unread=frozenset({"other"})).unparsed
+
+
+WITH_SPEC = {"unread": frozenset()}
+WITHOUT_SPEC = {"unread": frozenset({"other"})}
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        (lines([entry("A", 1, 0), entry("A", 2, 1, MESSAGE="elected", EXTRA=None)]), "--all"),
+        (
+            (
+                "__CURSOR=s=A;i=1\n_HOSTNAME=h\nMESSAGE=role=leader\n"
+                "__CURSOR=s=A;i=2\n_HOSTNAME=h\nCONTAINER_NAME=b\nMESSAGE=role=leader\n\n"
+            ),
+            "two entries",
+        ),
+        (lines([{"events": [event(1)], "message": "node=b role=leader term=1"}]), "outside its list"),
+        (lines([event(1, hold=False, message='{"log":"x","stream":"stdout","lock":"L","hold":true}')]), "two values"),
+        (lines([entry("A", 1, 0, MESSAGE='{"log":"x","stream":"stdout","role":"a"}', ROLE="leader")]), "two values"),
+        ("node,role,term\na,leader,2\n,,3\n", "no node"),
+        ("node,role,term,reported_leader\na,leader,2,\n,,2,c\n", "no node"),
+    ],
+    ids=["omitted", "joined", "member", "false", "docker", "term", "report"],
+)
+def test_values_that_reach_no_event_prevent_acceptance(text, words):
+    assert words in "".join(one(text, **WITHOUT_SPEC).unparsed)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        lines([entry("A", 1, 0, MESSAGE="action=inc", OWNER=None)]),
+        lines([entry("A", 1, 0, MESSAGE="\naction=inc", VARS='{"x":1}')]),
+        lines([entry("A", 1, 0, MESSAGE="x\nvars.x=1", ACTION="inc")]),
+        "node,action,x\na,inc,1\n,,7\n",
+    ],
+    ids=["omitted", "blank", "action", "row"],
+)
+def test_doubtful_steps_matter_only_with_a_spec(text):
+    assert one(text, **WITH_SPEC).unparsed
+    assert not one(text, **WITHOUT_SPEC).unparsed
+
+
+@pytest.mark.parametrize("message", ["role=leader", '{"log":"x","stream":"stdout","role":"leader"}'])
+def test_an_empty_cell_of_an_export_is_absent(message):
+    trace = one(table([event(1, message=message)], [*COLUMNS, "role"]))
+    assert ([event.role for event in trace.events], trace.unparsed) == (["leader"], ())
+
+
+def test_a_title_with_several_cells_is_noted():
+    assert "log:1 is a title" in " ".join(one("a,,7,,\nnode,action,x,y,z\na,inc,1,,\n").notes)
+
+
+def test_the_cursor_may_follow_indented_entries():
+    assert one(lines([entry("A", 1, 0)], indent=1) + "-- cursor: s=A;i=1\n").skipped == 1

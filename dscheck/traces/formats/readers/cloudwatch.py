@@ -17,11 +17,13 @@ from typing import Any
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, object_or_none, repeated_keys
+from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.service_logs.log_envelopes import (
     ASSUMPTIONS,
     CHANNEL,
     IS_PART,
     LoggedLine,
+    contradicted_keys,
     date_of_unix_time,
     message_lines,
     named_node,
@@ -55,6 +57,7 @@ _UNORDERED = "has an event whose order within its millisecond the export does no
 # What Fluent Bit adds about the container and the parts of a line.
 _METADATA = lazy_pattern(r"kubernetes|docker|_p|logtag|(?:container|ecs|ec2|partial)_\w+")
 _EVENT_LISTS = ("events", "logEvents", "results")
+_OPAQUE = lazy_pattern(r"\w+Token|logGroup|logStream")  # members of a response whose text may resemble anything
 # GetLogEvents returns at most 10,000 events or 1 MB, and always a token. A page ends before the event that would exceed
 # the size, hence the margin.
 _FULL_PAGE_EVENTS = 10_000
@@ -202,7 +205,7 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
     if message is None or time is None:
         remedy = "export both; in Logs Insights, use `fields @timestamp, @message, @logStream`"
         raise TraceError(place, "the log event lacks its `message` or its `timestamp`", remedy)
-    envelope = {name: event[name] for name in _custom_names(tuple(event))}
+    envelope = {name: event[name] for name in _custom_names(tuple(event)) if event[name] is not ABSENT}
     envelope[TIME] = _time(time, place, is_generic=event.keys() == _GENERIC)
     if stream := event.get("logStreamName") or event.get("logStream") or event.get("@logStream"):
         envelope[CONTAINER] = str(stream)
@@ -231,8 +234,8 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
             return line, envelope, text
         skipped.doubt(line, f"has fields beside `log` that were not understood: {shortened(unread)}")
     skipped.add_unread(line, unread)
-    differing = [key for key, value in read.items() if str(envelope.get(key) or value).lower() != str(value).lower()]
-    if repeated := [*repeated_keys(text, wrapper), *differing]:
+    envelope = envelope | {key: value for key, value in read.items() if envelope.get(key) in (None, "")}
+    if repeated := [*repeated_keys(text, wrapper), *contradicted_keys(envelope, read)]:
         skipped.doubt(line, f"gives `{min(repeated)}` two values")
     if any(isinstance(read.get(key), str) for key in ("key", "value", "result")):
         envelope[ASSUMPTIONS] = (_UNTYPED,)
@@ -241,7 +244,7 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
         envelope[IS_PART] = is_docker_part or "P" in (wrapper.get("_p"), wrapper.get("logtag"))
     if "stderr" in (wrapper.get("stream"), wrapper.get("source")):
         envelope[CHANNEL] = "stderr"
-    return line, read | envelope, wrapper["log"]
+    return line, envelope, wrapper["log"]
 
 
 def _time(time: Any, place: Place, *, is_generic: bool) -> str:
@@ -279,9 +282,9 @@ def _json_batches(source: Source, skipped: SkippedLines) -> Iterator[_Events]:
         if events is None or (has_time and response.keys() & {"message", "@message"}):
             yield [(line, response), *(events or ())]
             continue
-        unread = [value for value in response.values() if isinstance(value, dict | list)]
+        unread = {name: value for name, value in response.items() if not _OPAQUE.fullmatch(name)}
         if response.get("messageType") == "CONTROL_MESSAGE":
-            unread += events
+            unread["logEvents"] = events
         else:
             yield [(at, {"logStream": response.get("logStream"), **event}) for at, event in events]
             _check_query(response, len(events), skipped)
@@ -372,7 +375,7 @@ def _csv_events(source: Source, skipped: SkippedLines) -> _Events:
                 elif row[at] != event[name]:
                     message = f"two columns have the same name, but different values: {name}"
                     raise TraceError(Place(source.name, rows.line_num), message, "remove one of them")
-            yield rows.line_num, event
+            yield rows.line_num, event | {name: ABSENT for name in _custom_names(tuple(names)) if not event[name]}
     except (csv.Error, ValueError) as error:
         message = str(error) if isinstance(error, csv.Error) else "the row does not have the columns of the header"
         raise TraceError(Place(source.name, rows.line_num), message, "download the events again, or as JSON") from None

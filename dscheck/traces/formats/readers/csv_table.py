@@ -207,8 +207,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     point = "." if table.separator == "," else None
     columns = list(zip(table.names, table.fields, strict=True))
     reader = MappedReader(source.name, options, table.native_record, point=point, columns=columns)
-    _skip_title(source.head, table, reader.skipped)
     notes: dict[str, str] = {}
+    _skip_title(source, table, reader.skipped, notes)
     rows = _rows(source, table, reader.skipped, notes, named=not reader.mapping.rules)
     if reader.mapping.is_partial:
         rows = _with_shared_fields(rows, table, reader, notes)
@@ -308,15 +308,17 @@ def _is_renamed(name: str, field: str) -> bool:
     return field != _field(name) or ("." not in field and bool(has_remark))
 
 
-def _skip_title(head: str, table: Table, skipped: SkippedLines) -> None:
+def _skip_title(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str]) -> None:
     """Account for the lines above the header row. Sorting a file moves rows there."""
-    for number, line in enumerate(head.split("\n")[: table.line - 1], 1):
+    for number, line in enumerate(source.head.split("\n")[: table.line - 1], 1):
         skipped.watch_for_loss(number, line)
-        rows = filter(None, (_at([line], 0, separator) for separator in {table.separator, *_SEPARATORS}))
+        rows = list(filter(None, (_at([line], 0, separator) for separator in {table.separator, *_SEPARATORS})))
         if any(_may_be_row(row, table, has_spec=skipped.has_spec) for row in rows):
             skipped.add_possible_event(number, "looks like a row, but is above the names of the columns")
         elif line.strip(f" {table.separator}") and not _FOR_EXCEL.fullmatch(line.strip(" ")):
             skipped.add_text(number, line)
+            if any(sum(map(bool, row.names)) > 1 for row in rows):
+                notes.setdefault("above", f"It is assumed that {Place(source.name, number)} is a title, and not a row.")
 
 
 def _may_be_row(row: Table, table: Table, *, has_spec: bool) -> bool:

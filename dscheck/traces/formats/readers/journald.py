@@ -24,6 +24,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     message_lines,
     named_node,
 )
+from dscheck.traces.formats.service_logs.log_fields import NESTED_FIELDS
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source, plain_text
@@ -33,8 +34,8 @@ NAME = "journald"
 KEYS = re.compile(r"_*[A-Z][A-Z0-9_]*")  # the names of journal fields
 
 IS_OMITTED = "has a field that journalctl omits without --all"
-_OMITTED = "@omitted"  # in an envelope, the custom fields without their value
-JOURNAL_MARKS = (_OMITTED, "__REALTIME_TIMESTAMP")
+OMITTED = "@omitted"  # in an envelope, the custom fields without their value
+JOURNAL_MARKS = (OMITTED, "__REALTIME_TIMESTAMP")
 
 _JSON = lazy_pattern(r'\s*\{(?!\s*"format")(?s:.*?)(?<!\\)"__(?:CURSOR|REALTIME_TIMESTAMP)" ?: ?"')
 _EXPORT = lazy_pattern(r"__(?:CURSOR|REALTIME_TIMESTAMP)=")
@@ -143,7 +144,7 @@ class _Direction:
 def _messages(source: Source, skipped: SkippedLines) -> _Messages:
     start = source.head.lstrip()
     if start.startswith("{\n"):
-        entries = _indented_entries(source)
+        entries = _indented_entries(source, skipped)
     elif start.startswith("{"):
         entries = _json_entries(source, skipped)
     else:
@@ -169,16 +170,17 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
             skipped.doubt(line, f"has several values of {shortened(repeated.upper())}")
         omitted = tuple(name for name, values in custom.items() if None in values)
-        if any(name in FIELDS for name in omitted):
+        if any(name in FIELDS or name in NESTED_FIELDS for name in omitted):
             skipped.doubt(line, IS_OMITTED)
         first = {name: values[0] for name, values in fields.items() if values and values[0]}
         origin = _origin(first, source.name, line)
         last = {name: values[-1] for name, values in fields.items() if len(values) > 1 and values[-1]}
-        if last and _origin(first | last, source.name, line) != origin:
+        is_joined = any(name.startswith("__") and first.get(name) != value for name, value in last.items())
+        if is_joined or (last and _origin(first | last, source.name, line) != origin):
             skipped.doubt(line, "has several writers or times, as if two entries were joined")
         envelope = {name: values[0] for name, values in custom.items() if values} | origin
         if omitted:
-            envelope[_OMITTED] = omitted
+            envelope[OMITTED] = omitted
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
         envelope[IS_PART] = is_split or first.get("CONTAINER_PARTIAL_MESSAGE") == "true"
         envelope[CHANNEL] = first.get("PRIORITY" if "CONTAINER_NAME" in first else "_STREAM_ID")
@@ -195,8 +197,8 @@ def omitted_fields(record: dict[str, Any]) -> tuple[str, ...]:
 
     If a mapping file reads the entries themselves, this also decodes the values that are written as bytes.
     """
-    if isinstance(record.get(_OMITTED), tuple):  # A logged value is never a tuple.
-        return tuple(record.pop(_OMITTED))
+    if isinstance(record.get(OMITTED), tuple):  # A logged value is never a tuple.
+        return tuple(record.pop(OMITTED))
     for name, value in record.items():
         if isinstance(value, list) and KEYS.fullmatch(name) and len(texts := _values(value)) == 1 and texts[0]:
             record[name] = plain_text(texts[0])
@@ -238,13 +240,18 @@ def _json_entries(source: Source, skipped: SkippedLines) -> _Entries:
             skipped.add_damaged(number, text)
 
 
-def _indented_entries(source: Source) -> _Entries:
+def _indented_entries(source: Source, skipped: SkippedLines) -> _Entries:
     cursor = source.json_cursor()
     while not cursor.at_end():
         line = cursor.line
-        if not cursor.at("{"):
+        if cursor.at("{"):
+            yield line, cursor.value()
+        elif cursor.at(_SHOWN_CURSOR) and (end := cursor.text.find("\n", cursor.position)) >= 0:
+            skipped.add_text(line, cursor.text[cursor.position : end])
+            cursor.position = end
+            cursor.take("\n")
+        else:
             raise cursor.wrong("expected a journal entry")
-        yield line, cursor.value()
 
 
 def _exported_entries(source: Source, skipped: SkippedLines) -> _Entries:

@@ -109,6 +109,7 @@ class MappedReader:
         self._options = options
         self._default_fields = default_fields
         self._has_chatter = has_chatter
+        self._is_table = bool(columns)
         self._sample = RecordSample()
         self._builder = EventBuilder()
         self._notes: list[str] = []
@@ -344,10 +345,17 @@ class MappedReader:
                 continue
             self._first_without_node = self._first_without_node or entry.place
             self.skipped.add_unread(entry.place.line, skipped_text(entry.logged, entry.native))
-            if entry.native.keys() & EVENT_FIELDS <= {"term"}:
+            if not self._needs_node(entry.native):
                 self.skipped.add(entry.place.line)
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")
+
+    def _needs_node(self, native: Mapping[str, Any]) -> bool:
+        """Return whether a record is an event. Logs mention terms in passing, but any cell may be a variable."""
+        fields = native.keys() & EVENT_FIELDS
+        if not self._is_table:
+            return bool(fields - {"term"})
+        return bool(fields or (self.skipped.has_spec and native.keys() - {"node", "ts", "timestamp"}))
 
     def _check_writer(self, entry: Entry) -> None:
         key = next((key for key in self._shared_keys if entry.logged.get(key) == entry.native["node"]), self._node_key)

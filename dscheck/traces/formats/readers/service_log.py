@@ -11,6 +11,7 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
 from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.readers.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
@@ -168,6 +169,10 @@ def _event_fields(record: LogRecord, mapping: FieldMapping) -> frozenset[str]:
     return EVENT_FIELDS & {*mapped, *(native_record(record) if mapping.is_partial else ())}
 
 
+def _is_step(record: LogRecord, reader: MappedReader) -> bool:
+    return reader.skipped.has_spec and bool(_event_fields(record, reader.mapping))
+
+
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
@@ -176,6 +181,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
     clocks = VECTOR_CLOCKS if reader.mapping.is_partial else ()
     damaged: tuple[int, str] | None = None
+    is_custom_step = False  # the first line of the current message is a step only by its custom fields
     for number, prefix, written in lines(source, skipped):
         has_custom = prefix and has_own_fields(prefix)
         needs_record = has_custom and not isinstance(prefix, FurtherLine)
@@ -216,10 +222,17 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             prefer_date_to_duration(record)
             if may_have_tags(text) or "{'" in text:
                 decoded(record, place)
+        is_own_step = (needs_record or is_custom_step) and _is_step(record, reader)
         if has_custom:
             _add_envelope(record, prefix, reader, is_typed=lines is plain_lines)
         else:
             record.update(prefix)
+        if not isinstance(prefix, FurtherLine):
+            is_custom_step = bool(needs_record) and not is_own_step and _is_step(record, reader)
+        elif is_own_step:
+            skipped.doubt(number, "has custom fields that may be a step of their own, or belong to a later line")
+        if OMITTED in prefix and _is_step(record, reader):  # Any field may be a variable of the spec.
+            skipped.doubt(number, IS_OMITTED)
         yield number, record
     if damaged is not None and is_truncated(damaged[1]):
         skipped.add_truncated(*damaged)

@@ -70,7 +70,7 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
         skipped.watch_for_split(number, text, is_continued=_is_part(line, text), writer=stream)
         if line.startswith("{"):
             members = object_or_none(line) or {}
-            if repeated := repeated_keys(line, members):
+            if repeated := [*repeated_keys(line, members), *contradicted_keys(envelope, prefix)]:
                 skipped.doubt(number, f"gives `{min(repeated)}` two values")
             additions = additions_to(members).items()
             skipped.add_unread(number, " ".join(f"{key}={value}" for key, value in additions if key not in prefix))
@@ -81,6 +81,12 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
         text = plain_text(text.replace(_SYSLOG_ESCAPE, "\x1b["))
     envelope = envelope | prefix
     return number, without_delay(envelope, leading_time(text)) if TIME in envelope else envelope, text
+
+
+def contradicted_keys(envelope: dict[str, Any], inner: dict[str, Any]) -> list[str]:
+    """Return the custom fields of an envelope to which another one within it gives a different value."""
+    given = (key for key in inner if not key.startswith("@") and envelope.get(key) not in (None, ""))
+    return [key for key in given if str(envelope[key]).lower() != str(inner[key]).lower()]
 
 
 def _has_prefix_like(container: str, text: str) -> bool:
