@@ -131,8 +131,8 @@ class SpanStates:
             spans = f"{len({position for position, _ in self.fields}):,} of {counted(self._span_count, 'span')}"
             unused = dict.fromkeys(key for key, field in self._sources.items() if field not in used)
             keys = sorted((key for key in unused | self._unread if key not in self._mapped), key=_is_unrelated)
-            names = (*(f"`{key}` of a resource" for key in self._resource_keys), *(f"`{key}`" for key in keys))
-            unread = listed(names, max(_MAX_LISTED, len(names) - sum(map(_is_unrelated, keys))))
+            parts = (*(f"`{key}` of a resource" for key in self._resource_keys), *(f"`{key}`" for key in keys))
+            unread = listed(parts, max(_MAX_LISTED, len(parts) - sum(map(_is_unrelated, keys))))
             notes.append(f"Locks and roles come from {spans}." + (f" Attributes not read: {unread}." if unread else ""))
             notes += filter(None, (self._without_role,))
             for reading, names in self._readings.items():
