@@ -304,8 +304,9 @@ WITHOUT_SPEC = {"unread": frozenset({"other"})}
         (lines([entry("A", 1, 0, MESSAGE='{"log":"x","stream":"stdout","role":"a"}', ROLE="leader")]), "two values"),
         ("node,role,term\na,leader,2\n,,3\n", "no node"),
         ("node,role,term,reported_leader\na,leader,2,\n,,2,c\n", "no node"),
+        ("client,op,result,start,end\n1,get,7,3,4\n,,9,5,6\n", "no node"),
     ],
-    ids=["omitted", "joined", "member", "false", "docker", "term", "report"],
+    ids=["omitted", "joined", "member", "false", "docker", "term", "report", "operation"],
 )
 def test_values_that_reach_no_event_prevent_acceptance(text, words):
     assert words in "".join(one(text, **WITHOUT_SPEC).unparsed)

@@ -355,7 +355,8 @@ class MappedReader:
         fields = native.keys() & EVENT_FIELDS
         if not self._is_table:
             return bool(fields - {"term"})
-        return bool(fields or (self.skipped.has_spec and native.keys() - {"node", "ts", "timestamp"}))
+        has_values = self.skipped.has_spec and native.keys() - {"node", "ts", "timestamp"}
+        return bool(fields or has_values or "call" in native)
 
     def _check_writer(self, entry: Entry) -> None:
         key = next((key for key in self._shared_keys if entry.logged.get(key) == entry.native["node"]), self._node_key)
