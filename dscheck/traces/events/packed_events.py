@@ -575,6 +575,8 @@ class PackedEvents(Sequence[Event]):
             return list(map([getattr(row, attribute) for row in self.rows()].__getitem__, self._row))
         if attribute == "msg":
             return list(map([*self._messages.known, None].__getitem__, self._message))
+        if attribute == "key":
+            return list(map(self.decoded, self.codes(attribute).tolist()))
         if attribute not in _REST:
             return list(map(attrgetter(attribute), self))
         blank = _BLANK[_REST.index(attribute)]

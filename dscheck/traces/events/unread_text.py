@@ -35,14 +35,24 @@ class UnreadText:
         self._seen = bytearray()  # a bit for each line, since its parts may be added at different times
         self._examples: dict[int, _Example] = {}  # by the hash of the wording, since a line may be long
         self._counts: dict[int, int] = {}
+        topics: dict[str, list[UnreadText]] = {}
         for part in parts:
+            for topic, account in part._topics.items():
+                topics.setdefault(topic, []).append(account)
             self.lines += part.lines
             for wording, example in part._examples.items():
                 self._examples.setdefault(wording, example)
                 self._counts[wording] = self._counts.get(wording, 0) + part._counts[wording]
+        self._topics: dict[str, UnreadText] = {topic: UnreadText(accounts) for topic, accounts in topics.items()}
 
-    def add(self, file: str, line: int, text: str) -> None:
-        """Add unread text. An account takes the lines of one file."""
+    def about(self, topic: str) -> "UnreadText":
+        """Return a separate account, for text that must not be lost among the rest. The topic begins its note."""
+        if topic not in self._topics:
+            self._topics[topic] = UnreadText()
+        return self._topics[topic]
+
+    def add(self, file: str, line: int, text: str, reading: str = "") -> None:
+        """Add text, and what was read from it, if anything. An account takes the lines of one file."""
         byte, bit = line >> 3, 1 << (line & 7)
         if byte >= len(self._seen):
             self._seen += bytes(byte + 1)
@@ -58,7 +68,8 @@ class UnreadText:
         words = _FIELD_WORD.findall(lower := text.lower())
         start = max(0, min(lower.find(words[0]) - _WIDTH // 3, len(text) - _WIDTH)) if words else 0
         excerpt = "…" * (start > 0) + text[start : start + _WIDTH] + "…" * (start + _WIDTH < len(text))
-        self._examples[wording] = _Example(len(set(words)), f"{excerpt!r} ({file}:{line})")
+        remark = reading and f", read as {reading}"
+        self._examples[wording] = _Example(len(set(words)), f"{excerpt!r} ({file}:{line}{remark})")
         self._counts[wording] = 1
 
     def _ranked(self) -> list[int]:
@@ -70,7 +81,11 @@ class UnreadText:
 
         return sorted(self._counts, key=rank)
 
-    def sentence(self) -> str:
+    def sentence(self, topic: str = "Text is unread") -> str:
         """Describe the account; return an empty string if everything was read."""
         examples = ", ".join(self._examples[wording].quotation for wording in self._ranked()[:_EXAMPLES])
-        return examples and f"Text is unread in {counted(self.lines, 'line')}, such as {examples}."
+        return examples and f"{topic} in {counted(self.lines, 'line')}, such as {examples}."
+
+    def notes(self) -> list[str]:
+        """Describe the separate accounts."""
+        return [account.sentence(topic) for topic, account in self._topics.items()]

@@ -28,6 +28,7 @@ from dscheck.traces.formats.readers.journald import IS_OMITTED, JOURNAL_MARKS, o
 from dscheck.traces.formats.readers.journald import NAME as JOURNAL
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
+from dscheck.traces.formats.service_logs.assumed_readings import ANNOUNCEMENTS
 from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, Entry, with_carried_nodes
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading, skipped_text
@@ -103,7 +104,7 @@ class MappedReader:
         self._value_is_result = bool(named) and not has_result
         has_spec = self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
         self._ambiguities = Ambiguities(self.mapping, self._spellings, has_spec=has_spec)
-        self._reading = GuessedReading(self.mapping, has_spec=has_spec)
+        self._reading = GuessedReading(self.mapping, self.skipped.unread_text, has_spec=has_spec)
         self._file = file
         self._groups = tuple(groups)
         self._options = options
@@ -275,7 +276,7 @@ class MappedReader:
                 self.skipped.doubt(line, problem)
             if not self._has_chatter:
                 if not uses_defaults:
-                    self._reading.add(logged, native, self._node_key)
+                    self._reading.add(logged, native, self._node_key, place)
             elif self._screen(entry):
                 if problem := self._ambiguities.problem(logged, native, place):
                     self.skipped.doubt(line, problem)
@@ -298,6 +299,8 @@ class MappedReader:
         self._role_count += "role" in native
         if words := leader_claim(logged, native):
             self._pending_claims.append(Claim(place.line, self._role_count, words, logged, native))
+            shown = text if words in text.lower() else words
+            self.skipped.unread_text.about(ANNOUNCEMENTS).add(place.file, place.line, shown)
         elif "role" not in native:
             self._claims.add_text(place, text)
         if "role" in native or "hold" in native or "kind" in native:
@@ -336,7 +339,7 @@ class MappedReader:
             if entry.native.get("node") is not None:
                 if self._has_chatter:
                     self._claims.add_event(entry.native)
-                    rest = self._reading.add(entry.logged, entry.native, self._node_key)
+                    rest = self._reading.add(entry.logged, entry.native, self._node_key, entry.place)
                     self.skipped.add_unread(entry.place.line, rest)
                 is_log = self._has_chatter or self.mapping.detect is not None
                 if is_log and ("role" in entry.native or "hold" in entry.native):
@@ -346,6 +349,7 @@ class MappedReader:
             self._first_without_node = self._first_without_node or entry.place
             self.skipped.add_unread(entry.place.line, skipped_text(entry.logged, entry.native))
             if not self._needs_node(entry.native):
+                self._reading.add_ignored({"term": entry.native.get("term")}, {}, entry.place)
                 self.skipped.add(entry.place.line)
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")

@@ -2,14 +2,26 @@
 
 from collections.abc import Container, Hashable, Iterable, Iterator, Mapping
 from itertools import compress
-from typing import Any
+from typing import Any, NamedTuple
 
-from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Trace
+from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place, Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
+from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.header_fields import constant, header_value
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
+from dscheck.traces.formats.service_logs.assumed_readings import (
+    IRREGULAR_VALUES,
+    NAME_FIELDS,
+    RIVAL_FIELDS,
+    VALUE_FIELDS,
+    field_named_like,
+    irregular_values,
+    rival_fields,
+    similar_name_notes,
+)
+from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
 from dscheck.traces.formats.service_logs.leadership_ends import ending_notes
 from dscheck.traces.formats.service_logs.log_fields import (
     LEVEL_KEYS,
@@ -52,24 +64,41 @@ _MAX_SHAPES = 1000
 _MAX_LISTED = 10
 
 
+class _Shape(NamedTuple):
+    """How all records with the same keys and aliases are read.
+
+    Attributes:
+        logged: the first such record.
+        open_keys: the keys from which any text is accepted, and their fields.
+    """
+
+    logged: Mapping[str, Any]
+    native: Mapping[str, Any]
+    unread_keys: list[str]
+    open_keys: dict[str, str]
+
+
 class GuessedReading:
     """Divides each record into the fields that were read and the rest."""
 
-    def __init__(self, mapping: FieldMapping, *, has_spec: bool) -> None:
+    def __init__(self, mapping: FieldMapping, account: UnreadText, *, has_spec: bool) -> None:
+        self._account = account
         self._keeps_rest = has_spec and mapping.is_partial
         self._mapping = mapping
         self._mapped_keys = mapping.source_keys
         self._mapped_paths = mapping.source_paths
-        self._examples: dict[Hashable, tuple[Mapping[str, Any], Mapping[str, Any], list[str]]] = {}
+        self._examples: dict[Hashable, _Shape] = {}
+        self._mapped_open_keys = {key: field for key, field in mapping.sources if _is_open(field)}
         self._has_state = False  # a role, lock or operation; a mapping for a spec is expected to select its fields
         self._read_paths = mapping.source_paths | _NOT_CONTENT
         self._entered_paths = {path[:at] for path in self._read_paths for at, sign in enumerate(path) if sign == "."}
         self._entered_keys = self._entered_paths & self._mapped_keys
         self._unread_paths: dict[str, None] = {}
 
-    def add(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str) -> str:
+    def add(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str, place: Place) -> str:
         """Take note of an event, as it was logged and in native fields. Return its text that was not read."""
         if not self._mapping.is_partial:
+            self._add_irregular_values(logged, self._mapped_open_keys, place)
             self._has_state |= not native.keys().isdisjoint(("role", "term", "hold", "f"))
             unread = dict(self._unread_members(logged.items(), ""))
             self._unread_paths |= dict.fromkeys(unread)
@@ -78,20 +107,41 @@ class GuessedReading:
         shape = (*logged, *native, *aliases.values(), *native.get("other", ()))
         if (example := self._examples.get(shape)) is None:
             # The reader goes on to add the time to an event, but takes a whole operation apart.
-            example = (
+            example = _Shape(
                 logged,
                 {**native} if is_operation(native) else native,
                 self._unread_keys(logged, native, node_key),
+                self._open_keys(logged, native, node_key),
             )
             if len(self._examples) < _MAX_SHAPES:
                 self._examples[shape] = example
-        unread = {key: logged[key] for key in example[2]}
+        unread = {key: logged[key] for key in example.unread_keys}
         if self._entered_keys:
             unread.update(self._unread_members([item for item in logged.items() if item[0] in self._entered_keys], ""))
         if len(self._unread_paths) < _MAX_SHAPES:
             self._unread_paths |= dict.fromkeys(unread)
+        self._add_irregular_values(logged, example.open_keys, place)
+        self.add_ignored(unread, native, place)
         time_key = aliases.get("timestamp") if "timestamp" in native and "ts" not in native else None
         return _rest(logged, unread, (node_key, time_key, *self._mapped_paths))
+
+    def add_ignored(self, fields: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> None:
+        """Take note of the fields of a record that have no effect, and that contradict or extend the `native` ones."""
+        for pair in rival_fields(fields.items(), native):
+            self._account.about(RIVAL_FIELDS).add(place.file, place.line, pair)
+
+    def _add_irregular_values(self, logged: Mapping[str, Any], fields: Mapping[str, str], place: Place) -> None:
+        for text, reading in irregular_values(logged, fields):
+            self._account.about(IRREGULAR_VALUES).add(place.file, place.line, text, reading)
+
+    def _open_keys(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str) -> dict[str, str]:
+        fields = {key: field_named_like(key) for key, value in logged.items() if value is None}
+        fields |= {key: field for field, key in self._sources(logged, native, node_key).items()}
+        fields |= {key: key for key in logged if key.startswith(SPEC_VALUES)}
+        if "role" in native or "term" in native:
+            fields |= dict.fromkeys(GROUP_SYNONYMS, "group") | {REPORTED_LEADER: "node"}
+        fields |= self._mapped_open_keys
+        return {key: field for key, field in fields.items() if key in logged and _is_open(field)}
 
     def _unread_members(self, members: Iterable[tuple[Any, Any]], prefix: str) -> Iterator[tuple[str, Any]]:
         for key, value in members:
@@ -132,7 +182,7 @@ class GuessedReading:
     def notes(self, node_key: str) -> tuple[str, ...]:
         """Return a note on the source of each field, unless a mapping file gives all, and one on the unread keys."""
         sources: dict[str, dict[str, None]] = {field: {} for field in _SHOWN_FIELDS}
-        for logged, native, _ in self._examples.values():
+        for logged, native, *_ in self._examples.values():
             for field, key in self._sources(logged, native, node_key).items():
                 sources[field][key] = None
         notes = [_describe_sources(sources)] if self._examples else []
@@ -169,6 +219,10 @@ def _rest(logged: Mapping[str, Any], unread: Mapping[str, Any], read: Container[
     return " ".join(parts + [f"{key}={value}" for key, value in unread.items()])
 
 
+def _is_open(field: str) -> bool:
+    return field.partition(".")[0] in (*NAME_FIELDS, *VALUE_FIELDS)
+
+
 def _is_level(key: str, value: Any) -> bool:
     return key.lower() in LEVEL_KEYS and (str(value).isdecimal() or LEVEL.fullmatch(str(value)) is not None)
 
@@ -183,6 +237,8 @@ def node_notes(trace: Trace) -> Iterator[str]:
     unread = trace.unread_text.sentence()
     if trace.is_guessed or unread:
         yield f"{_REST_IS_HARMLESS} {unread}".rstrip()
+        yield from similar_name_notes(trace)
+    yield from trace.unread_text.notes()
     if trace.is_guessed and len(trace.events):
         yield f"Nodes found: {listed(nodes_in(trace.events), _MAX_LISTED)}."
     if trace.mentioned is None:

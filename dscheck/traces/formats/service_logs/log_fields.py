@@ -155,6 +155,11 @@ def is_interpreted(key: str) -> bool:
     return key in _INTERPRETED or normalized(key) in _INTERPRETED or key.startswith(_DOTTED_FIELDS)
 
 
+def field_of_alias(key: str) -> str:
+    """Return the field for which a key is an alias, or else the key in lower case."""
+    return next((field for field, aliases in _ALIASES.items() if normalized(key) in aliases), key.lower())
+
+
 def lift_nested_fields(record: LogRecord) -> bool:
     """Copy the fields that some loggers put in a nested object to the top level, and return whether any is new."""
     size = len(record)

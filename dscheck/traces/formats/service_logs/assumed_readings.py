@@ -1,0 +1,139 @@
+"""Finds the names, values and fields of a service log that were not simply read as they are written.
+
+`ambiguities` knows particular second readings. The tests here know none: they describe the plain case, and the result
+quotes whatever else there is.
+"""
+
+import re
+import unicodedata
+from collections.abc import Hashable, Iterable, Iterator, Mapping
+from functools import lru_cache
+from typing import Any
+
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import PackedEvents, packed
+from dscheck.traces.events.recorded_values import frozen
+from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.service_logs.key_values import unescaped
+from dscheck.traces.formats.service_logs.log_fields import field_of_alias, is_interpreted, normalized
+from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord, nested_object
+from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
+from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.wording import counted
+
+IRREGULAR_VALUES = "A value could be read in another way"
+RIVAL_FIELDS = "A key is named like an event field but is ignored"
+ANNOUNCEMENTS = "Words that announce a leader do not count as a further leadership"
+
+NAME_FIELDS = ("node", "peer", "lock", "key", "group", "msg", "op", "role", "f", "action")
+VALUE_FIELDS = ("value", "result", "vars", "vars_before", "args")
+
+# The next pair, the end of the text, or a bracket that closes a list of pairs.
+_END = r"(?:[,;]?\s++[A-Za-z_@][\w.@/\[\]-]*+=|\s*+\Z|[)\]}](?![^\s:]))"
+_PLAIN = (
+    rf"""(?:"(?P<double>[^"\\]*+)"|'(?P<single>[^'\\]*+)')(?=[,;]?\s|{_END})"""
+    rf"|(?P<word>[\w.:/@#+-]*+)(?<![.:])(?={_END})"
+)
+_NEXT_PAIR = lazy_pattern(r"\s[\w.]++=")
+_MAX_SHOWN = 60  # characters
+_MAX_DEPTH = 8
+_NOUNS = {"node": "nodes", "lock": "locks", "key": "keys", "group": "groups", "msg": "message ids"}
+_LETTER_OR_NUMBER = lazy_pattern(r"([^\W\d_])|0*(\d+)(?:[.,]0++(?![.\d]))?")
+
+
+def irregular_values(logged: Mapping[str, Any], fields: Mapping[str, str]) -> Iterator[tuple[str, str]]:
+    """Yield the text and the reading of each pair whose value is neither one plain word nor a string without escapes.
+
+    Args:
+        fields: for each key to examine, the field that is read from it.
+    """
+    if not isinstance(logged, LogRecord) or not (text := str(logged.get(TEXT, ""))):
+        return
+    for key, field in fields.items():
+        for pair in _pair_of(key).finditer(text) if key in logged else ():
+            if not _is_plain(pair, logged, key, field):
+                value = logged[key]
+                end = _NEXT_PAIR.search(text, pair.start() + len(f"{key}={value}"), pair.start() + _MAX_SHOWN)
+                reading = typed(field, value) if isinstance(value, str) else value
+                yield text[pair.start() : end.start() if end else None], _literal(reading)
+                break
+
+
+@lru_cache(maxsize=256)
+def _pair_of(key: str) -> re.Pattern[str]:
+    return re.compile(rf"(?<![\w.-])(?i:{re.escape(key)}) ?=(?:{_PLAIN})?")
+
+
+def _is_plain(pair: re.Match[str], logged: LogRecord, key: str, field: str) -> bool:
+    if pair.lastgroup is None:
+        return False
+    if pair.lastgroup == "word":
+        text = pair.string
+        sign = text[pair.end() : pair.end() + 2]
+        is_stray_sign = sign.startswith((",", ";")) and text.count(sign) < text.count("=") - 1
+        if is_stray_sign or logged.following.get(key):
+            return False
+    written = pair[pair.lastgroup]  # Unlike a name, a value may be a literal such as `None`.
+    return field not in NAME_FIELDS or (written == (logged[key] or "") and _is_kept(field, written))
+
+
+@lru_cache(maxsize=1024)
+def _is_kept(field: str, name: str) -> bool:
+    return str(typed(field, name)) == name
+
+
+def rival_fields(unread: Iterable[tuple[Any, Any]], native: Mapping[str, Any], path: str = "") -> Iterator[str]:
+    """Yield each unread pair, at any depth, that is named like a field of an event but has another value."""
+    for key, value in unread:
+        if (field := field_named_like(str(key))) and value is not None:
+            if str(value) != str(native.get(field)):
+                yield f"{path}{key}={value}"
+        elif (inner := value if isinstance(value, list) else nested_object(value)) and path.count(".") < _MAX_DEPTH:
+            members = inner.items() if isinstance(inner, dict) else enumerate(inner)
+            yield from rival_fields(members, native, f"{path}{key}.")
+
+
+@lru_cache(maxsize=1024)
+def field_named_like(key: str) -> str:
+    """Return the field of which a key, or its last part, is a name or an alias; an empty string if there is none."""
+    for name in (key, key.rpartition(".")[2].strip("@ ")):
+        if normalized(name) in IDENTIFYING_KEYS:
+            return "node"
+        if is_interpreted(name):
+            return field_of_alias(name)
+    return ""
+
+
+def similar_name_notes(trace: Trace) -> Iterator[str]:
+    """Yield a note on the distinct names of each kind that have the same letters and numbers."""
+    events = packed(trace.events)
+    for attribute, noun in _NOUNS.items():
+        first: dict[str, tuple[Any, int]] = {}
+        similar = []
+        for name, at in _distinct(events, attribute):
+            if (earlier := first.setdefault(_skeleton(str(name)), (name, at)))[1] != at:
+                similar.append((earlier, (name, at)))
+        if similar:
+            one, other = (f"{_literal(name)} ({events[at].place})" for name, at in similar[0])
+            more = f" The same holds for {counted(len(similar) - 1, 'more pair')}." if len(similar) > 1 else ""
+            yield f"The {noun} {one} and {other} are written alike, but are assumed to be different.{more}"
+
+
+def _distinct(events: PackedEvents, attribute: str) -> list[tuple[Any, int]]:
+    """Return each value of a field, and the position of the first event that has it."""
+    first: dict[Hashable, tuple[Any, int]] = {}
+    for at, name in enumerate(events.column(attribute) if events.marks(attribute).any() else ()):
+        if name is not None:
+            first.setdefault(frozen(name), (name, at))
+    return list(first.values())
+
+
+def _skeleton(name: str) -> str:
+    """Return the letters and numbers of a name, without case, escapes and needless zeros."""
+    text = unicodedata.normalize("NFKC", unescaped(name) if "\\" in name else name).casefold()
+    return "".join([letter or f"{number}." for letter, number in _LETTER_OR_NUMBER.findall(text)])
+
+
+def _literal(name: Any) -> str:
+    return shortened(name) if isinstance(name, str) else "null" if name is None else str(name)[:_MAX_SHOWN]

@@ -1,0 +1,139 @@
+"""The same records give the same verdict in every mix of layouts, or the acceptance quotes what it assumed."""
+
+import json
+import random
+
+import pytest
+
+import dscheck
+from dscheck.traces.formats.service_logs.assumed_readings import ANNOUNCEMENTS, IRREGULAR_VALUES, RIVAL_FIELDS
+
+ALIKE = "are written alike"
+PIECES = (*"ab17 .,;:=\\\"'()[]{}<>-/#|\t\x01é", "x=", "1.0", "None", "True", "null", "\\n", "00")
+
+
+def pairs(record, quote, separator=" "):
+    return separator.join(f"{key}={quote(value)}" for key, value in record.items())
+
+
+def as_go(value):
+    return json.dumps(value) if set(str(value)) & set(' "=\t\x01') else value
+
+
+LAYOUTS = (
+    lambda record: json.dumps({"level": "info", **record}),
+    lambda record: json.dumps({"level": "info", "fields": record}),
+    lambda record: f"INFO:root:{record}",
+    lambda record: f"INFO event {pairs(record, str)}",
+    lambda record: f"INFO event {pairs(record, repr)}",
+    lambda record: f"INFO event ({pairs(record, str, ', ')})",
+    lambda record: f"level=info {pairs(record, as_go)}",
+    lambda record: f"INFO job{{{pairs(record, str)}}}: event",
+    lambda record: f"INFO event extra={json.dumps(record)}",
+    lambda record: pairs(record, lambda value: f'"{value}"', ", "),
+    lambda record: f"app-1  | {pairs(record, json.dumps)}",
+    lambda record: json.dumps({"log": f"{pairs(record, str)}\n", "stream": "stdout"}),
+)
+
+
+def violations(name, other):
+    """Return runs that are violations if equal names are read as equal, and different ones as different."""
+    return (
+        [{"node": node, "lock": name, "hold": True} for node in "ab"],
+        [{"node": node, "lock": "j", "hold": True} for node in (name, other)],
+        [{"node": node, "group": name, "role": "leader", "term": 1} for node in "ab"],
+        [{"node": node, "role": "leader", "term": 1} for node in (name, other)],
+        [{"node": name, "role": "leader", "term": term} for term in (2, 1)],
+        [
+            {"node": "a", "kind": "send", "msg_id": name, "peer": "b"},
+            {"node": "b", "kind": "recv", "msg_id": other, "peer": "a"},
+        ],
+        *(
+            [
+                {"node": "a", "kind": "invoke", "f": "write", "key": key, "value": written},
+                {"node": "a", "kind": "ok"},
+                {"node": "b", "kind": "invoke", "f": "read", "key": key},
+                {"node": "b", "kind": "ok", "value": read},
+                {"node": "b", "kind": "invoke", "f": "write", "key": "z", "value": 1},
+                {"node": "b", "kind": "ok"},
+                {"node": "b", "kind": "invoke", "f": "read", "key": "z"},
+                {"node": "b", "kind": "ok", "value": 1},
+            ]
+            for key, written, read in ((name, 1, None), ("k", name, other))
+        ),
+    )
+
+
+@pytest.fixture
+def verified(tmp_path):
+    def verify(*logs, mapping=None):
+        paths = [tmp_path / f"{name}.log" for name in "ab"[: len(logs)]]
+        for path, lines in zip(paths, logs, strict=True):
+            path.write_text("".join(f"{line}\n" for line in lines), encoding="utf-8")
+        if mapping:
+            (tmp_path / "log.map").write_text(mapping)
+        result = dscheck.verify(paths, merge=True, mapping=mapping and tmp_path / "log.map")
+        notes = " ".join(note for trace in result.traces for note in trace.notes)
+        return result.outcome, notes.replace(f"{tmp_path}/", "")
+
+    return verify
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seed", range(30))
+def test_no_mix_of_layouts_hides_a_violation_silently(verified, seed):
+    rng = random.Random(seed)
+    for _ in range(15):
+        name = "".join(rng.choices(PIECES, k=rng.randint(0, 2))) + rng.choice(("a", "1", "None", "null"))
+        name += "".join(rng.choices(PIECES, k=rng.randint(0, 2)))
+        run = rng.choice(violations(name, name + (rng.choice(PIECES).strip() or "-")))
+        layouts = rng.sample(LAYOUTS, 2)
+        lines = [rng.choice(layouts)({"ts": time, **record}) for time, record in enumerate(run)]
+        try:
+            outcome, notes = verified(lines)
+        except dscheck.TraceError:
+            continue
+        is_stated = any(words in notes for words in (IRREGULAR_VALUES, ALIKE, "to be equal", "is incomplete"))
+        assert outcome != "accepted" or is_stated, lines
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_plain_records_need_no_assumption(verified, layout):
+    run = [{"node": f"10.0.{host}:80", "role": "leader", "term": term} for term, host in enumerate(("1.11", "11.1"))]
+    outcome, notes = verified([layout(record) for record in run])
+    assert outcome == "accepted", notes
+    assert not any(words in notes for words in (IRREGULAR_VALUES, RIVAL_FIELDS, ANNOUNCEMENTS, ALIKE))
+
+
+HELD = '{"level": "info", "node": "b", "lock": "%s", "hold": true, "ts": 2}'
+LEADER = "node=a role=leader term=2"
+HANDOVER = ["ts=3 node=c lock=j hold=true", "ts=4 node=c lock=j hold=false", "ts=5 node=d lock=j hold=true"]
+ELECTION = ["node=c role=leader term=8", "node=d role=leader term=9"]
+
+
+@pytest.mark.parametrize(
+    ("lines", "words"),
+    [
+        (["lock=cn=a,ou=b ts=1 node=a hold=true", HELD % "cn=a,ou=b"], "'lock=cn=a,ou=b' (a.log:1, read as 'cn=a')"),
+        (["ts=1 node=a lock=my lock hold=true", HELD % "my lock"], "'lock=my lock' (a.log:1, read as 'my')"),
+        (["job{lock=my lock}: ts=1 node=a hold=true", HELD % "my lock"], "(a.log:1, read as 'my')"),
+        (['ts=1 node=a lock=" x " hold=true', HELD % "k"], "(a.log:1, read as 'x')"),
+        (["ts=1 node=a lock=My_lock hold=true", HELD % "my-lock"], "'My_lock' (a.log:1) and 'my-lock' (a.log:2)"),
+        (["ts=1 node=a lock=7.0 hold=true", HELD % "k"], "'lock=7.0' (a.log:1, read as '7')"),
+        ([LEADER, "node=b role=candidate term=1 new_term=2 lc=2"], "such as 'new_term=2' (a.log:2)."),
+        ([LEADER, 'node=a role=follower data={"raft":[{"currentTerm":1}]}'], "'data.raft.0.currentTerm=1' (a.log:2)"),
+        ([LEADER, "nodeName=a term=1"], "is ignored in 1 line, such as 'term=1' (a.log:2)"),
+        ([LEADER, 'node=a msg="won election number 3"'], "leadership in 1 line, such as 'won election number 3'"),
+    ],
+)
+def test_an_acceptance_quotes_what_it_assumed(verified, lines, words):
+    outcome, notes = verified(lines + (HANDOVER if "hold" in lines[0] else ELECTION))
+    assert outcome == "accepted"
+    assert words in notes
+
+
+def test_assumptions_are_summed_over_files_and_cover_mapped_keys(verified):
+    logs = [f"ts=1 who={node} on={node} b held=true" for node in "xy"], ["ts=1 who=z on=X. held=true"]
+    _, notes = verified(*logs, mapping="node = who\nlock = on\nhold = held\nts = ts\n")
+    assert f"{IRREGULAR_VALUES} in 3 lines" in notes
+    assert f"The locks 'x' (a.log:1) and 'X' (b.log:1) {ALIKE}" in notes
