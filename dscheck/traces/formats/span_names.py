@@ -59,7 +59,7 @@ def words_in(name: str) -> frozenset[str]:
 @lru_cache(maxsize=4096)
 def announces_leader(name: str) -> bool:
     """Whether a name says that its node leads, as `became leader` does."""
-    return bool(leader_claim({"name": " ".join(_WORD.findall(name))}, {}))
+    return bool(leader_claim(" ".join(_WORD.findall(name)), {}))
 
 
 def use_of(record: Mention) -> tuple[str, str]:

@@ -295,9 +295,9 @@ class MappedReader:
     def _screen(self, entry: Entry) -> bool:
         """Return whether a record of a service log is an event, and account for what it says only in prose."""
         place, logged, native = entry
-        text = message_text(logged)
+        text, whole = message_text(logged), uninterpreted_text(logged, (FILE,))
         self._role_count += "role" in native
-        if words := leader_claim(logged, native):
+        if words := leader_claim(whole, native):
             self._pending_claims.append(Claim(place.line, self._role_count, words, logged, native))
             shown = text if words in text.lower() else words
             self.skipped.unread_text.about(ANNOUNCEMENTS).add(place.file, place.line, shown)
@@ -310,7 +310,7 @@ class MappedReader:
                     self.skipped.doubt(place.line, f"has a field that was not understood: {shortened(rest)}")
             return True
         is_partial, is_event = self.mapping.is_partial, not EVENT_FIELDS.isdisjoint(native)
-        rest = uninterpreted_text(logged, (FILE,)) if is_partial else text
+        rest = whole if is_partial else text
         has_detail = is_partial and not is_event and (has_event_detail(rest) or self.skipped.names_action(text))
         if has_detail or ((is_partial or "role" in self.mapping.fields) and resembles_event(rest)):
             shown = text if may_hold_event(text) else rest

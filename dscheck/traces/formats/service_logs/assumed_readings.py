@@ -62,7 +62,8 @@ def irregular_values(logged: Mapping[str, Any], fields: Mapping[str, str]) -> It
 
 @lru_cache(maxsize=256)
 def _pair_of(key: str) -> re.Pattern[str]:
-    return re.compile(rf"(?<![\w.-])(?i:{re.escape(key)}) ?=(?:{_PLAIN})?")
+    """Return an expression for the pairs with a key. It begins with a literal, which `re` finds quickly."""
+    return re.compile(rf"{re.escape(key)}(?<![\w.-]{re.escape(key)}) ?=(?:{_PLAIN})?")
 
 
 def _is_plain(pair: re.Match[str], logged: LogRecord, key: str, field: str) -> bool:

@@ -1,6 +1,7 @@
 """Describes how a service log was interpreted, so that the user can see a wrong guess."""
 
 from collections.abc import Container, Hashable, Iterable, Iterator, Mapping
+from functools import lru_cache
 from itertools import compress
 from typing import Any, NamedTuple
 
@@ -131,6 +132,8 @@ class GuessedReading:
             self._account.about(RIVAL_FIELDS).add(place.file, place.line, pair)
 
     def _add_irregular_values(self, logged: Mapping[str, Any], fields: Mapping[str, str], place: Place) -> None:
+        if respelled := other_spellings(tuple(logged), self._mapped_keys):
+            fields = {**fields, **{key: fields[known] for key, known in respelled if known in fields}}
         for text, reading in irregular_values(logged, fields):
             self._account.about(IRREGULAR_VALUES).add(place.file, place.line, text, reading)
 
@@ -177,7 +180,7 @@ class GuessedReading:
             replaceable.update(key for key in logged if normalized(key) in ZONE_KEYS)
         suspects = replaceable.union(native.get("other", ()))
         unused = (key for key in logged if key in suspects or key.startswith("@"))
-        return [key for key in unused if key not in read and not _is_level(key, logged[key])]
+        return [key for key in unused if key not in read and not _is_level(key, str(logged[key]))]
 
     def notes(self, node_key: str) -> tuple[str, ...]:
         """Return a note on the source of each field, unless a mapping file gives all, and one on the unread keys."""
@@ -214,7 +217,7 @@ def _rest(logged: Mapping[str, Any], unread: Mapping[str, Any], read: Container[
         for key, values in logged.conflicts.items():
             parts += [f"{key}={value}" for value in values if value != logged.get(key)]
     for key in LEVEL_KEYS:
-        if key in logged and key not in read and not _is_level(key, logged[key]):
+        if key in logged and key not in read and not _is_level(key, str(logged[key])):
             parts.append(f"{key}={logged[key]}")
     return " ".join(parts + [f"{key}={value}" for key, value in unread.items()])
 
@@ -223,8 +226,9 @@ def _is_open(field: str) -> bool:
     return field.partition(".")[0] in (*NAME_FIELDS, *VALUE_FIELDS)
 
 
-def _is_level(key: str, value: Any) -> bool:
-    return key.lower() in LEVEL_KEYS and (str(value).isdecimal() or LEVEL.fullmatch(str(value)) is not None)
+@lru_cache(maxsize=64)
+def _is_level(key: str, value: str) -> bool:
+    return key.lower() in LEVEL_KEYS and (value.isdecimal() or LEVEL.fullmatch(value) is not None)
 
 
 def _is_lifted(logged: Mapping[str, Any], key: str) -> bool:

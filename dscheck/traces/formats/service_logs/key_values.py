@@ -5,6 +5,7 @@ value belong to that value. Pairs in brackets that follow no key are fields of t
 spans of Rust's tracing, `job{lock=jobs}:run{n=1}:`. The time is linear in the length of the line.
 """
 
+import re
 from collections.abc import Iterator
 
 from dscheck.traces.formats.json_text import object_or_none
@@ -16,8 +17,14 @@ _QUOTED = r""""(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+'"""
 _KEY = r"[A-Za-z_@][\w.@/-]*+|vars\.(?:[\w.]|\[\w++\])++"  # An observation has variables such as `Client[0].mode`.
 _PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])({_KEY})=(?:({_QUOTED})|({_WORD.pattern}))")
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
-# because an unclosed quote is scanned in vain.
-_BRACKET = lazy_pattern(r"""[()\[\]{}]|(?<=[=(\[{,: ])(?:"(?:[^"\\]|\\.){0,2000}+"|'(?:[^'\\]|\\.){0,2000}+')""")
+# because an unclosed quote is scanned in vain. Each alternative begins with a literal, which `re` finds quickly.
+_BRACKET = lazy_pattern(
+    r"""\( | \) | \[ | \] | \{ | \}
+    | "(?<=[=(\[{,: ]")(?:[^"\\]|\\.){0,2000}+"
+    | '(?<=[=(\[{,: ]')(?:[^'\\]|\\.){0,2000}+'
+    """,
+    re.VERBOSE,
+)
 _OPENING = ("(", "[", "{")
 _REPR = lazy_pattern(r"<[A-Za-z_](?:[^<>]|<[^<>]{0,200}+>){0,200}+>|<")  # <Mode.LEADER: 2>, <Order id=7 qty=1>
 _STRUCT = lazy_pattern(r" \{ \w++: ")  # Rust's Debug format: Order { id: 7 }
@@ -61,16 +68,15 @@ def pairs_in(
     written = {} if written is None else written
     end = 0
     while pair is not None:
-        if (between := text[end : pair.start()]) != " ":
+        key_start, is_first = pair.start(), pair is first
+        if (between := text[end:key_start]) != " ":
             prose.append(between)
         key, quoted, word = pair.groups()
-        start, end = pair.start(3), pair.end()
+        end = pair.end()
         in_span = end < spans_end
         if key in written:  # by a span, whose value this one replaces
             del written[key]
         following = ""
-        # If spaces separate the pairs of this line, a comma does not.
-        is_after_space = pair is not first and text[pair.start() - 1] == " " and text[pair.start() - 2] not in ",;"
         if quoted:
             pair = _PAIR.search(text, end)
             if text[end : end + 1].strip(_AFTER_QUOTE):  # a quote that was not escaped: "{"id": 7}"
@@ -85,7 +91,10 @@ def pairs_in(
             raise DamagedLine
         pair = _PAIR.match(text, end + 1) if text[end : end + 1] == " " else None
         if pair is None and end < len(text):
+            # If spaces separate the pairs of this line, a comma does not.
+            is_after_space = not is_first and text[key_start - 1] == " " and text[key_start - 2] not in ",;"
             brackets = brackets or _Brackets(text)
+            start = end - len(word)
             end = brackets.end_of_value(start, end)
             word = text[start:end]
             pair = _PAIR.search(text, end)
@@ -93,17 +102,25 @@ def pairs_in(
                 following = text[end : brackets.end_of_words(pair.start()) if pair else None].strip()
             elif (is_after_space and pair is not None and pair.start() == end + 1) or brackets.is_unmatched(end):
                 following = text[end : end + _MAX_BRACKETED].split(maxsplit=1)[0]  # value=cn=a,ou=b
-        if word.endswith(":") or (pair is None and word.endswith((",", ";"))):
-            following = f"{word[-1]} {following}".strip()
-        whole, word = word, word.rstrip(",;:")
-        if word.endswith(".") and word[-2:-1].isalnum() and key.lower() not in ("value", "result"):
-            word = word[:-1]  # the end of a sentence
-            following = f". {following}".strip() if key == "key" else following
+        whole = word
+        if word.endswith((",", ";", ":", ".")):
+            word, following = _trimmed(key, word, following, is_last=pair is None)
         if word or not key.startswith(SPEC_VALUES):
             if (value := _LITERALS.get(word, word)) != whole:
                 written[key] = whole
             yield key, value, in_span, following
     prose.append(text[end:])
+
+
+def _trimmed(key: str, word: str, following: str, *, is_last: bool) -> tuple[str, str]:
+    """Remove the punctuation after an unquoted value. What may be a part of it is put before the following text."""
+    if word.endswith(":") or (is_last and word.endswith((",", ";"))):
+        following = f"{word[-1]} {following}".strip()
+    word = word.rstrip(",;:")
+    if word.endswith(".") and word[-2:-1].isalnum() and key.lower() not in ("value", "result"):
+        word = word[:-1]  # the end of a sentence
+        following = f". {following}".strip() if key == "key" else following
+    return word, following
 
 
 class _Brackets:

@@ -61,11 +61,11 @@ class Claim(NamedTuple):
     native: Mapping[str, Any]
 
 
-def leader_claim(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
-    """Return the words by which a record announces a leader although its role does not, or an empty string."""
+def leader_claim(text: str, native: Mapping[str, Any]) -> str:
+    """Return the words by which the text of a record announces a leader although its role does not, if any."""
     if may_lead(role := str(native.get("role", ""))):
         return ""
-    text = uninterpreted_text(logged, (FILE,)).lower()
+    text = text.lower()
     match = _CLAIM.search(text.replace(role.lower(), "?") if mentions_leader(role) else text)  # leader->follower
     return match[0] if match else ""
 
@@ -83,7 +83,8 @@ def may_lead(role: str) -> bool:
 
 
 def _leadership(node: Any, native: Mapping[str, Any]) -> _Leadership:
-    groups = (native.get("group"), *map(native.get("other", {}).get, GROUP_SYNONYMS))
+    other = native.get("other", {})
+    groups = [native.get("group"), *[other[name] for name in GROUP_SYNONYMS if name in other]]
     group = next((str(name) for name in groups if name is not None), None)
     term = native.get("term")
     return None if node is None else str(node), None if term is None else str(term), group

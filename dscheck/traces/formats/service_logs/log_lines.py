@@ -39,6 +39,7 @@ _RUNTIME_TIME = lazy_pattern(
 )
 _LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|crit|panic"
 LEVEL = lazy_pattern(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
+_FIRST_KEY = lazy_pattern(r"[a-z_]++=")
 _SEPARATOR = lazy_pattern(r"[-|>:]++\s+")
 _NAME = lazy_pattern(r"[\[(<]([^\s\])>=]++)[\])>]:?\s*|(\w[\w./-]*+)(?::\s*|\s+|\[\d+\]:\s*)")
 # A field that would be taken for the name of a logger. The value decides for the keys in the group.
@@ -289,6 +290,8 @@ def _split_syslog(line: str) -> tuple[Mapping[str, Any], str]:
 def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
     """Split timestamp, level and logger name, in any order, from the message."""
     fields: dict[str, Any] = {}
+    if _FIRST_KEY.match(line):  # logfmt has no preamble
+        return fields, line
     position = 0
     message_start = 0
     has_level = False

@@ -88,6 +88,6 @@ def has_role(mapping: FieldMapping, text: str) -> bool:
 
 def is_overlooked(mapping: FieldMapping, line: str) -> bool:
     """Return whether a line looks like an event, and the mapping neither gives it a role nor skips it explicitly."""
-    if not (resembles_event(line) or _ROLE_FIELD.search(line) or leader_claim({LINE: line}, {})):
+    if not (resembles_event(line) or _ROLE_FIELD.search(line) or leader_claim(line, {})):
         return False
     return not mapping.knows({LINE: line})

@@ -50,10 +50,16 @@ def beside_time(logged: LogRecord, key: str) -> str:
         before, after = "", pair[1].partition(str(logged[key]))[2] if pair else ""
     else:
         before, _, after = line.partition(logged.own_time) if logged.own_time else ("", "", line)
-    match = _AFTER_TIME.match(after, 0, _NEAR) or _DIGIT_GROUP.match(after) or _BEFORE_TIME.search(before[-_NEAR:])
+    words, sign, _ = after[:_NEAR].partition("=")  # The next value has a meaning of its own.
+    match = _part_of_time(before[-_NEAR:], words + sign)
     if match is None and key == TIME and after.count(":") > 1:
         match = _LATER_CLOCK.search(after.partition(' {"')[0])
     return match[1] or match[2] if match else ""
+
+
+@lru_cache(maxsize=256)
+def _part_of_time(before: str, after: str) -> re.Match[str] | None:
+    return _AFTER_TIME.match(after) or _DIGIT_GROUP.match(after) or _BEFORE_TIME.search(before)
 
 
 @lru_cache(maxsize=256)
