@@ -282,6 +282,7 @@ class MappedReader:
                     self.skipped.doubt(line, problem)
             else:
                 self.skipped.add_unread(line, skipped_text(logged, native))
+                self._reading.add_skipped(native.get("other", {}), place)
                 if time := native.get("ts") or native.get("timestamp"):
                     self._skipped_times[1:] = [time]
                 if mapping.carry and "node" in mapping.fields and "node" in native:
@@ -349,7 +350,7 @@ class MappedReader:
             self._first_without_node = self._first_without_node or entry.place
             self.skipped.add_unread(entry.place.line, skipped_text(entry.logged, entry.native))
             if not self._needs_node(entry.native):
-                self._reading.add_ignored({"term": entry.native.get("term")}, {}, entry.place)
+                self._reading.add_skipped(entry.native, entry.place)
                 self.skipped.add(entry.place.line)
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")

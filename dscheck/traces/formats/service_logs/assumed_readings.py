@@ -81,15 +81,18 @@ def _is_plain(pair: re.Match[str], logged: LogRecord, key: str, field: str) -> b
 
 @lru_cache(maxsize=1024)
 def _is_kept(field: str, name: str) -> bool:
-    return str(typed(field, name)) == name
+    """Return whether a name is read as it is written. In JSON, a group may be a number."""
+    return str(typed("key" if field == "group" else field, name)) == name
 
 
-def rival_fields(unread: Iterable[tuple[Any, Any]], native: Mapping[str, Any], path: str = "") -> Iterator[str]:
-    """Yield each unread pair, at any depth, that is named like a field of an event but has another value."""
+def rival_fields(
+    unread: Iterable[tuple[Any, Any]], native: Mapping[str, Any], path: str = ""
+) -> Iterator[tuple[str, str]]:
+    """Yield the field and the text of each unread pair, at any depth, that is named like one but has another value."""
     for key, value in unread:
         if (field := field_named_like(str(key))) and value is not None:
             if str(value) != str(native.get(field)):
-                yield f"{path}{key}={value}"
+                yield field, f"{path}{key}={value}"
         elif (inner := value if isinstance(value, list) else nested_object(value)) and path.count(".") < _MAX_DEPTH:
             members = inner.items() if isinstance(inner, dict) else enumerate(inner)
             yield from rival_fields(members, native, f"{path}{key}.")

@@ -25,6 +25,7 @@ from dscheck.traces.formats.service_logs.assumed_readings import (
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
 from dscheck.traces.formats.service_logs.leadership_ends import ending_notes
 from dscheck.traces.formats.service_logs.log_fields import (
+    EVENT_FIELDS,
     LEVEL_KEYS,
     NESTED_FIELDS,
     ZONE_KEYS,
@@ -122,14 +123,16 @@ class GuessedReading:
         if len(self._unread_paths) < _MAX_SHAPES:
             self._unread_paths |= dict.fromkeys(unread)
         self._add_irregular_values(logged, example.open_keys, place)
-        self.add_ignored(unread, native, place)
+        for _, pair in rival_fields(unread.items(), native):
+            self._account.about(RIVAL_FIELDS).add(place.file, place.line, pair)
         time_key = aliases.get("timestamp") if "timestamp" in native and "ts" not in native else None
         return _rest(logged, unread, (node_key, time_key, *self._mapped_paths))
 
-    def add_ignored(self, fields: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> None:
-        """Take note of the fields of a record that have no effect, and that contradict or extend the `native` ones."""
-        for pair in rival_fields(fields.items(), native):
-            self._account.about(RIVAL_FIELDS).add(place.file, place.line, pair)
+    def add_skipped(self, fields: Mapping[str, Any], place: Place) -> None:
+        """Take note of the fields of a skipped record that are named like those which make an event."""
+        for field, pair in rival_fields(fields.items(), {}):
+            if field in EVENT_FIELDS:
+                self._account.about(RIVAL_FIELDS).add(place.file, place.line, pair)
 
     def _add_irregular_values(self, logged: Mapping[str, Any], fields: Mapping[str, str], place: Place) -> None:
         if respelled := other_spellings(tuple(logged), self._mapped_keys):
