@@ -122,7 +122,7 @@ ELECTION = ["node=c role=leader term=8", "node=d role=leader term=9"]
         (["ts=1 node=a lock=7.0 hold=true", HELD % "k"], "'lock=7.0' (a.log:1, read as '7')"),
         ([LEADER, "node=b role=candidate term=1 new_term=2 lc=2"], "such as 'new_term=2' (a.log:2)."),
         ([LEADER, 'node=a role=follower data={"raft":[{"currentTerm":1}]}'], "'data.raft.0.currentTerm=1' (a.log:2)"),
-        ([LEADER, "node=a state=observer epoch=1"], "'state=observer' (a.log:2), 'epoch=1' (a.log:2)"),
+        ([LEADER, "node=a state=observer epoch=1"], "'epoch=1' (a.log:2), 'state=observer' (a.log:2)"),
         (["ts=1 node=a Lock=my lock hold=true", HELD % "my lock"], "'Lock=my lock' (a.log:1, read as 'my')"),
         ([LEADER, "nodeName=a term=1"], "is ignored in 1 line, such as 'term=1' (a.log:2)"),
         ([LEADER, 'node=a msg="won election number 3"'], "leadership in 1 line, such as 'won election number 3'"),
