@@ -7,6 +7,7 @@ import uuid
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from datetime import UTC, tzinfo
+from fractions import Fraction
 from functools import partial
 from importlib import import_module
 from typing import TYPE_CHECKING, Any
@@ -65,9 +66,11 @@ def clock_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield uuid, "_generate_time_safe", partial(_real_clock, "uuid.uuid1")
 
 
-def _in_nanoseconds(read: Callable[..., Any], *args: Any) -> Any:
-    seconds = read(*args)
-    return seconds if seconds is NotImplemented else round(seconds * 1e9)
+def _in_nanoseconds(read: Callable[..., Any], run: Cluster, *args: Any) -> Any:
+    if (seconds := read(run, *args)) is NotImplemented:
+        return seconds
+    # A product of floats can fall into the previous microsecond of the wall clock.
+    return round(seconds * 1e9 if run.early_timers else Fraction(repr(seconds)) * 10**9)
 
 
 def _convert_now(name: str, run: Cluster, seconds: float | None = None, /) -> Any:

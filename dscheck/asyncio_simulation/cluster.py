@@ -193,7 +193,9 @@ class Cluster:
         """Return the current node's time since the epoch."""
         if (host := self._read_clock()) is None:
             return _EPOCH_SECONDS + self.network.now
-        return _EPOCH_SECONDS + self.network.now * host.rate + host.offset
+        seconds = _EPOCH_SECONDS + self.network.now * host.rate + host.offset
+        # `datetime` shows the nearest microsecond, which must not be ahead. Rounding down would shorten sleeps.
+        return seconds if self.early_timers else max(seconds, round(seconds, 6))
 
     def _read_clock(self) -> Host | None:
         """Count a clock read, and return the host whose clock answers it; None before the first step."""

@@ -38,6 +38,11 @@ class RunLimits:
         if self.drift >= 1:
             raise ValueError(f"drift must be a fraction below 1, such as 0.01, not {self.drift}")
 
+    @property
+    def has_timed_faults(self) -> bool:
+        """Whether a fault is enabled that begins during a run, unlike the error of a clock."""
+        return any(getattr(self, name) for name in ("delay", "pause", *COUNTED_FAULTS))
+
     def describe_faults(self, injected: set[str]) -> str:
         """List the faults that are enabled, and mark those that no run injected."""
         names = list(_FAULTS)

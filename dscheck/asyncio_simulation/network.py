@@ -65,7 +65,7 @@ class Packet:
         lane: packets that share a lane arrive in order; None for no order.
         messages: the ids of the recorded messages that end in this packet.
         earliest: the time before which it cannot arrive.
-        latest: the time by which it arrives. Waiting for the end of a partition adds to it.
+        latest: the time by which it arrives. The end of a partition that it waits for renews it.
         held: whether the schedule has postponed it.
     """
 

@@ -36,7 +36,8 @@ class Schedule:
         shared_origin: whether the monotonic clocks of all hosts start at zero.
         early_timers: whether a timer may fire a rounding error early, sets of tasks have the same order for every seed,
             the scheduler and the executors offer fewer options, `localhost` is the same address as `node.ip`, host
-            names are real, and no descriptor is reused. Only saved schedules that lack the field need it.
+            names are real, the wall clock is not rounded, and no descriptor is reused. Only saved schedules that lack
+            the field need it.
     """
 
     seed: int

@@ -1,21 +1,22 @@
 """The choices that are possible at each point of a run, and their effects.
 
 By default nodes finish their work, packets arrive in the order in which they were sent, and then time passes. Every
-other choice is a deviation.
+other choice is a deviation. A crash, reset or cut is offered whatever the next event is; a pause or a packet's fault
+only for the node or packet that is next. tests/support/fault_oracle.py is the executable form of these rules.
 
 Enabling a fault only adds options. Without a duration, `pause` and `delay` let everything else go first at the same
 instant. With one, `postpone` does that.
 """
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 
 from dscheck.asyncio_simulation.cluster import Choice, Cluster, ConditionFailed
 from dscheck.asyncio_simulation.event_loop import CLOCK_RESOLUTION
 from dscheck.asyncio_simulation.limits import COUNTED_FAULTS
-from dscheck.asyncio_simulation.network import Packet
+from dscheck.asyncio_simulation.network import Host, Packet
 from dscheck.asyncio_simulation.nodes import Incarnation
 from dscheck.asyncio_simulation.sockets import StreamSocket
 from dscheck.asyncio_simulation.watchdog import Watchdog
@@ -32,6 +33,7 @@ class Scheduler:
         self._cluster = cluster
         self._network = cluster.network
         self._limits = cluster.limits
+        self._rounding = 0.0 if cluster.early_timers else CLOCK_RESOLUTION  # Times this close are the same moment.
         self._budget: dict[str, int] = {fault: getattr(cluster.limits, fault) for fault in COUNTED_FAULTS}
 
     def run(self) -> None:
@@ -109,7 +111,7 @@ class Scheduler:
         resumable = [node for node in ready if node.paused_until is not None and node.paused_until <= now]
         resumptions: Options = {("run", node.host.name): partial(self._turn, node) for node in resumable}
         if awake:
-            options = self._options_while_busy(awake, packets)
+            options = self._options_while_busy(awake, packets, {} if cluster.early_timers else resumptions)
         elif packets:
             options = self._options_for_packets(packets, resumptions)
         elif resumable:
@@ -117,27 +119,38 @@ class Scheduler:
         elif self._next_time() > self._limits.until:
             options = {_END: self._check_end}
         else:
-            options = {("wait", ""): self._wait, **self._idle_faults()}
+            options = {("wait", ""): self._wait}
         if cluster.early_timers:
-            return options
-        if not awake:
-            return options | self._idle_faults()
-        # The node that ran last may never be active again.
-        latest = [cluster.current] if cluster.current is not None and cluster.current.table.alive else []
-        return options | resumptions | self._crashes(*resumable, *latest)
+            return options | self._early_faults(next(iter(options)), packets)
+        # A step takes no time and cannot see a cut, so a cut before it is the same as one after it.
+        hosts = [] if awake or _END in options else self._network.hosts.values()
+        return options | self._crashes_and_resets() | self._cuts(hosts, now + self._limits.cut_for)
 
-    def _options_while_busy(self, awake: list[Incarnation], packets: list[Packet]) -> Options:
+    def _early_faults(self, default: Choice, packets: list[Packet]) -> Options:
+        """Return the fewer crashes, resets and cuts of a schedule with `early_timers`, in the order of its digest."""
+        running = self._cluster.running
+        if default[0] == "wait":
+            return self._crashes_and_resets()
+        if default[0] == "deliver":
+            first = next(packet for packet in packets if packet.name == default[1])
+            options = self._resets(first.lane)
+            for host in (first.source, first.target):
+                options |= self._crashes(running[host.name])
+                options |= self._cuts([host], math.nextafter(self._network.now, math.inf))
+            return options
+        is_awake = default != _END and running[default[1]].paused_until is None
+        return self._crashes(running[default[1]]) if is_awake else {}
+
+    def _options_while_busy(self, awake: list[Incarnation], packets: list[Packet], resumable: Options) -> Options:
         node = next((node for node in awake if node is self._cluster.current), awake[0])
         options: Options = {("run", node.host.name): partial(self._turn, node)}
         options |= self._deliveries([packet for packet in packets if packet.target is node.host])
-        has_rival = bool(packets) or len(awake) > 1
-        if not (has_rival or self._cluster.early_timers):  # A fault that needs all loops to stop is a rival too.
-            has_rival = bool(self._idle_faults().keys() - self._crashes(node).keys())
+        has_rival = bool(packets) or len(awake) > 1 or bool(resumable)
         if has_rival or self._limits.pause:
             options["pause", node.host.name] = partial(self._pause, node, self._limits.pause)
         if has_rival and self._limits.pause and not self._cluster.early_timers:
             options["postpone", node.host.name] = partial(self._pause, node, 0.0)
-        return options | self._crashes(node)
+        return options | resumable
 
     def _options_for_packets(self, packets: list[Packet], resumable: Options) -> Options:
         packets.sort(key=lambda packet: packet.held)
@@ -148,7 +161,8 @@ class Scheduler:
             has_rival = len(packets) > 1 or bool(resumable)
             if has_rival and first.latest > self._network.now and not self._cluster.early_timers:
                 options["postpone", first.name] = partial(self._delay, first, self._network.now)
-        if not resumable and self._next_time() <= min(self._limits.until, *(packet.latest for packet in packets)):
+        deadline = min(self._limits.until, *(packet.latest + self._rounding for packet in packets))
+        if not resumable and self._next_time() <= deadline:
             options["wait", ""] = self._wait
         if first.kind == "udp" and self._budget["loss"]:
             options["loss", first.name] = partial(self._network.in_flight.remove, first)
@@ -156,16 +170,6 @@ class Scheduler:
             options["duplicate", first.name] = partial(self._duplicate, first)
         if first.kind == "tcp" and len(first.data) > 1 and self._budget["split"]:
             options["split", first.name] = partial(self._split, first)
-        options |= self._resets(first.lane)
-        # A cut can prolong another one of the same host.
-        cut_end = self._network.now + (0 if self._cluster.early_timers else self._limits.cut_for)
-        # A held packet cannot be postponed again to let another one come first.
-        due = packets if first.held and not self._cluster.early_timers else [first]
-        for host in (end for packet in due for end in (packet.source, packet.target)):
-            node = self._cluster.running[host.name]
-            options |= self._crashes(node)
-            if self._budget["cut"] and (host.cut_until <= self._network.now or host.cut_until < cut_end):
-                options["cut", host.name] = partial(self._cut, node)
         return options
 
     def _deliveries(self, packets: list[Packet]) -> Options:
@@ -176,7 +180,7 @@ class Scheduler:
             return {}
         return {("crash", node.host.name): partial(self._crash, node) for node in nodes if node.program.restart}
 
-    def _idle_faults(self) -> Options:
+    def _crashes_and_resets(self) -> Options:
         nodes = self._cluster.running.values()
         sockets = [sock for node in nodes for sock in node.table.sockets.values()] if self._budget["reset"] else []
         return self._crashes(*nodes) | self._resets(*sockets)
@@ -187,6 +191,12 @@ class Scheduler:
         sockets = [end for end in ends if isinstance(end, StreamSocket) and end.can_be_reset]
         return {("reset", str(sock.connection)): partial(self._reset, sock) for sock in sockets}
 
+    def _cuts(self, hosts: Iterable[Host], end: float) -> Options:
+        """Return the cuts of those hosts that are not yet isolated until `end`."""
+        if not self._budget["cut"]:
+            return {}
+        return {("cut", host.name): partial(self._cut, host) for host in hosts if host.cut_until < end}
+
     def _deliverable(self) -> list[Packet]:
         packets = []
         lanes = set()
@@ -195,9 +205,9 @@ class Scheduler:
                 if packet.lane in lanes:
                     continue
                 lanes.add(packet.lane)
-                if packet.blocked_until > packet.earliest:  # TCP retransmits after a partition.
-                    if not self._cluster.early_timers:  # Waiting does not use up the delay.
-                        packet.latest = packet.blocked_until + (packet.latest - packet.earliest)
+                if packet.blocked_until > packet.earliest + self._rounding:  # TCP sends it again after a partition.
+                    if not self._cluster.early_timers:
+                        packet.latest, packet.held = packet.blocked_until + self._limits.delay, False
                     packet.earliest = packet.blocked_until
             if packet.earliest <= self._network.now:
                 packets.append(packet)
@@ -225,7 +235,7 @@ class Scheduler:
             self._cluster.current = target
             packet.deliver(packet)
             self._after_user_code(target)
-        elif packet.blocked_until <= self._network.now:
+        elif packet.blocked_until <= self._network.now + self._rounding:
             packet.deliver(packet)
             for node in (target, self._cluster.running[packet.source.name]):
                 node.wake_time = node.loop.wake_time()
@@ -242,10 +252,8 @@ class Scheduler:
 
     def _wait(self) -> None:
         times = self._later_times()
-        now = min(times)
-        if not self._cluster.early_timers:  # Events whose times differ only by rounding can happen in any order.
-            now = max(time for time in times if time <= now + CLOCK_RESOLUTION)
-        self._network.now = now
+        end = min(times) + self._rounding
+        self._network.now = max(time for time in times if time <= end)
         for node in self._cluster.running.values():
             if node.wake_time < self._network.now + CLOCK_RESOLUTION:
                 node.wake_time = node.loop.wake_time()
@@ -272,8 +280,8 @@ class Scheduler:
         for node in self._cluster.running.values():
             node.wake_time = node.loop.wake_time()
 
-    def _cut(self, node: Incarnation) -> None:
-        node.host.cut_until = self._network.now + self._limits.cut_for
+    def _cut(self, host: Host) -> None:
+        host.cut_until = self._network.now + self._limits.cut_for
 
     def _crash(self, node: Incarnation) -> None:
         node.crash()

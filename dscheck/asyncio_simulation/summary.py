@@ -8,6 +8,8 @@ from dscheck.asyncio_simulation.runner import Run, Runner
 from dscheck.record import record
 from dscheck.wording import counted
 
+_FAULT_MOMENTS = "faults tried: only at steps and arrivals, not halfway through a sleep; each counts as one deviation"
+
 
 @record
 class SimulationResult:
@@ -94,6 +96,7 @@ class Summary:
                 f"and {counted(samples, 'sample')} (seed {seed}); {counted(schedules, 'distinct schedule')}"
             ),
             f"faults: {runner.limits.describe_faults(self._verbs)}",
+            *([_FAULT_MOMENTS] if runner.limits.has_timed_faults else []),
             f"faults off: {runner.limits.describe_missing_faults(self._traffic)}",
             f"trace checks: {', '.join(checks) or 'none'}",
             f"runs stopped at {runner.limits.until:g} s of virtual time: {self._truncated:,}",

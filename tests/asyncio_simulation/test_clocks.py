@@ -411,3 +411,14 @@ def test_a_pass_names_what_only_the_repetition_with_one_origin_did():
     text = str(assert_explored(scenario, samples=0))
     assert "not simulated: thread switches" in text
     assert "caught and logged: ValueError" in text
+
+
+def test_datetime_is_never_ahead_of_a_later_reading_of_the_wall_clock():
+    async def main(_):
+        for _ in range(50):
+            await asyncio.sleep(random.random())
+            moment = datetime.now(UTC)
+            assert moment.timestamp() <= time.time()
+            assert moment.microsecond == time.time_ns() // 1000 % 1_000_000
+
+    assert assert_explored(lambda world: world.node("a", main), samples=0).runs == 1

@@ -131,3 +131,9 @@ def test_nondeterminism_is_reported_with_its_location(action, phrase):
         SimulationUnknown, match=rf"(?s)\(run a\), at 1 s.*{phrase}\n  at \S*test_reports.py:\d+ in <lambda>"
     ):
         explore_node(main)
+
+
+@pytest.mark.parametrize("faults", [{}, {"drift": 0.01}, {"pause": 1}, {"cut": 1}])
+def test_a_pass_says_at_which_moments_faults_were_tried(faults):
+    line = "\nfaults tried: only at steps and arrivals, not halfway through a sleep; each counts as one deviation\n"
+    assert (line in str(explore_node(lambda _: asyncio.sleep(1), **faults))) == bool(faults.keys() - {"drift"})

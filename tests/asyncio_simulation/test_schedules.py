@@ -119,14 +119,15 @@ def test_an_idle_connection_is_reset_while_its_node_waits_for_something_else():
         async def main(node):
             writers = []
             await asyncio.start_server(lambda _, writer: writers.append(writer), node.ip, 80)
-            _, writer = await asyncio.open_connection(node.ip, 80)
-            await asyncio.to_thread(int)
-            await asyncio.to_thread(int)
-            seen.append(writer.is_closing())
+            with suppress(ConnectionResetError):  # A reset can also come before the connection is reported.
+                _, writer = await asyncio.open_connection(node.ip, 80)
+                await asyncio.to_thread(int)
+                await asyncio.to_thread(int)
+                seen.append(writer.is_closing())
 
         world.node("a", main)
 
-    assert outcomes(system, reset=1) == {(False,), (True,)}
+    assert outcomes(system, reset=1) == {(), (False,), (True,)}
 
 
 @pytest.mark.parametrize("unread", [b"", b"greeting"])
@@ -199,7 +200,7 @@ def test_a_reset_comes_just_before_the_timer_that_ends_an_idle_period(pause):
         world.node("a", main)
 
     with pytest.raises(SimulationFailure, match="reset a>a"):
-        assert_explored(scenario, reset=1, pause=pause, bound=2, samples=0)
+        assert_explored(scenario, reset=1, pause=pause, samples=0)
 
 
 @pytest.mark.second_tier
@@ -258,7 +259,10 @@ def test_a_connection_is_reset_after_the_last_step_of_the_run():
     async def main(node):
         writers = []
         await asyncio.start_server(lambda _, writer: writers.append(writer), node.ip, 80)
-        reader, _writer = await asyncio.open_connection(node.ip, 80)
+        try:
+            reader, _writer = await asyncio.open_connection(node.ip, 80)
+        except ConnectionResetError:
+            return
         with suppress(ConnectionResetError):
             await reader.read()
         pytest.fail("does not reconnect")
@@ -362,7 +366,8 @@ def cut_while_a_job_is_late(world):
 
 
 def test_a_cut_begins_at_a_delayed_packet_behind_a_postponed_one(monkeypatch):
-    script = [("delay", "b>c#1"), ("wait", ""), ("postpone", "a>a#2"), ("cut", "b"), ("deliver", "b>c#1"), ("wait", "")]
+    wait = ("wait", "")
+    script = [("delay", "b>c#1"), wait, wait, ("postpone", "a>a#2"), ("cut", "b"), ("deliver", "b>c#1"), wait]
 
     def follow(_, options):  # A search to this depth would take minutes.
         return script.pop(0) if script and script[0] in options else options[0]

@@ -1,0 +1,43 @@
+"""The exhaustive search reaches exactly the outcomes that the manual's model of schedules and faults allows."""
+
+from itertools import combinations_with_replacement
+
+import pytest
+
+from tests.support.fault_oracle import outcomes
+from tests.support.scripted_nodes import KINDS, explored, generate
+
+SINGLES = [(), *((kind,) for kind in KINDS)]
+PAIRS = list(combinations_with_replacement(KINDS, 2))
+
+
+def cases(mark, combinations, seeds, *values):
+    return [
+        pytest.param(kinds, seed, *values, marks=mark, id="-".join(map(str, (*kinds, seed, *values))))
+        for kinds in combinations
+        for seed in seeds
+    ]
+
+
+@pytest.mark.parametrize(
+    ("kinds", "seed", "waits", "bound"),
+    [
+        *cases(pytest.mark.second_tier, SINGLES, range(2), 3, 1),
+        *cases(pytest.mark.second_tier, [("duplicate",), ("delay", "cut"), ("reset", "crash")], [0], 2, 2),
+        *cases(pytest.mark.slow, SINGLES, range(2, 6), 5, 1),
+        *cases(pytest.mark.slow, PAIRS, [1], 2, 2),
+    ],
+)
+def test_the_search_reaches_the_outcomes_within_its_bound(kinds, seed, waits, bound):
+    scripts, faults = generate(kinds, seed, waits)
+    assert explored(scripts, faults, bound) == outcomes(scripts, faults, bound)
+
+
+@pytest.mark.parametrize(
+    ("kinds", "seed"), [*cases(pytest.mark.second_tier, SINGLES, [0]), *cases(pytest.mark.slow, PAIRS, [0])]
+)
+def test_enough_deviations_reach_every_order_of_events_and_samples_stay_within_them(kinds, seed):
+    scripts, faults = generate(kinds, seed, 1)
+    allowed = outcomes(scripts, faults)
+    assert outcomes(scripts, faults, bound=100) == allowed
+    assert explored(scripts, faults, bound=0, samples=20) <= allowed
