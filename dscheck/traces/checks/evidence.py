@@ -71,7 +71,7 @@ _MAX_VARIABLES = 6
 _ONE_NODE = "one node"
 _HISTORY_CHECKS = tuple(check.name for check in CHECKS if check.of_history)
 _REAL_TIME_CHECKS = tuple(check.name for check in CHECKS if check.in_real_time)
-_MESSAGE_CHECKS = (causality.CHECK, delivery.CHECK, clock_bounds.CHECK, could_precede.CHECK)
+MESSAGE_CHECKS = (causality.CHECK, delivery.CHECK, clock_bounds.CHECK, could_precede.CHECK)
 _VERSION_FIELDS = ("version", "dot", "context", "siblings")
 _Selector = Callable[[Sequence[Event]], Marks]
 
@@ -333,7 +333,7 @@ def _review(trace: Trace, finding: TraceFinding) -> TraceFinding:
 
 def _noting_missing_order(trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Say that an acceptance did without happens-before, if times or the choice of a copy need it."""
-    if finding.outcome is not TraceOutcome.ACCEPTED or finding.check not in _MESSAGE_CHECKS:
+    if finding.outcome is not TraceOutcome.ACCEPTED or finding.check not in MESSAGE_CHECKS:
         return finding
     # The constraints of clock-bounds follow all chains themselves.
     has_times = finding.check != clock_bounds.CHECK and (

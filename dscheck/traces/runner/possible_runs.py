@@ -1,7 +1,10 @@
-"""Finds separately checked files that could be one run, because they share a lock, key or term at the same time."""
+"""Finds separately checked files that could be one run, and the locks, keys and terms that they are seen to share.
+
+Only headers and times exclude a run. What files share is a hint, since no list of fields covers all that checks read.
+"""
 
 import re
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from itertools import compress
 
 from dscheck.record import record
@@ -21,6 +24,7 @@ from dscheck.traces.histories.models.transactions import has_micro_operations, s
 _Subject = tuple[str, Hashable]  # `lock`, `key` or `term`, and its name or number
 _UNNAMED_OBJECT: _Subject = ("key", None)
 _NO_TERM: _Subject = ("term", None)
+_ANYTHING: _Subject = ("anything", None)
 _VERSION_FIELDS = ("version", "dot", "context", "siblings")
 _MAY_END_EARLY = re.compile(r"[,;)\]}]")
 _MIN_PAUSE = MINUTE  # between two runs
@@ -75,8 +79,6 @@ def outline_of(trace: Trace, words: Mapping[str, str]) -> RunOutline | None:
         uses = map(events.__getitem__, acquires_and_releases(trace))
         holds = {(event.lock, event.node): event.holds for event in uses}
         subjects.update(("lock", lock and _bare(lock)) for lock, _ in holds)
-    if not subjects:
-        return None
     bases = time_bases_of(trace).values()
     scales = {base.scale for base in bases}
     times = time_range(trace) if len(scales) == 1 and marks_of(events, "time").all() else None
@@ -112,31 +114,53 @@ def _bare(name: str) -> str:
 
 def possible_runs(outlines: Sequence[RunOutline]) -> Iterator[tuple[list[int], str]]:
     """Yield the indices of each group of traces that could be one run, and one thing that they share."""
+    for group in linked_groups(outlines, _shared_subjects):
+        links = (_shared_subjects(outlines[group[0]], outlines[other]) for other in group[1:])
+        yield group, _describe(min(next(filter(None, links)), key=str))
+
+
+def linked_groups(
+    outlines: Sequence[RunOutline], link: Callable[[RunOutline, RunOutline], object]
+) -> Iterator[list[int]]:
+    """Yield the sorted indices of each group of several traces that `link` connects."""
     remaining = list(range(len(outlines)))
     while remaining:
         group = [remaining.pop(0)]
-        shared: list[_Subject] = []
         for member in group:  # the list grows
-            links = {other: _shared_subjects(outlines[member], outlines[other]) for other in remaining}
+            links = {other: link(outlines[member], outlines[other]) for other in remaining}
             group += [other for other in remaining if links[other]]
-            shared += [min(links[other], key=str) for other in remaining if links[other]]
             remaining = [other for other in remaining if not links[other]]
-        if shared:
-            yield sorted(group), _describe(shared[0])
+        if len(group) > 1:
+            yield sorted(group)
+
+
+def may_be_one_run(one: RunOutline, other: RunOutline) -> bool:
+    """Return whether neither their headers nor a pause separates two traces, whatever their events record."""
+    return bool(_unless_separated(one, other, frozenset({_ANYTHING})))
+
+
+def have_unnamed_objects(outlines: Sequence[RunOutline]) -> bool:
+    """Return whether several traces have operations without a key."""
+    return sum(_UNNAMED_OBJECT in outline.subjects for outline in outlines) > 1
 
 
 def _shared_subjects(one: RunOutline, other: RunOutline) -> frozenset[_Subject]:
     """Return what two traces share, unless they cannot be one run."""
-    has_same_node = not one.nodes.isdisjoint(other.nodes)
-    have_headers = one.has_header and other.has_header
-    if have_headers and has_same_node:
-        return frozenset()  # each header begins an execution of that node
     shared = one.subjects & other.subjects
     both = (one.subjects, other.subjects)
     if any(_NO_TERM in subjects for subjects in both) and all("term" in dict(subjects) for subjects in both):
         shared |= {_NO_TERM}  # roles without a term may belong to any term of the other
-    if (has_same_node or have_headers) and not (one.is_dated and other.is_dated):
+    are_whole = (one.has_header and other.has_header) or not one.nodes.isdisjoint(other.nodes)
+    if are_whole and not (one.is_dated and other.is_dated):
         shared -= {_UNNAMED_OBJECT}  # nothing suggests that it is the same object
+    return _unless_separated(one, other, shared)
+
+
+def _unless_separated(one: RunOutline, other: RunOutline, shared: frozenset[_Subject]) -> frozenset[_Subject]:
+    """Return those of the shared subjects that the headers and times allow to belong to one run."""
+    has_same_node = not one.nodes.isdisjoint(other.nodes)
+    if one.has_header and other.has_header and has_same_node:
+        return frozenset()  # each header begins an execution of that node
     if one.times is None or other.times is None or one.scale != other.scale:
         return shared
     (first, (start, end)), (_, (next_start, next_end)) = sorted(

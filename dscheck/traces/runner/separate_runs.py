@@ -1,21 +1,29 @@
 """Withholds the verdicts of separately checked files that would get another verdict as one run."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 from math import prod
 
 from dscheck.record import record
-from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.checks import CONFORMANCE
+from dscheck.traces.checks.evidence import INPUT, MESSAGE_CHECKS
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.runner.possible_runs import RunOutline, possible_runs
+from dscheck.traces.runner.possible_runs import (
+    RunOutline,
+    have_unnamed_objects,
+    linked_groups,
+    may_be_one_run,
+    possible_runs,
+)
 from dscheck.traces.verdict import TraceResult
 
 MAY_BE_ONE_RUN = "may be one run"
 _REMEDY = "Pass --merge if they are one run, or --separate if they are not."
 _MAX_COMBINATIONS = 100
+_MAX_EVENTS = 20_000  # of files that are checked together although they are not seen to share anything
 
 
 @record
@@ -25,7 +33,7 @@ class SeparateRun:
     Attributes:
         position: the index of its result.
         sources: its files, or its trace if they cannot be read again.
-        outline: None if it has nothing that another run could share.
+        outline: None if no other file can continue it.
     """
 
     position: int
@@ -59,30 +67,84 @@ def revised_results(
     logs: Sequence[Log],
     results: Sequence[TraceResult],
     verify_together: Callable[[Sequence[Log]], TraceResult | str],
-) -> Iterator[tuple[int, TraceResult]]:
-    """Check each group of logs that could be one run, and yield the positions and new values of its results.
+) -> list[TraceResult]:
+    """Check each group of logs that could be one run, and return all results, revised.
 
     Args:
         verify_together: returns the result of some logs as one run, or the reason why there is none.
     """
     outlined = [(log, outline) for log in logs if (outline := _outline_of_log(log)) is not None]
+    revised = dict(enumerate(results))
+    tested: list[set[int]] = []
     for members, shared in possible_runs([outline for _, outline in outlined]):
         group, outlines = zip(*(outlined[member] for member in members), strict=True)
         positions = [run.position for log in group for run in log]
         if all(results[position].outcome is TraceOutcome.UNKNOWN for position in positions):
             continue
         together = verify_together(group)
-        firsts = [(results[log[0].position], len(log)) for log in group]
-        names = listed_values([result.name if executions == 1 else result.file for result, executions in firsts])
+        tested.append(set(positions))
+        names = _names(group, results)
         reason = f"{names} could be one run, since they share {shared}. Together they {_describe(together)}"
-        nodes = [node for outline in outlines for node in outline.nodes]
-        is_likely = len(set(nodes)) == len(nodes) or all(outline.is_dated for outline in outlines)
+        is_likely = _is_likely(outlines)
         for position in positions:
             result = results[position]
             findings = [_reviewed(finding, together, reason, is_likely=is_likely) for finding in result.findings]
             if result.outcome is TraceOutcome.ACCEPTED and not is_accepted(together):
                 findings.append(TraceFinding(INPUT, TraceOutcome.UNKNOWN, f"{reason}\n{_REMEDY}", kind=MAY_BE_ONE_RUN))
-            yield position, replace(result, findings=tuple(findings))
+            revised[position] = replace(result, findings=tuple(findings))
+    accepted = [entry for entry in outlined if all(is_accepted(revised[run.position]) for run in entry[0])]
+    for members in linked_groups([outline for _, outline in accepted], may_be_one_run):
+        group, outlines = zip(*(accepted[member] for member in members), strict=True)
+        alone = {run.position: revised[run.position] for log in group for run in log}
+        if not any(alone.keys() <= earlier for earlier in tested):
+            together = _why_too_costly(alone.values(), outlines) or verify_together(group)
+            revised.update(_unless_conflicting(alone, outlines, _names(group, results), together))
+    return list(revised.values())
+
+
+def _names(group: Sequence[Log], results: Sequence[TraceResult]) -> str:
+    firsts = [(results[log[0].position], len(log)) for log in group]
+    return listed_values([result.name if executions == 1 else result.file for result, executions in firsts])
+
+
+def _is_likely(outlines: Sequence[RunOutline]) -> bool:
+    """Whether the files have different nodes or are close by their dates, unlike repetitions of one test."""
+    nodes = [node for outline in outlines for node in outline.nodes]
+    return len(set(nodes)) == len(nodes) or all(outline.is_dated for outline in outlines)
+
+
+def _why_too_costly(results: Collection[TraceResult], outlines: Sequence[RunOutline]) -> str:
+    """Return why files are not merged on trial, or an empty string. A search through unrelated runs may not end."""
+    if any(finding.check == CONFORMANCE for result in results for finding in result.answered):
+        return "a spec is involved"
+    if have_unnamed_objects(outlines):
+        return "operations without a key may be on different objects"
+    return f"they have over {_MAX_EVENTS:,} events" if sum(result.events for result in results) > _MAX_EVENTS else ""
+
+
+def _unless_conflicting(
+    alone: Mapping[int, TraceResult], outlines: Sequence[RunOutline], names: str, together: TraceResult | str
+) -> Iterator[tuple[int, TraceResult]]:
+    """Revise the acceptances of files that are not seen to share anything, unless they are accepted together.
+
+    A conflict over a lock, key or term shows that they share it, and makes them unknown. Anything else gets a note,
+    since separate runs reuse the ids of messages and the values of clocks.
+    """
+    if is_accepted(together):
+        return
+    findings = () if isinstance(together, str) else together.findings
+    conflicts = tuple(
+        one for one in findings if one.outcome is TraceOutcome.REJECTED and one.check not in MESSAGE_CHECKS
+    )
+    if conflicts and isinstance(together, TraceResult) and _is_likely(outlines):
+        reason = f"{names} could be one run. Together they {_describe(replace(together, findings=conflicts))}"
+        doubt = TraceFinding(INPUT, TraceOutcome.UNKNOWN, f"{reason}\n{_REMEDY}", kind=MAY_BE_ONE_RUN)
+        yield from ((at, replace(result, findings=(*result.findings, doubt))) for at, result in alone.items())
+    else:
+        at, first = next(iter(alone.items()))
+        outcome = f"were not checked: {together}." if isinstance(together, str) else _describe(together)
+        note = f"{names} are assumed to be separate runs. Together they {outcome}"
+        yield at, replace(first, notes=(*first.notes, note))
 
 
 def is_accepted(result: TraceResult | str) -> bool:
@@ -93,6 +155,7 @@ def is_accepted(result: TraceResult | str) -> bool:
 def _outline_of_log(log: Log) -> RunOutline | None:
     """Return an outline that covers all executions, or None if none has one."""
     outlines = [run.outline for run in log if run.outline is not None]
+    outlines = [outline for outline in outlines if outline.subjects] or outlines
     if not outlines:
         return None
     first = outlines[0]

@@ -186,8 +186,7 @@ class _Verification:
     def _review_separate_runs(self, reading: ReadOptions) -> None:
         logs = list(self._separate_logs.values())
         if not self._interrupted:
-            for position, result in revised_results(logs, self._results, partial(self._verify_together, reading)):
-                self._results[position] = result
+            self._results = revised_results(logs, self._results, partial(self._verify_together, reading))
 
     def _confirm_listed_inputs(self, reading: ReadOptions) -> None:
         """Check inputs that are presumed to be one run together too, if they were separated and all accepted."""
