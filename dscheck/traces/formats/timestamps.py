@@ -219,8 +219,9 @@ _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII
 _OPEN_PART = lazy_pattern(
     r"(?P<hour>24:(?:(?<=[^\d:]24:)|(?<=\d{4}:24:))|T24)|\A(?=[A-Z][a-z]{2} +\d.* (?P<year>\d{4})\Z)"
     r"|:(?=[\d.,]++(?i: ?[ap]\.? ?m\.?)?\s*+\(?(?P<abbreviation>BST|CDT|PST)(?! [+-]))"
-    r"|(?:[A-Z]{3}(?! [+-])|[Z)]) (?P<zone>\(?[A-Z]{3,4}\)?|[+-]\d+)\Z"
+    r"|(?:[A-Z]{3}|[Z)]) (?P<zone>\(?[A-Z]{3,4}\)?)\Z"
 )
+_LAST_OFFSET = lazy_pattern(r"(?:[A-Za-z)]|[+-][\d:]+) ([+-]\d{2,4})(?: m=\S+)?\Z")
 _USUAL_READINGS = {
     "hour": "is assumed to be on the next day",  # Java's `kk` and JavaScript's Intl write 24 for 0
     "year": "is assumed to end with its year",  # and not with a process id
@@ -445,6 +446,8 @@ class TimestampParser:
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
         for part in _OPEN_PART.finditer(text):
             self._first_open.setdefault(str(part.lastgroup), text)
+        if (" +" in text or " -" in text) and "zone" not in self._first_open and _drops_offset(text):
+            self._first_open["zone"] = text
         return found
 
     def _unwrapped(self, found: Timestamp, text: str) -> Timestamp:
@@ -495,6 +498,14 @@ class TimestampParser:
                 f"write {before}{after}, or {before}.{after}0 for seconds",
             )
         self._point = sign
+
+
+def _drops_offset(text: str) -> bool:
+    """Return whether a date ends with an offset other than the one that it is read with."""
+    if (offset := _LAST_OFFSET.search(text)) is None:
+        return False
+    found = next(filter(None, (_compiled(form).fullmatch(text.strip("[]")) for form in _FORMS)), None)
+    return found is not None and zone_named(found["zone"] or "") != zone_named(offset[1])
 
 
 def _without_exponent(text: str) -> str:

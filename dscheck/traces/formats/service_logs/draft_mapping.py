@@ -53,7 +53,7 @@ _ROLE_CHANGE = rf"(?i)(?:{ROLE_WORDS}) (?:to|-+>|=>) ({ROLE_WORDS})\b"
 _ROLE_IN_CAPITALS = r"\b(LEADING|FOLLOWING|LOOKING)\b"
 _TERM_WORDS = ("term", "epoch", "view", "ballot", "generation", "gen", "round")
 _BEFORE_TERM = (*(rf"(?i)\b{word}[ :=#]*" for word in _TERM_WORDS), rf"(?i)(?:{ROLE_WORDS}) (?:of|in|for) ")
-_NUMBER = r"(?!0x)(\d[\da-f]*(?:[,.]\d+)*)"  # A draft that meets `1,200` or `1b` fails, rather than read 1.
+_NUMBER = r"(?!0x)(\d[\da-f]*(?:[,._']\d+)*)"  # A draft that meets `1,200` or `1b` fails, rather than read 1.
 _NODES_IN_TEXT = (
     r"(?i)\b(?:node|server|member|replica|myid)[ =:#]+((?=[\w.-]*\d|[a-z]\b)\w+(?:(?:[.@-]|::)\w+)*(?::\d+)?)",
     r"(?i)(?<![\w-])((?:\w+-)*(?:n|s|c|node|server|member|replica|client|worker)[-_]?\d+(?:-\w+)*)\b",

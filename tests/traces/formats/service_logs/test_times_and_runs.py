@@ -112,3 +112,24 @@ def test_key_with_only_siblings_is_shared(written):
     writes = [put | {"node": "a", "dot": ["r", 1]}, put | {"node": "b", "dot": ["s", 1], "vv_context": {"r": 1}}]
     reads = [HEADER | {"gaps": True}, get | {"node": "c"}, get | {"node": "d"}]
     assert [trace.outcome for trace in dscheck.verify(written([HEADER, *writes], reads)).traces] == ["unknown"] * 2
+
+
+@pytest.mark.parametrize(
+    ("zone", "is_noted"),
+    [
+        *((zone, True) for zone in ("UTC +530", "EST +10", "CET +200 m=+0.5", "+00:00 +0530", "Europe/Berlin +05")),
+        *((zone, False) for zone in ("UTC +05", "CST +0800", "+0530 +0530", "+0500 +05", "+0200 CEST m=+0.5")),
+    ],
+)
+def test_offset_that_is_not_used_is_named(written, zone, is_noted):
+    report = dscheck.verify(written([{"node": "a", "lc": 1, "ts": f"{DAY}10:00:00 {zone}"}]))
+    assert (report.ok, "first of its zones" in notes_of(report)) == (True, is_noted)
+
+
+@pytest.mark.parametrize("term", ["1_000", "1'000"])
+def test_draft_does_not_cut_a_term_at_a_digit_separator(written, term):
+    files = written(
+        f"{DAY}10:00:01Z INFO n1 became leader term {term}\n{DAY}10:00:02Z INFO n2 became leader term 1000\n"
+    )
+    sentence, _, draft = dscheck.verify(files).errors[0].help.partition("\n")
+    assert "a draft was tried" in sentence or not dscheck.verify(files, mapping=draft).ok
