@@ -265,7 +265,7 @@ def _member(of: Mapping[str, Any], key: str) -> Any:
     found = of.get(key, ABSENT)
     if found.__class__ is not str:
         return NULL if found is None else found
-    if key != FILE and isinstance(of, LogRecord) and (isinstance(of, TextRecord) or key in of.following):
+    if key != FILE and (isinstance(of, TextRecord) or key in getattr(of, "following", ())):
         return NullText(found) if found.strip() == "null" else Text(found)
     return found
 

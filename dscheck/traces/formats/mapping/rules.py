@@ -127,7 +127,7 @@ class Rule:
         return Dropped("null") if self.table else ABSENT
 
     def _translated(self, value: Any) -> Any:
-        text = as_text(value)
+        text = value if isinstance(value, str) else as_text(value)
         if (result := self.known.get(text, ABSENT)) is ABSENT:
             result = self._first_match(text)
             if len(self.known) < _MAX_CACHED or value is None:
@@ -140,9 +140,9 @@ class Rule:
         return Seconds(result) if is_time else result
 
     def _first_match(self, text: str) -> Any:
-        for line, translated in zip(self.lines[1:], self.table, strict=True):
+        for at, translated in enumerate(self.table, 1):
             if (result := translated(text, _UNCHANGED)) is not ABSENT:
-                line.fits = True
+                self.lines[at].fits = True
                 return result
         return Dropped(text)
 

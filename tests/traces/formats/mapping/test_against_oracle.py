@@ -63,7 +63,8 @@ def compare_log(form, records, rules):
 
 def compare_shiviz(records, rules, setting):
     """Every record is an event. The result names what does not apply."""
-    oracle, trace = Mapping(rules + setting, SHIVIZ.writing), read(SHIVIZ, records, rules + setting)
+    applied = setting if setting.startswith("header.") else ""
+    oracle, trace = Mapping(rules + applied, SHIVIZ.writing), read(SHIVIZ, records, rules + setting)
     hosts = [record.get("n", "a") for record in records]
     answer = expected(lambda: [{"node": at} | oracle.fields(of, at) for of, at in zip(records, hosts, strict=True)])
     found = trace and [fields_of(event) for event in trace.events]
@@ -71,8 +72,7 @@ def compare_shiviz(records, rules, setting):
     if trace:
         is_filtered = not all(map(oracle.keeps, records, hosts))
         assert is_filtered == ("`keep` excludes" in str(trace.unparsed)), (rules, records)
-        name = setting.partition(" ")[0]
-        assert name in ("", "header.nodes") or f"`{name}` (mapping:" in str(trace.notes)
+        assert setting == applied or f"`{setting.split()[0]}` (mapping:" in str(trace.notes)
 
 
 def compare_spans(form, records, rules):
