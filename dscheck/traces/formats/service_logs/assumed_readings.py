@@ -51,7 +51,7 @@ def irregular_values(logged: Mapping[str, Any], fields: Mapping[str, str]) -> It
     if not isinstance(logged, LogRecord) or not (text := str(logged.get(TEXT, ""))):
         return
     for key, field in fields.items():
-        for pair in _pair_of(key).finditer(text) if key in logged else ():
+        for pair in _pair_of(key).finditer(text):
             if not _is_plain(pair, logged, key, field):
                 value = logged[key]
                 end = _NEXT_PAIR.search(text, pair.start() + len(f"{key}={value}"), pair.start() + _MAX_SHOWN)
@@ -93,6 +93,8 @@ def rival_fields(
         if (field := field_named_like(str(key))) and value is not None:
             if str(value) != str(native.get(field)):
                 yield field, f"{path}{key}={value}"
+        elif isinstance(value, str) and "{" not in value:
+            continue
         elif (inner := value if isinstance(value, list) else nested_object(value)) and path.count(".") < _MAX_DEPTH:
             members = inner.items() if isinstance(inner, dict) else enumerate(inner)
             yield from rival_fields(members, native, f"{path}{key}.")

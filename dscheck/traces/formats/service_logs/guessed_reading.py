@@ -100,7 +100,7 @@ class GuessedReading:
     def add(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str, place: Place) -> str:
         """Take note of an event, as it was logged and in native fields. Return its text that was not read."""
         if not self._mapping.is_partial:
-            self._add_irregular_values(logged, self._mapped_open_keys, place)
+            self._add_irregular_values(logged, self._in_any_case(self._mapped_open_keys, logged), place)
             self._has_state |= not native.keys().isdisjoint(("role", "term", "hold", "f"))
             unread = dict(self._unread_members(logged.items(), ""))
             self._unread_paths |= dict.fromkeys(unread)
@@ -135,8 +135,6 @@ class GuessedReading:
                 self._account.about(RIVAL_FIELDS).add(place.file, place.line, pair)
 
     def _add_irregular_values(self, logged: Mapping[str, Any], fields: Mapping[str, str], place: Place) -> None:
-        if respelled := other_spellings(tuple(logged), self._mapped_keys):
-            fields = {**fields, **{key: fields[known] for key, known in respelled if known in fields}}
         for text, reading in irregular_values(logged, fields):
             self._account.about(IRREGULAR_VALUES).add(place.file, place.line, text, reading)
 
@@ -147,7 +145,13 @@ class GuessedReading:
         if "role" in native or "term" in native:
             fields |= dict.fromkeys(GROUP_SYNONYMS, "group") | {REPORTED_LEADER: "node"}
         fields |= self._mapped_open_keys
-        return {key: field for key, field in fields.items() if key in logged and _is_open(field)}
+        return self._in_any_case({key: field for key, field in fields.items() if _is_open(field)}, logged)
+
+    def _in_any_case(self, fields: dict[str, str], logged: Mapping[str, Any]) -> dict[str, str]:
+        """Return the fields of the keys that a record has, also under a key such as `Lock`."""
+        respelled = other_spellings(tuple(logged), self._mapped_keys)
+        fields = fields | {key: fields[known] for key, known in respelled if known in fields}
+        return {key: field for key, field in fields.items() if key in logged}
 
     def _unread_members(self, members: Iterable[tuple[Any, Any]], prefix: str) -> Iterator[tuple[str, Any]]:
         for key, value in members:

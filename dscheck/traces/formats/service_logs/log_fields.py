@@ -326,10 +326,15 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         other = nested | other
         if all(other[key] == value for key, value in nested.items()):  # Otherwise it is listed as unused.
             del other["other"]
-    if not ZONE_KEYS.isdisjoint(map(normalized, other)):
+    if _has_zone(tuple(other)):
         _move_zone_to_timestamp(native, other)
     native["other"] = other
     return native
+
+
+@lru_cache(maxsize=1024)
+def _has_zone(keys: tuple[str, ...]) -> bool:
+    return not ZONE_KEYS.isdisjoint(map(normalized, keys))
 
 
 def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> None:
