@@ -41,3 +41,13 @@ def test_enough_deviations_reach_every_order_of_events_and_samples_stay_within_t
     allowed = outcomes(scripts, faults)
     assert outcomes(scripts, faults, bound=100) == allowed
     assert explored(scripts, faults, bound=0, samples=20) <= allowed
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("length", [1, 2, 3, 4])
+@pytest.mark.parametrize("kind", ["cut", "delay"])
+def test_rounding_does_not_decide_whether_a_fault_lasts_until_a_timer(kind, length):
+    talker = (("sleep", 1), ("send", 1, b"a"), ("sleep", length), ("send", 1, b"b"))
+    scripts = (talker, (("receive",), ("receive",)), (("sleep", 1 + length), ("send", 1, b"c")))
+    faults = {"cut": 1, "cut_for": length} if kind == "cut" else {"delay": length}
+    assert explored(scripts, faults, 1) == outcomes(scripts, faults, 1)
