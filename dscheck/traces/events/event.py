@@ -227,7 +227,8 @@ class FileEdges:
         node_key: the source of the node in a service log.
         constants: if that is the file name, the keys that could name a node but have only one value.
         numbered: for each node that records `seq`, the default numbers of its events that do not.
-        shifts: for each node that a join has renumbered, how much that added to its last recorded `seq`.
+        as_read: for each node of several joined rotations, what these record about the order of its events.
+        remarks: for each such node, what the audit of that order found.
     """
 
     first_line: str = ""
@@ -239,7 +240,8 @@ class FileEdges:
     node_key: str = ""
     constants: Mapping[str, Any] = field(default_factory=dict)
     numbered: Mapping[str, Sequence[int]] = field(default_factory=dict)
-    shifts: Mapping[str, int] = field(default_factory=dict)
+    as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
+    remarks: Mapping[str, Mapping[str, Place]] = field(default_factory=dict)
 
 
 @record

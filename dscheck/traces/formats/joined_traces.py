@@ -31,6 +31,7 @@ from dscheck.traces.formats.header_fields import (
     with_specs,
 )
 from dscheck.traces.formats.line_order import NEWEST_FIRST, against_reversed, has_falling_times, with_oldest_first
+from dscheck.traces.formats.order_evidence import UNORDERED, notes_on, worded
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
 from dscheck.traces.formats.rotations import (
@@ -129,7 +130,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
         "unread_text": UnreadText(trace.unread_text for trace in traces),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
-        "overlap": max(trace.overlap for trace in traces),
+        "overlap": max("" if trace.edges.remarks else trace.overlap for trace in traces),
         "edges": joined_edges(traces),
         "declared_nodes": max((trace.declared_nodes for trace in traces), key=len),
     }
@@ -176,10 +177,16 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         for older, newer in pairwise(traces)
         if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
     ]
-    events, assumed, overlap, new = _events(traces, several, wrapping, header, rotated=rotated)
-    notes = tuple(dict.fromkeys((*notes, *assumed)))
-    unread["overlap"] = unread["overlap"] or overlap
-    unread["edges"] = replace(unread["edges"], numbered=unread["edges"].numbered | new.numbered, shifts=new.shifts)
+    remarks = {node: found for trace in traces for node, found in trace.edges.remarks.items()}
+    outdated = {note for trace in traces for note in notes_on(trace.edges.remarks)}
+    events, assumed, new = _events(traces, several, wrapping, header, rotated=rotated)
+    remarks |= new.remarks
+    notes = tuple(dict.fromkeys((*(note for note in notes if note not in outdated), *notes_on(remarks), *assumed)))
+    unread["overlap"] = unread["overlap"] or worded(UNORDERED, remarks)
+    numbered = unread["edges"].numbered | new.numbered
+    unread["edges"] = replace(
+        unread["edges"], numbered=numbered, as_read=new.as_read, remarks=remarks if rotated else {}
+    )
     header = replace(header, nodes=tuple(nodes))
     whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)
     if continued and has_falling_times(whole):
@@ -275,7 +282,7 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
 
 def _events(
     traces: list[Trace], several: Collection[str], wrapping: Collection[str], header: TraceHeader, *, rotated: bool
-) -> tuple[Sequence[Event], tuple[str, ...], str, FileEdges]:
+) -> tuple[Sequence[Event], tuple[str, ...], FileEdges]:
     """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
 
     Returns:
@@ -292,10 +299,10 @@ def _events(
     while traces:
         events.absorb(packed(traces.pop(0).events))
     resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated, gaps=header.gaps)
-    notes, overlap, new = resolve(events, sizes, edges, several, wrapping) if several else ((), "", FileEdges())
+    notes, new = resolve(events, sizes, edges, several, wrapping) if several else ((), FileEdges())
     if timed:
         events.arrange(np.argsort(np.concatenate(latest), kind="stable"))
-    return events, notes, overlap, new
+    return events, notes, new
 
 
 def _header(parts: Sequence[Part]) -> TraceHeader:

@@ -198,7 +198,7 @@ def test_choices_must_hold_together(verify, name):
 def test_numbers_that_fall_within_a_file_must_restart(verify, numbers, exit_code):
     report = verify([event("a", seq=seq, lc=at) for at, seq in enumerate(numbers)], [event("a", seq=3, lc=9)])
     assert report.exit_code() == exit_code, report
-    assert "`seq` of a falls within a file" in " ".join(report.traces[0].notes)
+    assert "`seq` of a starts again" in " ".join(report.traces[0].notes)
 
 
 @pytest.mark.parametrize(("newer", "is_ordered"), [([header(order="per-node")], False), ([], True)])

@@ -10,6 +10,7 @@ from dataclasses import replace
 from functools import cache
 from itertools import combinations, pairwise, permutations, product
 from pathlib import Path
+from random import Random
 
 import pytest
 
@@ -20,10 +21,13 @@ from dscheck.traces.events.packed_events import packed
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
+from tests.support.layout_oracle import Layout, possible_orders, random_layout, term_falls
 
 Events = tuple[int, ...]
 Logs = tuple[tuple[Events, ...], ...]  # in argument order, each with its oldest rotation first
-GUESS = "or else by file"
+GUESS = "another order is possible"
+MAX_LAYOUTS = 2000
+DOUBTS = (GUESS, "goes against the timestamps", "follows `seq` rather", "is read from its first line")
 
 
 def subsets(events: Events) -> list[Events]:
@@ -62,7 +66,8 @@ def files(logs: Logs, terms: Sequence[int], seq: Events, timed: Events, **settin
 
 def cases(events: Events, *, sort: bool) -> Iterator[tuple[Logs, Events, Events, list[Events]]]:
     """Yield the files, the events that keep `seq`, those that keep `ts`, and the orders that these allow."""
-    for logs, seq, timed in product(divisions(events), subsets(events), [events] if sort else subsets(events)):
+    layouts = list(product(divisions(events), subsets(events), [events] if sort else subsets(events)))
+    for logs, seq, timed in Random(0).sample(layouts, min(len(layouts), MAX_LAYOUTS)):
         pairs = {pair for chain in (seq, timed, *(sum(log, ()) for log in logs)) for pair in pairwise(chain)}
         orders = [one for one in permutations(events) if all(one.index(a) < one.index(b) for a, b in pairs)]
         yield logs, seq, timed, orders
@@ -155,7 +160,7 @@ def test_another_file_continues_the_recorded_count_of_a_rotated_log(
 def laid_out(layout: str, *, has_header: bool = True, **settings: object) -> list[Trace]:
     """Return logs, separated by `|`, of rotations, separated by `/`, of events as `seq@ts:term`."""
     sources = []
-    for name, log in zip("xyz", layout.split("|"), strict=False):
+    for name, log in zip("xyzv", layout.split("|"), strict=False):
         rotations = log.translate(str.maketrans({"@": ",", ":": ",", "-": "null"})).split("/")
         for age, text in enumerate(rotations):
             events = [json.loads(f"[{one}]") for one in text.split()]
@@ -257,3 +262,54 @@ def test_rotations_must_name_their_nodes_alike(
         lines = (f"level=info {writer} role=leader term={term + at}\n" for at, writer in enumerate(writers))
         (tmp_path / name).write_text("".join(lines))
     assert dscheck.verify([str(tmp_path / "app.log.1"), str(tmp_path / "app.log")]).exit_code() == exit_code
+
+
+def verified(layout: Layout) -> tuple[int, str]:
+    """Return the exit code and the notes."""
+    header = json.dumps({"format": "dscheck-trace/1", "gaps": layout.gaps, "sort": "time" if layout.sort else None})
+    sources = [file("w.jsonl", header + "\n", ())]
+    for name, log in zip("xyz", layout.logs, strict=False):
+        for age, lines in enumerate(log):
+            records = [{"node": "a", "role": "leader", "term": term, "seq": seq, "ts": ts} for seq, ts, term in lines]
+            text = "\n".join([header] * (layout.sort or not age) + list(map(json.dumps, records))) + "\n"
+            path = f"{name}.jsonl.{len(log) - 1 - age}".removesuffix(".0")
+            sources += read_source(source_of(text, path), "native")
+    report = dscheck.verify(sources, merge=True, checks=["causality", "single-leader"])
+    return report.exit_code(), " ".join(report.traces[0].notes)
+
+
+@pytest.mark.parametrize(
+    ("seed", "count"),
+    [(0, 15), pytest.param(1, 150, marks=pytest.mark.second_tier), pytest.param(2, 3000, marks=pytest.mark.slow)],
+)
+def test_no_layout_hides_a_violation_or_invents_one(seed: int, count: int) -> None:
+    random = Random(seed)
+    wrong = []
+    for layout in (random_layout(random) for _ in range(count)):
+        exit_code, notes = verified(layout)
+        falls = set(map(term_falls, possible_orders(layout)))
+        is_silent = not layout.is_valid and not any(doubt in notes for doubt in DOUBTS)
+        if {0: falls == {True} or is_silent, 1: falls == {False}, 3: False}.get(exit_code, True):
+            wrong.append(f"{layout}: {exit_code}")
+    assert wrong == []
+
+
+@pytest.mark.parametrize(
+    ("layout", "sort", "exit_code"),
+    [
+        ("-@1:2 -@2:3 | 3@2:4 | 1@2:5 -@2:6", None, 0),
+        ("2@3:3 / 1@4:4 | 1@1:1 / 1@2:2", None, 0),
+        ("2@3:3 / 1@4:4 | 1@1:1 / 1@2:2", "time", 0),
+        ("2@3:4 / 1@4:3 | 1@1:1 / 1@2:2", None, 1),
+        ("2@5:5 | 1@2:1 / 1@4:4 | 2@3:2 3@3:3", None, 0),
+        ("4@4:5 | 1@1:1 3@4:4 | 1@2:2 2@3:3", "time", 0),
+        ("1@1:1 | 1@1:2 | 2@1:3 | 1@1:4", None, 0),
+        ("1@1:1 / 2@2:2 3@3:4 | 1@2:3", None, 1),
+        ("1@-:1 3@-:4 | 1@-:2 2@-:3", None, 3),
+        ("2@11:2 1@12:3 | 1@10:1 2@12:4", None, 0),
+        ("1@11:1 / 2@15:5 1@14:3 3@13:4 2@12:2", None, 1),
+        ("1@11:1 / 2@15:5 1@14:4 3@13:3 2@12:2", None, 0),
+    ],
+)
+def test_restarts_are_placed_by_all_the_evidence(layout: str, sort: str | None, exit_code: int) -> None:
+    assert dscheck.verify(laid_out(layout, sort=sort), merge=True).exit_code() == exit_code

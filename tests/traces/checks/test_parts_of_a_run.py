@@ -205,7 +205,7 @@ def test_files_that_are_read_in_different_directions(
 @pytest.mark.parametrize(("older", "newer"), [(1, 1), (1, 2), (None, None), (1, None)])
 def test_numbers_that_restart_in_a_rotation_are_named(older: int | None, newer: int | None) -> None:
     notes = rotated_notes([{"node": "a", "seq": older}], [{"node": "a", "seq": newer}])
-    assert ("`seq` of a repeats" in notes) == (newer == 1)
+    assert ("`seq` of a starts again" in notes) == (newer == 1)
 
 
 @pytest.mark.parametrize(

@@ -131,7 +131,7 @@ def test_a_guarantee_of_the_first_of_two_recorders_with_one_name() -> None:
 @pytest.mark.parametrize(
     ("files", "note"),
     [
-        ({"t.1": [header(gaps=True), send("1", seq=5, lc=5)], "t": [send("2", seq=1, lc=1)]}, "assumed not to restart"),
+        ({"t.1": [header(gaps=True), send("1", seq=5, lc=5)], "t": [send("2", seq=1, lc=1)]}, "follows `seq` rather"),
         (
             {"t.1": [IN_MS], "t": [send("1", hlc=[2, 0])], "y": [header(), recv("1", hlc=[1500, 0])]},
             "Hybrid clocks are compared as recorded",
