@@ -82,12 +82,15 @@ def _numbers(file: File) -> list[int]:
 
 
 def possible_orders(layout: Layout) -> list[tuple[Line, ...]]:
-    """Return the orders of all lines that agree with the timestamps, the numbers and some direction of each file."""
+    """Return the orders of all lines that agree with the timestamps, the numbers and some reading of each file."""
     directions = (1, -1) if any(map(_has_newest_first, layout.files)) else (1,)
-    chains = [
-        {sum(files, ()) for files in product(*([file[::step] for step in directions] for file in log))}
-        for log in layout.logs
-    ]
+
+    def readings(file: File) -> set[File]:
+        by_number = dict(zip(_numbers(file), file, strict=True))
+        in_turn = tuple(by_number[number] for number in sorted(by_number)) if len(by_number) == len(file) else file
+        return {in_turn, *(file[::step] for step in directions)}
+
+    chains = [{sum(files, ()) for files in product(*map(readings, log))} for log in layout.logs]
     return [
         order
         for order in permutations(sum(layout.files, ()))

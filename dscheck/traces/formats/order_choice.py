@@ -57,28 +57,40 @@ def chosen_order(evidence: Evidence, inside: Marks | None, *, gaps: bool) -> tup
     repeats = has_duplicates(evidence.seq[evidence.is_recorded])
     if evidence.is_recorded.all() and not repeats:
         return np.argsort(evidence.seq), False
+    is_short = not gaps and _lacks_events(evidence)
+    if is_short and not repeats:
+        return chosen_order(evidence, inside, gaps=True)[0], False
     readings = [_readings(evidence, lines) for lines in runs(np.arange(len(evidence.seq)), evidence.file)]
     by_oddness: dict[int, list[_Layout]] = {}
     for files in islice(product(*readings), _MAX_LAYOUTS):
         logs = runs(np.concatenate([lines for _, lines in files]), evidence.log)
         by_oddness.setdefault(sum(oddness for oddness, _ in files), []).append((logs, _merged(evidence, logs, inside)))
+    logs, plain = by_oddness[min(by_oddness)][0]
+    if is_short:
+        return plain, False
     countings = [_Counting(restarts, counts_all, gaps) for counts_all in (True, False) for restarts in (repeats, True)]
     if not repeats:  # Even with `gaps`, events without a number first fill those that are skipped.
         countings.insert(0, _Counting(restarts=False, counts_all=True, gaps=False))
     for oddness, counting in product(sorted(by_oddness), dict.fromkeys(countings)):
         layouts = by_oddness[oddness]
-        fitting = [plain for _, plain in layouts if counting.fits(evidence, plain)]
+        fitting = [merged for _, merged in layouts if counting.fits(evidence, merged)]
         if fitting or (gaps and repeats):  # With `gaps`, any number may be the first after a restart.
             return (fitting or [layouts[0][1]])[0], False
-        for logs, plain in layouts:
-            if len(order := _search(evidence, logs, plain, counting)[0]):
-                return order, _splits_files(evidence, order, plain) and (counting.restarts or inside is not None)
-    logs, plain = by_oddness[min(by_oddness)][0]
+        for chains, merged in layouts:
+            if len(order := _search(evidence, chains, merged, counting)[0]):
+                return order, _splits_files(evidence, order, merged) and (counting.restarts or inside is not None)
     untimed = replace(evidence, timed=np.zeros_like(evidence.timed))
     order, gave_up = _search(untimed, logs, np.concatenate(logs), _Counting(repeats, counts_all=False, gaps=gaps))
     if len(order) and not repeats and (evidence.counts(plain)[2][1:] < 0).any():
         return order, True  # Numbers that do not repeat outweigh timestamps.
     return plain, gave_up or (len(order) > 0 and not _splits_files(evidence, order, plain))
+
+
+def _lacks_events(evidence: Evidence) -> bool:
+    """Return whether, in any order, the events are too few to count up from 1 to each recorded number."""
+    numbers, counts = np.unique(evidence.seq[evidence.is_recorded & (evidence.seq > 0)], return_counts=True)
+    needed = np.maximum.accumulate(counts[::-1])[::-1] * np.diff(numbers, prepend=0).astype(float)
+    return bool(needed.sum() > len(evidence.seq))
 
 
 def _splits_files(evidence: Evidence, order: Numbers, plain: Numbers) -> bool:
@@ -96,10 +108,11 @@ def _readings(evidence: Evidence, lines: Numbers) -> list[tuple[int, Numbers]]:
         return np.diff(evidence.times[order[evidence.timed[order]]])
 
     def oddness(order: Numbers) -> int:
-        """Weigh a fall that is no restart above a skipped number, and that above a clock that is set back."""
+        """Weigh a fall that is no restart above a skipped number, and that above shuffled lines or times."""
         rises = np.diff(seq[order])
         falls = (rises <= 0) & (seq[order[1:]] != 1)
-        return int(4 * falls.sum() + 2 * (rises > 1).sum() + (time_steps(order) < 0).any())
+        is_shuffled = (np.abs(np.diff(order)) != 1).any() or (time_steps(order) < 0).any()
+        return int(4 * falls.sum() + 2 * (rises > 1).sum() + is_shuffled)
 
     forwards = [lines] if has_duplicates(seq[lines]) else [lines, lines[np.argsort(seq[lines])]]
     is_newest_first = time_steps(lines).any() and (time_steps(lines) <= 0).all()
@@ -112,7 +125,7 @@ def _merged(evidence: Evidence, logs: Sequence[Numbers], inside: Marks | None) -
     whole = np.concatenate(logs)
     if len(logs) == 1 or (inside is not None and not evidence.timed.all()):
         return whole
-    keys = []
+    keys: list[Numbers] = []
     for log in logs:  # An event without a timestamp stays with the one before it.
         has_time = evidence.timed[log] if inside is None else ~inside[log]
         known = evidence.times[log[evidence.timed[log]]]

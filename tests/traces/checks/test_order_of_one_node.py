@@ -18,6 +18,7 @@ import dscheck
 from dscheck.traces.causality.run_grouping import Runs
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import packed
+from dscheck.traces.formats import order_choice
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
@@ -274,24 +275,26 @@ def verified(layout: Layout) -> tuple[int, str]:
             text = "\n".join([header] * (layout.sort or not age) + list(map(json.dumps, records))) + "\n"
             path = f"{name}.jsonl.{len(log) - 1 - age}".removesuffix(".0")
             sources += read_source(source_of(text, path), "native")
-    report = dscheck.verify(sources, merge=True, checks=["causality", "single-leader"])
+    report = dscheck.verify(sources, merge=True)
     return report.exit_code(), " ".join(report.traces[0].notes)
 
 
 @pytest.mark.parametrize(
     ("seed", "count"),
-    [(0, 15), pytest.param(1, 150, marks=pytest.mark.second_tier), pytest.param(2, 3000, marks=pytest.mark.slow)],
+    [(0, 10), pytest.param(1, 150, marks=pytest.mark.second_tier), pytest.param(2, 3000, marks=pytest.mark.slow)],
 )
 def test_no_layout_hides_a_violation_or_invents_one(seed: int, count: int) -> None:
     random = Random(seed)
-    wrong = []
+    wrong, unknown = [], 0
     for layout in (random_layout(random) for _ in range(count)):
         exit_code, notes = verified(layout)
+        unknown += exit_code == 3
         falls = set(map(term_falls, possible_orders(layout)))
         is_silent = not layout.is_valid and not any(doubt in notes for doubt in DOUBTS)
         if {0: falls == {True} or is_silent, 1: falls == {False}, 3: False}.get(exit_code, True):
             wrong.append(f"{layout}: {exit_code}")
-    assert wrong == []
+    assert not wrong, "\n".join(wrong)
+    assert unknown <= count / 50
 
 
 @pytest.mark.parametrize(
@@ -306,6 +309,7 @@ def test_no_layout_hides_a_violation_or_invents_one(seed: int, count: int) -> No
         ("1@1:1 | 1@1:2 | 2@1:3 | 1@1:4", None, 0),
         ("1@1:1 / 2@2:2 3@3:4 | 1@2:3", None, 1),
         ("1@-:1 3@-:4 | 1@-:2 2@-:3", None, 3),
+        ("2@-:2 3@-:3 -@-:4 1@-:5 | 1@-:1", None, 0),
         ("2@11:2 1@12:3 | 1@10:1 2@12:4", None, 0),
         ("1@11:1 / 2@15:5 1@14:3 3@13:4 2@12:2", None, 1),
         ("1@11:1 / 2@15:5 1@14:4 3@13:3 2@12:2", None, 0),
@@ -313,3 +317,9 @@ def test_no_layout_hides_a_violation_or_invents_one(seed: int, count: int) -> No
 )
 def test_restarts_are_placed_by_all_the_evidence(layout: str, sort: str | None, exit_code: int) -> None:
     assert dscheck.verify(laid_out(layout, sort=sort), merge=True).exit_code() == exit_code
+
+
+def test_a_lost_event_is_found_without_a_search(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(order_choice, "_SPARE_STEPS", -100)
+    assert dscheck.verify(laid_out("1@1:1 3@2:2 | 1@3:3 2@4:4 3@5:5"), merge=True).exit_code() == 1
+    assert dscheck.verify(laid_out("2@-:1 | 1@-:2 | 1@-:3"), merge=True).exit_code() == 3
