@@ -108,11 +108,10 @@ def _readings(evidence: Evidence, lines: Numbers) -> list[tuple[int, Numbers]]:
         return np.diff(evidence.times[order[evidence.timed[order]]])
 
     def oddness(order: Numbers) -> int:
-        """Weigh a fall that is no restart above a skipped number, and that above shuffled lines or times."""
+        """Weigh a fall that is no restart above a skipped number, and that above a clock that is set back."""
         rises = np.diff(seq[order])
         falls = (rises <= 0) & (seq[order[1:]] != 1)
-        is_shuffled = (np.abs(np.diff(order)) != 1).any() or (time_steps(order) < 0).any()
-        return int(4 * falls.sum() + 2 * (rises > 1).sum() + is_shuffled)
+        return int(4 * falls.sum() + 2 * (rises > 1).sum() + (time_steps(order) < 0).any())
 
     forwards = [lines] if has_duplicates(seq[lines]) else [lines, lines[np.argsort(seq[lines])]]
     is_newest_first = time_steps(lines).any() and (time_steps(lines) <= 0).all()

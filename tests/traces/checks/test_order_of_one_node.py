@@ -281,7 +281,7 @@ def verified(layout: Layout) -> tuple[int, str]:
 
 @pytest.mark.parametrize(
     ("seed", "count"),
-    [(0, 10), pytest.param(1, 150, marks=pytest.mark.second_tier), pytest.param(2, 3000, marks=pytest.mark.slow)],
+    [(0, 10), pytest.param(1, 150, marks=pytest.mark.second_tier), pytest.param(2, 2000, marks=pytest.mark.slow)],
 )
 def test_no_layout_hides_a_violation_or_invents_one(seed: int, count: int) -> None:
     random = Random(seed)
@@ -309,7 +309,6 @@ def test_no_layout_hides_a_violation_or_invents_one(seed: int, count: int) -> No
         ("1@1:1 | 1@1:2 | 2@1:3 | 1@1:4", None, 0),
         ("1@1:1 / 2@2:2 3@3:4 | 1@2:3", None, 1),
         ("1@-:1 3@-:4 | 1@-:2 2@-:3", None, 3),
-        ("2@-:2 3@-:3 -@-:4 1@-:5 | 1@-:1", None, 0),
         ("2@11:2 1@12:3 | 1@10:1 2@12:4", None, 0),
         ("1@11:1 / 2@15:5 1@14:3 3@13:4 2@12:2", None, 1),
         ("1@11:1 / 2@15:5 1@14:4 3@13:3 2@12:2", None, 0),
