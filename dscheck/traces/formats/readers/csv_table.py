@@ -19,7 +19,7 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import SYNONYMS, text_fields
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
-from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
+from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_fields import is_role
@@ -35,8 +35,10 @@ _FOR_EXCEL = lazy_pattern(r'"?sep=(.)"?[,;\t]*', re.IGNORECASE)
 _MAX_TITLE_LINES = 20  # lines of title and comments above the header row
 _UNIT = lazy_pattern(r"\s*(\([^()]*\)|\[[^\[\]]*\])\Z")  # Start (ms)
 _TIME_UNIT = lazy_pattern(r"[(\[](?:in )?([nuµμm]?|nano|micro|milli)(?:s|secs?|seconds?)[)\]]\Z", re.IGNORECASE)
+_LONG_UNIT = lazy_pattern(r"[(\[](?:in )?(?:(min)(?:ute)?s?|(h)(?:(?:ou)?rs?)?|(d)(?:ays?)?)[)\]]\Z", re.IGNORECASE)
 _PREFIXES = {"nano": "n", "micro": "u", "µ": "u", "μ": "u", "milli": "m"}  # with the micro sign, and the Greek letter
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
+_TIMES = ("ts", "call", "return")
 _ENDING = lazy_pattern(r"(?<=[a-z])_?(time(stamp)?|ts|at|id|name)\Z")
 
 # The aliases of each field, in order of preference.
@@ -144,16 +146,23 @@ def _plain(name: str) -> str:
 
 
 def _translated(names: Sequence[str], words: _Words) -> tuple[str, ...]:
-    """Replace aliases with the names of their fields."""
-    short = [_ENDING.sub("", _plain(name)) for name in names]
+    """Replace aliases with the names of their fields.
+
+    An exact alias is preferred to one with an ending, as in `op_id`. An ending of the wrong sort, as in `client_ts` or
+    `start_id`, is the last choice.
+    """
+    free = {at: (name, _ENDING.sub("", name)) for at, name in enumerate(map(_plain, names))}
     fields = list(names)
     for field, known in words.items():
-        for word in known:
-            if word in short:
-                at = short.index(word)
-                fields[at] = field
-                short[at] = ""
-                break
+        matches = [
+            (name != stem and name.endswith(("id", "name")) == (field in _TIMES), known.index(stem), name != stem, at)
+            for at, (name, stem) in free.items()
+            if stem in known
+        ]
+        if matches:
+            *_, at = min(matches)
+            fields[at] = field
+            del free[at]
     return tuple(fields)
 
 
@@ -161,6 +170,7 @@ NAME = "csv"
 _Rows = Iterator[tuple[int, TextRecord]]
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
 _GROUPED = lazy_pattern(r"-?[1-9]\d{0,2}\.\d{3}", re.ASCII)  # the point may be a thousands separator
+_POINT_ZERO = lazy_pattern(r"-?\d+[.,]0", re.ASCII)
 
 _RULE = lazy_pattern(r"[:|,;\s]*+[-=][-=:+|,;\s]*+")  # the line that Markdown and SQL clients put below the header
 _COUNTER = lazy_pattern(r"(?<!\S)(?:term|h?lc|v[cv](?:\.\S+?)?)=(?:[\[{]|\d++(?!\S))")
@@ -222,15 +232,17 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     elif units and any(base.scale != UTC for base in trace.time_bases.values()):
         spelling = (units[0], Place(source.name, table.line))
         trace = replace(trace, spellings={**trace.spellings, (UNIT_OF_TIME, options.times.unit): spelling})
-    return (replace(trace, notes=(*guesses, *trace.notes, *notes.values())),)
+    return (replace(trace, notes=(*guesses, *trace.notes, *_unit_notes(timed, given), *notes.values())),)
 
 
 def _time_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
     """Return the name and the field of each column that supplies timestamps or their errors."""
     by_default = zip(table.names, table.fields, strict=True) if mapping.is_partial else ()
     columns = [(name, field) for name, field in by_default if field not in mapping.fields] + mapping.sources
-    fields = ("call", "return") if any(field == "call" for _, field in columns) else ("ts", "ts_err")
-    return [(name, field) for name, field in columns if field in fields]
+    if all(field != "ts" for _, field in columns):
+        columns = [(name, SYNONYMS.get(field, field)) for name, field in columns]
+    times = ("call", "return") if is_operation(mapping.fields.union(field for _, field in columns)) else ("ts",)
+    return [(name, field) for name, field in columns if field in (*times, "ts_err")]
 
 
 def _time_units(columns: Sequence[tuple[str, str]], given: str | None) -> list[str]:
@@ -240,9 +252,19 @@ def _time_units(columns: Sequence[tuple[str, str]], given: str | None) -> list[s
     """
     prefixes = {unit[1].lower() for name, _ in columns if (unit := _TIME_UNIT.search(name))}
     units = {f"{_PREFIXES.get(prefix, prefix)}s" for prefix in prefixes}
+    units |= {"".join(unit.groups("")).lower() for name, _ in columns if (unit := _LONG_UNIT.search(name))}
     if given and any(field == "ts_err" and _TIME_UNIT.search(name) for name, field in columns):
         units.add(given)
     return sorted(units)
+
+
+def _unit_notes(columns: Sequence[tuple[str, str]], given: str | None) -> Iterator[str]:
+    """Name a column of times whose remark is not understood, or which takes its unit from another."""
+    others = [(name, field) for name, field in columns if not _TIME_UNIT.search(name)]
+    if remarked := next((name for name, _ in others if _UNIT.search(name)), None):
+        yield f"The remark in `{remarked}` is not read, so all times are assumed to have one unit and zone."
+    elif not given and len(units := _time_units(columns, None)) == 1:
+        yield from (f"`{name}` is assumed to be in {units[0]}." for name, field in others if field != "ts")
 
 
 def _with_shown_units(rows: _Rows, column: str, units: list[str], notes: dict[str, str]) -> _Rows:
@@ -305,7 +327,7 @@ def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
 def _is_renamed(name: str, field: str) -> bool:
     """Return whether a column is read as a field by an alias, or without a remark in brackets that is not its unit."""
     has_remark = field != name and _UNIT.search(name) and not (field in ("ts", "ts_err") and _TIME_UNIT.search(name))
-    return field != _field(name) or ("." not in field and bool(has_remark))
+    return field not in (name, _field(name)) or ("." not in field and bool(has_remark))
 
 
 def _skip_title(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str]) -> None:
@@ -326,9 +348,9 @@ def _may_be_row(row: Table, table: Table, *, has_spec: bool) -> bool:
     cells = {field: cell for field, cell in zip(table.fields, row.names, strict=False) if cell}
     if "node" in cells and len(cells) > 1:
         pairs = " ".join(f"{field}={cell}" for field, cell in cells.items())
-        is_operation = "f" in cells and cells.get("call", "")[:1].isdigit()
+        has_call = "f" in cells and cells.get("call", "")[:1].isdigit()
         is_step = _COUNTER.search(pairs) or (has_spec and STEP_KEY.search(pairs))
-        if is_operation or is_step or resembles_event(pairs) or is_role(cells.get("role")):
+        if has_call or is_step or resembles_event(pairs) or is_role(cells.get("role")):
             return True
     return row.separator == table.separator and _fullness(row) == (True, len(table.names))
 
@@ -379,7 +401,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
             notes["truth"] = f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}."
         is_header = _is_header(cells, table, titles, own, node)
-        if is_header and [cell.lower() for cell in cells] == [name.lower() for name in table.names]:
+        if is_header and _repeats(cells, table.names):
             notes.setdefault("again", f"{Place(source.name, start)} repeats the header; the run is assumed to go on.")
             skipped.add(start)
             continue
@@ -406,6 +428,10 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
             _refuse_errors(dict(zip(columns, cells, strict=False)), Place(source.name, start))
         if table.separator != "," and "point" not in notes and (cell := next(filter(_GROUPED.fullmatch, cells), "")):
             notes["point"] = _read_as_fraction(cell, Place(source.name, start))
+        if "zero" not in notes and (".0" in written or ",0" in written):
+            values = (cell for field, cell in zip(table.fields, cells, strict=False) if field not in _TIMES)
+            if cell := next(filter(_POINT_ZERO.fullmatch, values), ""):
+                notes["zero"] = f"{Place(source.name, start)}: {cell} is read as {cell[:-2]}."
         if "unnamed" not in notes and (numbers := [str(at + 1) for at in unnamed if cells[at]]):
             notes["unnamed"] = f"Columns without a name are not read, such as column {numbers[0]}."
         yield start, TextRecord(row)
@@ -447,6 +473,15 @@ def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozen
     if any(word[:1].isdigit() or word in ("true", "false") for word in words):
         return False
     return True if len(words & own) > 1 and (not node or node in words) else None
+
+
+def _repeats(cells: Sequence[str], names: Sequence[str]) -> bool:
+    """Return whether a row repeats the header. Case matters in an entry's name, and where it tells columns apart."""
+    return len(cells) == len(names) and all(
+        cell == name
+        or (cell.lower() == name.lower() and cell not in names and cell.partition(".")[2] == name.partition(".")[2])
+        for cell, name in zip(cells, names, strict=True)
+    )
 
 
 def _read_as_fraction(cell: str, place: Place) -> str:

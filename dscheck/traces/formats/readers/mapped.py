@@ -349,19 +349,20 @@ class MappedReader:
                 continue
             self._first_without_node = self._first_without_node or entry.place
             self.skipped.add_unread(entry.place.line, skipped_text(entry.logged, entry.native))
-            if not self._needs_node(entry.native):
+            if not self._needs_node(entry):
                 self._reading.add_skipped(entry.native, entry.place)
                 self.skipped.add(entry.place.line)
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")
 
-    def _needs_node(self, native: Mapping[str, Any]) -> bool:
+    def _needs_node(self, entry: Entry) -> bool:
         """Return whether a record is an event. Logs mention terms in passing, but any cell may be a variable."""
+        _, logged, native = entry
         fields = native.keys() & EVENT_FIELDS
         if not self._is_table:
             return bool(fields - {"term"})
         has_values = self.skipped.has_spec and native.keys() - {"node", "ts", "timestamp"}
-        return bool(fields or has_values or "call" in native)
+        return bool(fields or has_values or "call" in native or resembles_event(uninterpreted_text(logged, (FILE,))))
 
     def _check_writer(self, entry: Entry) -> None:
         key = next((key for key in self._shared_keys if entry.logged.get(key) == entry.native["node"]), self._node_key)
