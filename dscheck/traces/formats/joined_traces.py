@@ -43,8 +43,8 @@ from dscheck.traces.formats.rotations import (
 )
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
-from dscheck.traces.formats.skipped_lines import REMEDY, SkippedLines, with_total_count
-from dscheck.traces.formats.spans import in_nanoseconds, trace_of_spans
+from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
+from dscheck.traces.formats.spans import AboutSpans, in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import (
     AS_UNIX_TIME,
@@ -55,17 +55,12 @@ from dscheck.traces.formats.time_bases import (
     mixed_scale_notes,
     wrapping_nodes,
 )
-from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import listed
 
 _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
 _ONCE = ("skew", "drift_ppm", "delay_min", "delay_max", "spec")
 _MAX_SETTINGS = 12  # in a note
-_OF_MAPPING = lazy_pattern(
-    r":\d+: (?:no record|the attribute|only one line|.* is incomplete\.) "
-    r"|, values such as |^No record matches | no effect "
-)
 _NOT_RECOGNIZED = (
     "{} was not read with the named mapping of the other files, so its elections may have been skipped. Pass --mapping "
     "with that name, or check the file separately."
@@ -142,18 +137,16 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     if all(trace.spans for trace in traces):  # messages connect spans of different files
         coarser = "jaeger" if len(formats) > 1 else None
         spans = [in_nanoseconds(span) if trace.format == coarser else span for trace in traces for span in trace.spans]
-        count = _combined_notes(traces)[-1:] if unread["skipped"] else ()
-        notes = tuple(dict.fromkeys(note for trace in traces for note in trace.notes))
-        of_lines = [note for note in notes if note.startswith(files) or _OF_MAPPING.search(note)]
+        of_files = [note for note in _combined_notes(traces) if not isinstance(note, AboutSpans)]
         traces.clear()
         unit: Literal["ns", "us"] = "us" if header.unit == "us" else "ns"
         made = trace_of_spans(spans, name, NO_OPTIONS, " and ".join(formats), chosen, unit)
         header = replace(header, nodes=made.header.nodes)
-        # Another file may settle a doubt about a span, or raise one. Those about lines remain.
-        unread["unparsed"] = (*made.unparsed, *(doubt for doubt in unread["unparsed"] if doubt.endswith(REMEDY)))
+        unread["unparsed"] = (*made.unparsed, *(one for one in unread["unparsed"] if not isinstance(one, AboutSpans)))
+        unread["unit_doubt"] = ""  # The format of spans defines their unit.
         kept = tuple(spans) if rotated else ()
         return doubts.attach_to(
-            replace(made, header=header, notes=(why, *made.notes, *of_lines, *count), files=files, spans=kept, **unread)
+            replace(made, header=header, notes=(why, *made.notes, *of_files), files=files, spans=kept, **unread)
         )
     notes = (why, *spellings.notes, *differences, *_combined_notes(traces))
     unread["time_bases"], assumed = joined_time_bases(traces)

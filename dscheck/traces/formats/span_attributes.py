@@ -20,6 +20,7 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
 
+_TRUTHS = {"true": True, "false": False}
 _FLAG = r"(?:.*\.)?(?:has|is|no|uses?|needs)(?:-lock|Lock)\Z"  # Its value is yes or no, rather than a name.
 _NOT_HELD = r".*(?:ForLock|[-_]for[-_]lock|[Oo]ptimistic(?:Lock|[-_]lock))\Z"  # a time of waiting, or a version
 _FILE_OR_KEY = (  # of a package manager or a keyboard
@@ -59,7 +60,7 @@ def may_record_state(key: str) -> bool:
 
 def attribute_value(field: str, key: str, value: Any) -> Any:
     """Return the value of a field, or None if the attribute evidently means something else."""
-    truth = {"true": True, "false": False}.get(str(value).lower())
+    truth = _TRUTHS.get(str(value).lower())
     if isinstance(value, float) and value.is_integer():
         value = int(value)
     if not isinstance(value, str | int):
@@ -131,8 +132,8 @@ def unread_part(span: Span, *, has_state: bool, has_unix_times: bool) -> str:
         if not is_decided and len(set(map(may_lead, roles.values()))) > 1:
             return f"{subject} has both a leader's role and another one. Pass a mapping with `role = NAME`."
         keys = [key for _, field, key in sorted(filter(None, map(meaning_of, attributes))) if field == "lock"]
-        names = {_LOCK_SUFFIX.sub("", key): attributes[key] for key in reversed(keys)}
-        locks = [name for name in names.values() if name is not None and str(name).lower() not in ("true", "false")]
+        keys = [key for key in keys if attributes[key] is not None and str(attributes[key]).lower() not in _TRUTHS]
+        locks = list({_LOCK_SUFFIX.sub("", key): attributes[key] for key in reversed(keys)}.values())
         chosen = attributes.get("lock") if "lock" in span.mapped_fields else None
         is_named = isinstance(chosen, str) and chosen in locks
         if not is_named and (len(set(map(str, locks))) > 1 or any(isinstance(name, dict | list) for name in locks)):

@@ -28,8 +28,8 @@ _GENERAL_VERBS = frozenset({"acquire", "change", "changed", "promote"})  # These
 _NAMES_OF_WORK = frozenset({"under", "holding", "inside"})  # These put other work within the lock.
 _QUALIFIER = lazy_pattern(r".*[./:#]")  # as in `etcd.Campaign`
 _OF_ELECTIONS = lazy_pattern(r"lead|role|state|term|lease|lock")
-_ERROR_CODES = (2, "STATUS_CODE_ERROR", "ERROR")
-_OK_CODES = (1, "STATUS_CODE_OK", "OK")
+_ERROR_CODES = (2, "2", "STATUS_CODE_ERROR", "ERROR")
+_OK_CODES = (1, "1", "STATUS_CODE_OK", "OK")
 
 Moment = tuple[int, str | int]  # the position of a span, and `start`, `end` or the position of one of its events
 
@@ -213,5 +213,6 @@ def is_acquire(record: Mention, *, is_released: bool) -> bool:
 
 def has_failed(span: Span) -> bool:
     """Whether a span has the error status or, unless its status is OK, the tag that Jaeger uses for it."""
-    code = span.status.get("code") if isinstance(span.status, dict) else span.attributes.get("otel.status_code")
+    status = span.status or span.attributes.get("otel.status_code")
+    code = status.get("code") if isinstance(status, dict) else status
     return code in _ERROR_CODES or (code not in _OK_CODES and span.attributes.get("error") in (True, "true"))

@@ -31,7 +31,7 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.span_attributes import STATE_FIELDS
+from dscheck.traces.formats.span_attributes import STATE_FIELDS, end_of
 from dscheck.traces.formats.span_names import Moment, has_failed
 from dscheck.traces.formats.span_record import Span
 from dscheck.traces.formats.span_states import UNIX_TIME, SpanStates
@@ -50,6 +50,12 @@ _STARTS = ("startTimeUnixNano", "start_time_unix_nano", "startTime", "start_time
 _ENDS = ("endTimeUnixNano", "end_time_unix_nano")
 _PARTS = frozenset({"attributes", "events", "tags", "logs"})  # of a span, which are read
 DROPPED_LINK = "dropped"  # stands for the links that the SDK dropped, and is the key of no span
+
+
+class AboutSpans(str):
+    """A note or doubt that follows from the spans alone. Another file may settle it, so a merge derives it anew."""
+
+    __slots__ = ()
 
 
 def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
@@ -318,12 +324,9 @@ def trace_of_spans(
         notes = (*notes, "The total order of spans is assumed to be that of the timestamps, not of the lines.")
     if is_reordered:
         notes = (*notes, "It is assumed that a node's acquires and releases of one timestamp alternate.")
-    if tie := _first_tie(ordered):
-        order = "ends precede starts, and otherwise follow the file"
+    if tie := _first_tie(ordered, has_steps=not options.unread):
+        order = "ends precede starts, parents enclose their children, and the file orders the rest"
         notes = (*notes, f"Where spans of a node share a timestamp, as at {tie}, it is assumed that {order}.")
-    if maps_attributes(mapping):
-        notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))
-        notes = (*notes, *(f"{note}, first at {place}." for note, place in competing.items()))
     if repeated:
         was = (
             "1 span was delivered twice and counts"
@@ -345,6 +348,9 @@ def trace_of_spans(
         notes = (*notes, _assumed(unsure, "replied, although the client failed or is not the parent"))
     if unstarted := [span for span in spans if not span.start and not 0 < (span.end or 0) <= UNIX_TIME]:
         notes = (*notes, _assumed(unstarted, "began in 1970, since no start time is recorded"))
+    if disordered := list(filter(_is_disordered, spans)):
+        claim = "ran in the order of the timestamps, despite an end before the start or an event outside the span"
+        notes = (*notes, _assumed(disordered, claim))
     if not states.fields and (truncated := [span for span in spans if span.is_truncated]):
         notes = (*notes, _assumed(truncated, "lost no step among the events or attributes that the SDK dropped"))
     if twice := [span for span in spans if span.repeated]:
@@ -354,13 +360,22 @@ def trace_of_spans(
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"
         notes = (*notes, f"{spans_last} longer than the client waited for {them}, the first at {late[0].place}.")
-    doubts = (*states.doubts, *_shared_id(spans, messages))
+    notes = tuple(map(AboutSpans, notes))
+    if maps_attributes(mapping):
+        notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))
+        notes = (*notes, *(f"{note}, first at {place}." for note, place in competing.items()))
+    doubts = tuple(map(AboutSpans, (*states.doubts, *_shared_id(spans, messages))))
     return invalid.attach_to(Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=doubts))
 
 
 def _assumed(spans: list[Span], claim: str) -> str:
     first = f"{shortened(spans[0].name)} at {spans[0].place}"
     return f"It is assumed that {counted(len(spans), 'span')}, the first {first}, {claim}."
+
+
+def _is_disordered(span: Span) -> bool:
+    end = end_of(span)
+    return end < span.start or any(time is not None and not span.start <= time <= end for time, _, _ in span.events)
 
 
 def in_nanoseconds(span: Span) -> Span:
@@ -484,6 +499,7 @@ def _span_events(
     At equal timestamps, ends precede starts, and a parent starts before and ends after its children.
     """
     depths = _depths(spans)
+    last_copies = {(span.key, span.kind, span.node): span for span in spans}  # Only these send and receive.
     for position, span in enumerate(spans):
         depth = depths.get(span.key, 0)
         end = span.start if span.end is None else span.end
@@ -491,13 +507,14 @@ def _span_events(
         ends = (end, 0 if span.start < end else 2, -depth)
         known = {"span": span.span_id, "trace": span.trace_id, **({"parent": span.parent} if span.parent else {})}
         record: dict[str, Any] = {"node": span.node, "action": span.name, **known}
+        own = messages if last_copies[span.key, span.kind, span.node] is span else {}
         for phase, time, when in (("start", span.start, begins), ("end", span.end, ends)):
             if time is None:
                 continue
             about = {"attributes": span.attributes} if phase == "start" and span.attributes else {}
             status = {"status": span.status} if phase == "end" and span.status else {}
             moment = {**record, "phase": phase, "ts": time, **about, **status}
-            endpoints = messages.get((span.key, phase), [("internal", None, None)])
+            endpoints = own.get((span.key, phase), [("internal", None, None)])
             batch = {"op": f"{span.key}/{phase}"} if len(endpoints) > 1 else {}
             state = states.get((position, phase), {})
             for kind, message, peer in endpoints:
@@ -511,11 +528,16 @@ def _span_events(
             yield when, {"node": span.node, "action": name, "ts": time, "phase": "event", **known, **more}, span.place
 
 
-def _first_tie(ordered: Iterable[tuple[object, dict[str, Any], Place]]) -> Place | None:
-    """Return where two spans of a node have a message, a lock or a role at one time, so that no clock orders them."""
+def _first_tie(ordered: Iterable[tuple[object, dict[str, Any], Place]], *, has_steps: bool) -> Place | None:
+    """Return where two spans of a node have a message, a lock or a role at one time, so that no clock orders them.
+
+    Args:
+        has_steps: any event may be a step of a spec, so every tie counts.
+    """
     last: dict[str, tuple[int, Place]] = {}
     for _, moment, place in ordered:
-        if moment["ts"] is not None and (moment.get("msg") or not moment.keys().isdisjoint(("hold", "role", "term"))):
+        is_checked = has_steps or moment.get("msg") or not moment.keys().isdisjoint(("hold", "role", "term"))
+        if moment["ts"] is not None and is_checked:
             time, other = last.get(moment["node"], (None, place))
             if time == moment["ts"] and other is not place:  # Spans may share a line, but each has its own `Place`.
                 return place

@@ -250,3 +250,51 @@ def test_span_with_the_id_of_a_client_is_no_proof_of_a_reply(verify, own, outcom
 def test_two_servers_share_the_id_of_their_client(verify):
     servers = "".join(span(node, "do", 12, 38, {}, spanId="08", kind=2) for node in "bc")
     assert "several servers" in said(verify(ASK + servers))
+
+
+def test_merging_keeps_the_doubts_about_a_file(verify, tmp_path):
+    (mapping := tmp_path / "spans.map").write_text("keep = name\n")
+    assert verify(FIRST, HOLDS, merge=True, mapping=mapping).outcome == "unknown"
+
+
+@pytest.mark.parametrize(("start", "outcome"), [(1, "accepted"), (5000, "rejected")])
+def test_each_format_of_spans_has_its_unit(verify, start, outcome):
+    assert verify(jaeger(section("c", 2, "jobs")), hold(start, start + 4), merge=True, skew=0).outcome == outcome
+
+
+AROUND = ACQUIRE + RELEASE + OTHER
+LAST_READINGS = {
+    "status as a name": (AROUND + acquire(10, 11, status="ERROR"), "accepted"),
+    "code as a string": (AROUND + acquire(10, 11, status={"code": "2"}), "accepted"),
+    "OK as a string": (AROUND + acquire(10, 11, values=JOBS | {"error": True}, status={"code": "1"}), "rejected"),
+    "flag and two locks": (
+        FIRST + HOLDS + hold(22, 25, values={"lock": True, "lock.name": "k", "z.mutex": "jobs"}),
+        "unknown",
+    ),
+    "two copies of a client": (CALL + span("a", "ask", 1, 9, {"x": "y"}, spanId="08", kind=3), "unknown"),
+    "two copies of a server": (CALL + span("b", "do", 2, 7, {}, spanId="09", parentSpanId="08", kind=2), "unknown"),
+}
+
+
+@pytest.mark.parametrize(("text", "outcome"), LAST_READINGS.values(), ids=LAST_READINGS)
+def test_statuses_flags_and_copies(verify, text, outcome):
+    assert verify(text, skew=0).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("end", "times", "is_noted"),
+    [(5, (), True), (20, (9,), True), (20, (21,), True), (20, (10, 20), False), (0, (30,), False)],
+)
+def test_times_that_contradict_their_span_are_noted(verify, end, times, is_noted):
+    text = CALL + span("c", "work", 10, end, {}, [(time, "step") for time in times])
+    assert ("an end before the start" in said(verify(text, skew=0))) == is_noted
+
+
+def test_tied_steps_of_a_spec_are_noted(verify, tmp_path):
+    (spec := tmp_path / "steps.dsc").write_text(
+        "protocol Steps\nprocess Node[2]:\n    var on: bool = false\n    action begin:\n        on = true\n"
+        "    action write when on:\n        on = true\nfinal: true\n"
+    )
+    text = span("a", "begin", 1, 9, {}) + span("a", "write", 1, 4, {})
+    assert "share a timestamp" in said(verify(text, spec=spec))
+    assert "share a timestamp" not in said(verify(CALL + text.replace('"a"', '"c"')))
