@@ -14,7 +14,7 @@ from typing import Any
 
 from dscheck.record import mutable
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import Place
+from dscheck.traces.events.event import REPORTED_LEADER, Place
 from dscheck.traces.formats.clock_parsing import clock_in_text
 from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.json_text import DECODER
@@ -31,10 +31,13 @@ from dscheck.traces.formats.timestamps import (
 
 ABSENT: Any = object()
 NULL: Any = object()  # what a path finds where the record has null
+NAME_FIELDS = frozenset({"node", "peer", "msg", "op", "lock", "f", "action", "role"})
+_NAMES_OR_NUMBERS = ("group", f"other.{REPORTED_LEADER}")  # These read `1.0` as 1.
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
 _HEXADECIMAL = re.compile(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
-_JSON_OBJECT = re.compile(r'[\s\[]*\{\s*"')
+_OBJECT = re.compile(r"""[\s\["]*\{\s*(?:\\?["']|-?\d+: )""")  # of JSON or Python
+_LIST = re.compile(r"""\s*\[\s*(?:["'\[{]|-?\d+,)""")
 _ENCODED = re.compile(r'\s*"?[\[{]')
 _SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
 _PLUS = re.compile(r'"(?:[^"\\]|\\.)*"|( \+ )')
@@ -86,7 +89,7 @@ class MappingLine:
         first_drop: the location of the first.
         drops_null: for a rule, it has found a null, which it treats as absent.
         retyped: for a rule, the first string that became a number, a Boolean or null although that may change it.
-        invalid_json: for a rule, a string that its path enters, and that only begins like a JSON object.
+        invalid_json: for a rule, a string that its path enters, and that only begins like JSON or a Python dict.
         times: for a rule, the zone and the year that `date` adds where it returns a number.
         incomplete_date: the first date that they leave open.
         nodes: for a rule, `header.nodes`, by which `own` finds an entry of a list.
@@ -242,7 +245,7 @@ def _date(line: MappingLine, value: Any, _: str) -> int:
 
 
 def _own(line: MappingLine, vector: Any, node: str) -> Any:
-    entries = (clock_in_text(vector) or _decoded(vector)) if isinstance(vector, str) else vector
+    entries = (isinstance(vector, str) and clock_in_text(vector)) or entered(vector)
     if isinstance(entries, list) and len(entries) == len(line.nodes):
         entries = dict(zip(line.nodes, entries, strict=True))
     line.lacks_node |= not node
@@ -250,14 +253,33 @@ def _own(line: MappingLine, vector: Any, node: str) -> Any:
 
 
 def _decoded(text: str) -> Any:
-    """Return the collection that a string holds as JSON, which may be quoted, or as a Python dict; else a string."""
+    """Return the collection that a string holds as JSON, which may be quoted, or as Python; else a string."""
     if not _ENCODED.match(text):
         return text
     value = constant(text)
     if value is not text:
         return constant(value) if isinstance(value, str) else value
-    members = nested_object(text) if text.startswith("{'") else None
-    return dict(members) if isinstance(members, LogRecord) and not members.conflicts else text
+    members = nested_object(f"{{'': {text}\n}}") if _OBJECT.match(text) or _LIST.match(text) else None
+    return members[""] if isinstance(members, LogRecord) and len(members) == 1 and not members.conflicts else text
+
+
+def entered(value: Any) -> Any:
+    """Return a value as the object or list in which a path continues, if it is or holds one."""
+    value = _decoded(value) if isinstance(value, str) else value
+    match value:  # Python's tuples and its dicts with other keys than strings have tags.
+        case {"#tup": list(elements)}:
+            return elements
+        case {"#map": list(pairs)} if all(isinstance(pair, list) and len(pair) == 2 for pair in pairs):
+            return {as_text(key): element for key, element in pairs}
+    return value
+
+
+def _may_have_key(text: str, name: str) -> bool:
+    """Return whether a string that could not be decoded begins like a collection, and may have this key or index."""
+    if name.isdecimal() and _LIST.match(text):
+        return True
+    key = re.escape(name)
+    return bool(_OBJECT.match(text) and re.search(rf"""["'.]{key}\\?["'.]|[{{ ]{key}: """, text))
 
 
 def _member(of: Mapping[str, Any], key: str) -> Any:
@@ -289,9 +311,9 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
     def look_up(of: Mapping[str, Any], _: str) -> Any:
         found: Any = of
         for name in names:
-            if found.__class__ is str:
-                found = _decoded(found)
-                if found.__class__ is str and _JSON_OBJECT.match(found) and f'"{name}"' in found:
+            if not isinstance(found, dict) or name not in found:
+                found = entered(found)
+                if found.__class__ is str and _may_have_key(found, name):
                     line.invalid_json = line.invalid_json or found
             if isinstance(found, dict) and name in found:
                 found = found[name]
@@ -314,7 +336,7 @@ def _at_dotted_keys(of: Any, names: list[str]) -> Any:
     """Return the value at a path, several of whose names may form one key, or ABSENT."""
     if not names:
         return of
-    of = _decoded(of) if isinstance(of, str) else of
+    of = entered(of)
     of = {str(at): element for at, element in enumerate(of)} if isinstance(of, list) else of
     for at in range(1, len(names) + 1) if isinstance(of, Mapping) else ():
         if (key := ".".join(names[:at])) in of and (found := _at_dotted_keys(of[key], names[at:])) is not ABSENT:
@@ -333,17 +355,19 @@ def _format_string(written: str) -> str:
     return _GROUP.sub(r"{\1\2}", written.replace("{", "{{").replace("}", "}}"))
 
 
-def _written_value(text: str, *, is_name: bool) -> Any:
+def _written_value(text: str, name: str) -> Any:
     """Read the value of a translation as JSON if possible. A name such as `1.10` keeps its text."""
     value = constant(text)
-    return text if is_name and isinstance(value, int | float) else value
+    if name in _NAMES_OR_NUMBERS:
+        return text if isinstance(value, float) and not text.endswith(".0") else value
+    return text if name in NAME_FIELDS and isinstance(value, int | float) else value
 
 
-def _substituted(found: re.Match[str], written: str, *, is_name: bool) -> Any:
+def _substituted(found: re.Match[str], written: str, name: str) -> Any:
     """Compute the value of a translation from the groups of a match. `hex(…)` reads a hexadecimal number."""
     text = expanded(found, written)
     number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
-    return _written_value(text if number is None else str(int(number[1], 16)), is_name=is_name)
+    return _written_value(text if number is None else str(int(number[1], 16)), name)
 
 
 def split_at_arrow(text: str) -> tuple[str, ...]:
@@ -369,15 +393,15 @@ def pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, bo
     return compiled, written, regular
 
 
-def translation(text: str, place: Place, *, is_name: bool = False) -> Callable[[str, Any], Any]:
-    """Parse a line of the form `PATTERN -> VALUE`. `is_name` says that the field holds only strings."""
+def translation(text: str, place: Place, name: str = "") -> Callable[[str, Any], Any]:
+    """Parse a line of the form `PATTERN -> VALUE`, in a rule for the field `name`."""
     compiled, written, regular = pattern_and_value(text, place)
-    value = _written_value(written, is_name=is_name)
+    value = _written_value(written, name)
 
     def translated(of: str, original: Any) -> Any:
         found = compiled.search(of) if regular else compiled.fullmatch(of)
         if found is None:
             return ABSENT
-        return original if written == "=" else _substituted(found, written, is_name=is_name) if regular else value
+        return original if written == "=" else _substituted(found, written, name) if regular else value
 
     return translated

@@ -207,7 +207,8 @@ class FieldMapping:
                 if rule.name == "node":
                     node = str(value)
         for name, rule, value in drops:
-            is_skipped = rule.lines[0].path == TEXT and EVENT_FIELDS.isdisjoint(native)  # and quoted as unread text
+            # A skipped line is quoted as unread text, but a sign of life is not skipped.
+            is_skipped = rule.lines[0].path == TEXT and EVENT_FIELDS.isdisjoint(native) and not self.allows_crashes
             if given.get(name, 0) <= rule.line and not rule.drops_on_purpose and not is_skipped:
                 rule.lines[0].drop(value, place)
         return native

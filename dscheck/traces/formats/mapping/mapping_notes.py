@@ -51,7 +51,7 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
     values = values if mapping.is_partial and "value" not in mapping.fields else values[1:]
     of_spec = ("vars.", "vars_before.", "args.", "other.")
     parts = [rule for rule in mapping.rules if rule.name.startswith(of_spec) and rule.name not in _NEVER_NULL]
-    if lines := ", ".join(str(rule.line) for rule in (*parts, *values) if rule.lines[0].drops_null):
+    if lines := ", ".join(str(rule.line) for rule in (*parts, *values) if rule.has_lost_null):
         notes = (*notes, f"In these lines of {mapping.file}, null is assumed to mean no value, not `none`: {lines}.")
     for name, keys in (("term", ("term",)), ("group", GROUP_NAMES)):
         key = next((key for key in keys if key in names), None)

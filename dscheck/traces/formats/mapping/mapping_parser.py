@@ -25,7 +25,7 @@ from dscheck.traces.formats.mapping.expressions import (
 )
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.named_mappings import mapping_names, named_mapping_text
-from dscheck.traces.formats.mapping.rules import NAME_FIELDS, OBJECT_FIELDS, Rule
+from dscheck.traces.formats.mapping.rules import OBJECT_FIELDS, Rule
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import (
@@ -93,7 +93,7 @@ def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEF
         if line[0].isspace():
             if not rules:
                 raise TraceError(place, "this translation does not follow a rule", "a rule must not be indented")
-            table = (*rules[-1].table, translation(line.strip(), place, is_name=rules[-1].name in NAME_FIELDS))
+            table = (*rules[-1].table, translation(line.strip(), place, rules[-1].name))
             rules[-1] = replace(rules[-1], table=table, lines=(*rules[-1].lines, MappingLine(number, line.strip())))
             continue
         match = _LINE.fullmatch(line)

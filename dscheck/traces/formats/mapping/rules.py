@@ -10,6 +10,7 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.mapping.expressions import (
     ABSENT,
+    NAME_FIELDS,
     NULL,
     Dropped,
     Joined,
@@ -24,7 +25,6 @@ from dscheck.traces.formats.mapping.expressions import (
 from dscheck.traces.formats.timestamps import Seconds
 
 OBJECT_FIELDS = ("vars", "vars_before", "args", "vc", "vv", "other")
-NAME_FIELDS = frozenset({"node", "peer", "msg", "op", "lock", "f", "action", "role"})
 _COMPARED_FIELDS = ("key", "value", "result")  # Their type depends on the log alone.
 _FREE_ENTRIES = ("vars.", "vars_before.", "args.", "other.", "init.")
 _STATE_FIELDS = ("node", "role", "term", "hold")
@@ -81,6 +81,11 @@ class Rule:
     def drops_on_purpose(self) -> bool:
         """Whether its last translation is `* -> null`."""
         return bool(self.table) and sides_of(self.lines[-1]) == ("*", "null")
+
+    @property
+    def has_lost_null(self) -> bool:
+        """Whether a record had null, or was translated to it by another line than a final `* -> null`."""
+        return self.lines[0].drops_null or any(line.fits and sides_of(line)[1] == "null" for line in self.lines[1:-1])
 
     @cached_property
     def holds_any_value(self) -> bool:

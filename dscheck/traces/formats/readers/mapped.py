@@ -43,7 +43,13 @@ from dscheck.traces.formats.service_logs.log_fields import (
     unread_kind,
 )
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
-from dscheck.traces.formats.service_logs.mixed_layouts import with_one_scale, with_own_times, with_whole_dates
+from dscheck.traces.formats.service_logs.mixed_layouts import (
+    HELD_BACK,
+    with_held_back_lines,
+    with_one_scale,
+    with_own_times,
+    with_whole_dates,
+)
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
 from dscheck.traces.formats.service_logs.node_writers import NodeWriters
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events, whole_id
@@ -100,7 +106,8 @@ class MappedReader:
         self._spellings = Spellings((*self.mapping.sources, *columns))
         # If all fields are known and none is a result, one holds the arguments of writes and the results of reads.
         named = {*groups, *(field for _, field in columns)} if self.mapping.is_partial else self.mapping.fields
-        has_result = "result" in named or any(rule.gives_result for rule in self.mapping.rules)
+        rules = self.mapping.rules
+        has_result = "result" in named or any(rule.gives_result and rule.kind in (None, "ok") for rule in rules)
         self._value_is_result = bool(named) and not has_result
         has_spec = self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
         self._ambiguities = Ambiguities(self.mapping, self._spellings, has_spec=has_spec)
@@ -143,6 +150,8 @@ class MappedReader:
             if "term" not in self.mapping.fields:  # Leaders are compared by their times.
                 entries = with_own_times(entries, self._notes)
                 entries = with_whole_dates(entries, options.times, self._notes)
+            if HELD_BACK in self.mapping.detect:
+                entries = with_held_back_lines(entries, options.times)
             entries = with_one_scale(entries, options.times, self._notes)
         events = self._events(entries)
         if not events:
@@ -322,7 +331,8 @@ class MappedReader:
         is_mapped_json = "node" in self.mapping.fields and not isinstance(logged, TextRecord)
         is_observation = self.skipped.has_spec and native.get("other", {}).get("observes") in (True, "true", "quiet")
         is_report = "node" in self.mapping.fields and native.get("other", {}).get(REPORTED_LEADER) is not None
-        is_sign_of_life = self.mapping.allows_crashes and not is_partial and "node" in native and "ts" in native
+        has_node = "node" in native or bool(self.mapping.carry)
+        is_sign_of_life = self.mapping.allows_crashes and not is_partial and has_node and "ts" in native
         is_checked = is_observation or is_report or is_sign_of_life
         if is_event or is_mapped_json or is_checked or ("node" in native and not text):
             return True

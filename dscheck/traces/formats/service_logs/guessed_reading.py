@@ -9,7 +9,8 @@ from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place, 
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.header_fields import constant, header_value
+from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.mapping.expressions import entered
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.service_logs.assumed_readings import (
@@ -158,7 +159,7 @@ class GuessedReading:
             if (path := f"{prefix}{key}") in self._read_paths:
                 continue
             if path in self._entered_paths:
-                inner = constant(value) if isinstance(value, str) else value
+                inner = entered(value)
                 if isinstance(inner, dict | list):
                     parts = inner.items() if isinstance(inner, dict) else enumerate(inner)
                     yield from self._unread_members(parts, f"{path}.")

@@ -18,6 +18,8 @@ from dscheck.traces.formats.service_logs.system_logs import LINE
 from dscheck.traces.formats.timestamps import SECOND, TimeDefaults, Timestamp, parse_date, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 
+HELD_BACK = "Lock owner: "
+_OVERTAKING = "cleared rewind state after becoming the leader"
 _KLOG = lazy_pattern(r"[IWEF](\d{4})?(\d\d)(\d\d) (\d\d:[\d:.,]+)(Z?)")
 _OFFSET = lazy_pattern(r"(?<=\d) ?[+-]\d\d:?\d\d\Z")
 _FRACTION = lazy_pattern(r"\d[.,]\d")
@@ -58,6 +60,26 @@ def with_whole_dates(entries: Iterator[Entry], given: TimeDefaults, notes: list[
             rest = line.partition(text)[2][:_MAX_SUFFIX].partition("\t")[0].partition('"')[0]
             if rest and not LEVEL.match(rest.lstrip()):
                 entry.native["ts"] = max(text, leading_time(f"{text}{rest} .") or "", key=len)
+        yield entry
+
+
+def with_held_back_lines(entries: Iterator[Entry], given: TimeDefaults) -> Iterator[Entry]:
+    """Give a line that Patroni has held back the time of the line that overtook it.
+
+    Its logger delays `HELD_BACK` until the next line of the same thread. The promoting thread may write in the
+    meantime, which would look like a step of the clock.
+    """
+    overtaking: dict[str, str] = {}  # by node
+    for entry in entries:
+        node, text = str(entry.native["node"]), str(entry.native.get("ts", ""))
+        line = str(entry.logged.get(LINE, ""))
+        if (previous := overtaking.pop(node, "")) and HELD_BACK in line and "role" not in entry.native:
+            with suppress(ValueError):  # An invalid date is reported when it is parsed.
+                before, own = _parsed(previous, given), _parsed(text, given)
+                if before and own and before.scale == own.scale and own.time < before.time:
+                    entry.native["ts"] = previous
+        elif _OVERTAKING in line:
+            overtaking[node] = text
         yield entry
 
 
