@@ -8,7 +8,6 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from operator import attrgetter
 from typing import Any
 
 from dscheck.limits import LimitReached
@@ -48,6 +47,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
+from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
 from dscheck.wording import counted
 
@@ -60,7 +60,6 @@ _DOUBTS = (UNRECORDED, _CLOCKS, _AMBIGUOUS)  # the kinds of fault that make the 
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # It takes one check per suspect, and changes only the explanation.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
 _CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", *VERSION_FIELDS)
-_payload = attrgetter("key", "version", "dot", "context", "siblings")
 _NOTHING_RECORDED = "the trace records neither logical clocks nor messages"
 
 
@@ -318,6 +317,10 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
         fault = checked(before(by_lines)).fault
         fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_LINES_ARE_ORDERED}")
     return result._replace(fault=fault)
+
+
+def _payload(send: Event) -> tuple[object, ...]:
+    return frozen(send.key), send.version, send.dot, send.context, send.siblings
 
 
 def _before(

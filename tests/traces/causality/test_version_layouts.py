@@ -200,6 +200,11 @@ NAMED = {
         put("p", ("p", 2)),
     ],
     "is assumed to be skipped": [put("c", vv={"c": 1}), {"node": "p", "vv": {"c": 2}}, put("c", vv={"c": 3})],
+    "first at records:8, has copies with different versions": [
+        *(put("a", A1, key=key) for key in (1, True)),
+        *(SEND | {"dot": A1, "key": key} for key in (1, True)),
+        DELIVERY,
+    ],
     'assumed to write no version: ""': [{"node": "a", "f": "", "dot": A1}],
     "assumed to write no version: incr": [stores(A1) | {"f": "incr"}],
     "assumed to write no version: push": [SEND | {"f": "push", "dot": A1}],
