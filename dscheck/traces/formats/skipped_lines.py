@@ -64,6 +64,7 @@ REMEDY = (
     "Correct the log or the mapping, or pass --skip-unmatched (in a mapping file, `unmatched = skip`) to ignore this."
 )
 _INCOMPLETE = "The last line is incomplete"
+_MEMBERS = "Unread members of the export are assumed to hide no violation"
 _MAX_ENDING = 40  # characters
 _MAX_OVERLAP = 1000  # characters of a part of a line that are searched together with the next part
 _PAIRS_AFTER_OBJECT = lazy_pattern(r'\{".* (?:role|hold|kind|action)=\w')  # a line in another layout was appended
@@ -178,6 +179,7 @@ class SkippedLines:
         self.has_spec = False
         self.translated: Callable[[str], str] = str
         self.unread_text = UnreadText()
+        self._members = UnreadText()
 
     def add(self, line: int) -> None:
         """Count a line that is not an event."""
@@ -188,6 +190,10 @@ class SkippedLines:
         """Account for a line, or a part of one, that was not interpreted."""
         if text:
             self.unread_text.add(self._file, line, text)
+
+    def add_members(self, line: int, text: str) -> None:
+        """Account for members of an export that are neither read nor metadata of its format."""
+        self._members.add(self._file, line, text)
 
     def add_text(self, line: int, text: str) -> None:
         """Count a line of unstructured text."""
@@ -274,7 +280,7 @@ class SkippedLines:
         unparsed = list(trace.unparsed)
         if self._count:
             notes.append(_count_note(self._count, str(Place(self._file, self._first_line))))
-        notes += filter(None, (self._truncation_note, self._exception_note))
+        notes += filter(None, (self._truncation_note, self._exception_note, self._members.sentence(_MEMBERS)))
         if self.has_colours and _COLOURS not in notes and marks_of(trace.events, "function").any():
             notes.append(_COLOURS)
         if self._partial_match:

@@ -105,7 +105,7 @@ def test_unread_events_prevent_acceptance(text):
 
 def test_the_additions_to_a_forwarded_line_are_quoted():
     trace = one(wrapped(stream="stdout", node="b", kubernetes={"labels": {"role": "master"}}))
-    assert "node=b" in trace.unread_text.sentence()
+    assert "node=b" in " ".join(trace.notes)
     assert not trace.unparsed
 
 
@@ -279,9 +279,9 @@ def test_quotes_around_some_numbers_are_noted(first, second, is_noted):
     assert ("Quotes" in " ".join(one(f"node\tvalue\na\t{first}\nb\t{second}\n").notes)) == is_noted
 
 
-def test_a_custom_role_accounts_for_a_further_line():
+def test_a_custom_role_does_not_account_for_a_further_line():
     journal = lines([entry("A", 1, 0, MESSAGE="x\nbecame leader", ROLE="leader", TERM="2")])
-    assert not one(journal, unread=frozenset({"other"})).unparsed
+    assert one(journal, unread=frozenset({"other"})).unparsed
 
 
 WITH_SPEC = {"unread": frozenset()}
@@ -299,7 +299,7 @@ WITHOUT_SPEC = {"unread": frozenset({"other"})}
             ),
             "two entries",
         ),
-        (lines([{"events": [event(1)], "message": "node=b role=leader term=1"}]), "outside its list"),
+        (lines([{"events": [event(1)], "message": "node=b role=leader term=1"}]), "outside its messages"),
         (lines([event(1, hold=False, message='{"log":"x","stream":"stdout","lock":"L","hold":true}')]), "two values"),
         (lines([entry("A", 1, 0, MESSAGE='{"log":"x","stream":"stdout","role":"a"}', ROLE="leader")]), "two values"),
         ("node,role,term\na,leader,2\n,,3\n", "no node"),

@@ -18,6 +18,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, object_or_none, repeated_keys
 from dscheck.traces.formats.mapping.expressions import ABSENT
+from dscheck.traces.formats.service_logs.custom_fields import pass_over
 from dscheck.traces.formats.service_logs.log_envelopes import (
     ASSUMPTIONS,
     CHANNEL,
@@ -28,6 +29,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     message_lines,
     named_node,
 )
+from dscheck.traces.formats.service_logs.log_fields import uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, additions_to, fields_beside_line
 from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, may_hold_event, resembles_event
 from dscheck.traces.formats.sources import Source
@@ -55,9 +57,19 @@ _SORTED = "The messages are sorted by time, assuming that no clock was set back,
 _UNTYPED = 'The strings beside `log` are read like text, so "1" is assumed to equal 1.'
 _UNORDERED = "has an event whose order within its millisecond the export does not show"
 # What Fluent Bit adds about the container and the parts of a line.
-_METADATA = lazy_pattern(r"kubernetes|docker|_p|logtag|(?:container|ecs|ec2|partial)_\w+")
+_OF_WRAPPER = re.compile(
+    r"(?:kubernetes|docker)\..*|_p|logtag|container_(?:id|name)|ecs_(?:cluster|task_arn|task_definition)"
+    r"|ec2_instance_id|partial_(?:message|id|ordinal|last)"
+)
+_OF_EVENT = re.compile(r"@?ingestionTime|eventId|@ptr|@log")
+_OF_CELL = re.compile(r"field|value(?:\..*)?")
+_OF_RESPONSE = re.compile(
+    r"[nN]ext(?:Forward|Backward)?Token|log(?:Group|Stream)|owner|messageType|policyLevel|subscriptionFilters|status"
+    r"|queryLanguage|encryptionKey|statistics\.(?:recordsMatched|\w+(?:Scanned|Skipped))"
+    r"|searchedLogStreams\.(?:logStreamName|searchedCompletely)"
+    r"|ResponseMetadata\.(?:RequestId|HTTPStatusCode|RetryAttempts|HTTPHeaders\.[\w-]+)"
+)
 _EVENT_LISTS = ("events", "logEvents", "results")
-_OPAQUE = lazy_pattern(r"\w+Token|logGroup|logStream")  # members of a response whose text may resemble anything
 # GetLogEvents returns at most 10,000 events or 1 MB, and always a token. A page ends before the event that would exceed
 # the size, hence the margin.
 _FULL_PAGE_EVENTS = 10_000
@@ -210,6 +222,8 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
     if stream := event.get("logStreamName") or event.get("logStream") or event.get("@logStream"):
         envelope[CONTAINER] = str(stream)
     text = message if isinstance(message, str) else json.dumps(message)
+    if unread := _unread_names(tuple(event)):
+        pass_over({name: event[name] for name in unread}, None, place.line, text, skipped)
     line, envelope, text = _without_wrapper(place.line, envelope, text, skipped)
     if len(text.encode(errors="replace")) in _DOCKER_PART and not text.endswith("\n"):
         envelope.setdefault(IS_PART, True)
@@ -221,19 +235,27 @@ def _custom_names(names: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(name for name in names if not KEYS.fullmatch(name) and not name.startswith("@"))
 
 
+@lru_cache(maxsize=256)
+def _unread_names(names: tuple[str, ...]) -> tuple[str, ...]:
+    """Return the members of an event that are neither custom fields nor metadata, and may not have been used."""
+    used = {*_custom_names(names), *(("id",) if "logStream" in names and "@timestamp" not in names else ())}
+    for rivals in (("@message", "message"), ("@timestamp", "timestamp"), ("logStreamName", "logStream", "@logStream")):
+        used.update([name for name in rivals if name in names][:1])
+    return tuple(name for name in names if name not in used and not _OF_EVENT.fullmatch(name))
+
+
 def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: SkippedLines) -> LoggedLine:
     """Remove the object in which Fluent Bit forwards the line of a container, and account for its other members."""
     wrapper = object_or_none(text) if '"log"' in text else None
     if wrapper is None or not isinstance(wrapper.get("log"), str) or not wrapper.keys() & {"stream", "source"}:
         return line, envelope, text
-    added = {key: value for key, value in additions_to(wrapper).items() if not _METADATA.fullmatch(key)}
-    read = fields_beside_line(wrapper)
-    unread = " ".join(f"{key}={value}" for key, value in added.items() if key not in read)
-    if may_hold_event(skipped.translated(unread)) and not may_hold_event(skipped.translated(wrapper["log"])):
-        if wrapper.keys() & {"stream", "source"} <= added.keys():  # No standard stream: the service wrote the object.
+    added, read = additions_to(wrapper), fields_beside_line(wrapper)
+    unread = {key: value for key, value in added.items() if key not in read}
+    if wrapper.keys() & {"stream", "source"} <= added.keys():  # No standard stream: the service may have written it.
+        own = uninterpreted_text(unread, ("kubernetes", "docker"))
+        if may_hold_event(skipped.translated(own)) and not may_hold_event(skipped.translated(wrapper["log"])):
             return line, envelope, text
-        skipped.doubt(line, f"has fields beside `log` that were not understood: {shortened(unread)}")
-    skipped.add_unread(line, unread)
+    pass_over(unread, _OF_WRAPPER, line, wrapper["log"], skipped)
     envelope = envelope | {key: value for key, value in read.items() if envelope.get(key) in (None, "")}
     if repeated := [*repeated_keys(text, wrapper), *contradicted_keys(envelope, read)]:
         skipped.doubt(line, f"gives `{min(repeated)}` two values")
@@ -282,15 +304,13 @@ def _json_batches(source: Source, skipped: SkippedLines) -> Iterator[_Events]:
         if events is None or (has_time and response.keys() & {"message", "@message"}):
             yield [(line, response), *(events or ())]
             continue
-        unread = {name: value for name, value in response.items() if not _OPAQUE.fullmatch(name)}
         if response.get("messageType") == "CONTROL_MESSAGE":
-            unread["logEvents"] = events
+            response["logEvents"] = [event for _, event in events]
         else:
             yield [(at, {"logStream": response.get("logStream"), **event}) for at, event in events]
             _check_query(response, len(events), skipped)
             pages.add(line, response, [event for _, event in events])
-        if unread and may_hold_event(skipped.translated(str(unread))):
-            skipped.doubt(line, "seems to have an event outside its list of log events")
+        pass_over(response, _OF_RESPONSE, line, "", skipped)
     pages.end()
 
 
@@ -349,6 +369,9 @@ def _listed_events(cursor: JsonCursor, skipped: SkippedLines) -> _Events:
             pairs = [(str(cell.get("field")), cell.get("value")) for cell in element]
             if len(event := dict(pairs)) < len(pairs) and (twice := conflicting_keys(pairs)):
                 skipped.doubt(line, f"has several values of {shortened(twice[0])}")
+            for cell in element:
+                if len(cell) > 2 or "value" not in cell:
+                    pass_over(cell, _OF_CELL, line, "", skipped)
             yield line, event
         elif isinstance(element, dict):
             yield line, element
@@ -369,9 +392,7 @@ def _csv_events(source: Source, skipped: SkippedLines) -> _Events:
             event = dict(zip(names, row, strict=True))
             for at, name in repeated:
                 if not name:
-                    if may_hold_event(row[at]):
-                        skipped.doubt(rows.line_num, "seems to have an event in a column without a name")
-                    skipped.add_unread(rows.line_num, row[at])
+                    pass_over({"": row[at]}, None, rows.line_num, "", skipped)
                 elif row[at] != event[name]:
                     message = f"two columns have the same name, but different values: {name}"
                     raise TraceError(Place(source.name, rows.line_num), message, "remove one of them")

@@ -7,14 +7,14 @@ The `MESSAGE` of each entry is read like a line of a service log.
 import re
 from collections.abc import Iterator, Mapping
 from functools import lru_cache
-from itertools import chain, filterfalse
+from itertools import chain
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.line_order import NEWEST_FIRST
+from dscheck.traces.formats.service_logs.custom_fields import field_of_key, pass_over
 from dscheck.traces.formats.service_logs.log_envelopes import (
     ASSUMPTIONS,
     CHANNEL,
@@ -24,7 +24,6 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     message_lines,
     named_node,
 )
-from dscheck.traces.formats.service_logs.log_fields import NESTED_FIELDS
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source, plain_text
@@ -39,9 +38,17 @@ JOURNAL_MARKS = (OMITTED, "__REALTIME_TIMESTAMP")
 
 _JSON = lazy_pattern(r'\s*\{(?!\s*"format")(?s:.*?)(?<!\\)"__(?:CURSOR|REALTIME_TIMESTAMP)" ?: ?"')
 _EXPORT = lazy_pattern(r"__(?:CURSOR|REALTIME_TIMESTAMP)=")
-_STANDARD_FIELD = lazy_pattern(
-    r"_|SYSLOG_|CODE_|CONTAINER_|(?:MESSAGE|MESSAGE_ID|PRIORITY|ERRNO|TID|DOCUMENTATION|(?:USER_)?(?:UNIT|INVOCATION_ID))\Z"
+# The fields of systemd.journal-fields(7), and those that Docker's driver adds.
+_DOCUMENTED = lazy_pattern(
+    r"MESSAGE|MESSAGE_ID|PRIORITY|ERRNO|TID|DOCUMENTATION|(?:USER_)?(?:UNIT|INVOCATION_ID)|CODE_(?:FILE|LINE|FUNC)"
+    r"|SYSLOG_(?:FACILITY|IDENTIFIER|PID|TIMESTAMP)|CONTAINER_(?:ID|ID_FULL|NAME|TAG|LOG_EPOCH|LOG_ORDINAL)"
+    r"|CONTAINER_PARTIAL_(?:MESSAGE|ID|ORDINAL|LAST)|__(?:CURSOR|SEQNUM|SEQNUM_ID)"
+    r"|_(?:_|SOURCE_)(?:REALTIME|MONOTONIC|BOOTTIME)_TIMESTAMP|_(?:[PUG]ID|COMM|EXE|CMDLINE|CAP_EFFECTIVE|HOSTNAME)"
+    r"|_(?:TRANSPORT|LINE_BREAK|NAMESPACE|RUNTIME_SCOPE|SELINUX_CONTEXT|(?:BOOT|MACHINE|STREAM)_ID)"
+    r"|_AUDIT_(?:SESSION|LOGINUID)|_KERNEL_(?:DEVICE|SUBSYSTEM)|_UDEV_(?:SYSNAME|DEVNODE|DEVLINK)"
+    r"|_SYSTEMD_(?:CGROUP|(?:USER_)?(?:SLICE|UNIT)|SESSION|OWNER_UID|INVOCATION_ID)"
 )
+_RESERVED = ("_", "@", "SYSLOG_", "CODE_", "CONTAINER_")  # No custom field starts like this.
 _CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
 _JOINED = "The cursors of different writers are out of order, so it is assumed that these writers share no node."
 _RECORD_SEPARATOR = "\x1e"
@@ -165,12 +172,19 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
             skipped.add_possible_event(line, "has a message that journalctl omits without --all")
             continue
         custom: dict[str, list[str | None]] = {}
-        for name in _custom_names(tuple(fields)):
+        text = "\n".join(filter(None, messages))
+        custom_names, reserved_names = _undocumented_names(tuple(fields))
+        if reserved_names:
+            members = {name: " ".join(value or "(omitted)" for value in fields[name]) for name in reserved_names}
+            if "SYSLOG_RAW" in members:  # the message with its header and what the journal removed
+                members["SYSLOG_RAW"] = members["SYSLOG_RAW"].replace(text, "", 1)
+            pass_over(members, None, line, text, skipped)
+        for name in custom_names:
             custom.setdefault(name.lower(), []).extend(fields[name])
         if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
             skipped.doubt(line, f"has several values of {shortened(repeated.upper())}")
         omitted = tuple(name for name, values in custom.items() if None in values)
-        if any(name in FIELDS or name in NESTED_FIELDS for name in omitted):
+        if any(field_of_key(name) or name in ("node", "group") for name in omitted):
             skipped.doubt(line, IS_OMITTED)
         first = {name: values[0] for name, values in fields.items() if values and values[0]}
         origin = _origin(first, source.name, line)
@@ -184,12 +198,15 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
         envelope[IS_PART] = is_split or first.get("CONTAINER_PARTIAL_MESSAGE") == "true"
         envelope[CHANNEL] = first.get("PRIORITY" if "CONTAINER_NAME" in first else "_STREAM_ID")
-        yield (line, envelope, "\n".join(filter(None, messages))), first
+        yield (line, envelope, text), first
 
 
 @lru_cache(maxsize=256)
-def _custom_names(names: tuple[str, ...]) -> tuple[str, ...]:
-    return tuple(filterfalse(_STANDARD_FIELD.match, names))
+def _undocumented_names(names: tuple[str, ...]) -> tuple[list[str], list[str]]:
+    """Return the names of the custom fields, and the other names that the journal does not document."""
+    rest = [name for name in names if not _DOCUMENTED.fullmatch(name)]
+    reserved = [name for name in rest if name.startswith(_RESERVED)]
+    return [name for name in rest if name not in reserved], reserved
 
 
 def omitted_fields(record: dict[str, Any]) -> tuple[str, ...]:

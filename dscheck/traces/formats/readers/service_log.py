@@ -15,10 +15,10 @@ from dscheck.traces.formats.readers.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.custom_fields import CustomFields
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import (
     NO_MESSAGE,
-    FurtherLine,
     LineReader,
     LoggedLine,
     has_own_fields,
@@ -26,13 +26,11 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 )
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
-    NESTED_FIELDS,
     VECTOR_CLOCKS,
     add_known_spellings,
     is_from_logger,
     is_timed_history,
     lift_nested_fields,
-    message_text,
     native_record,
     prefer_date_to_duration,
 )
@@ -138,39 +136,17 @@ def _watch_for_header(record: dict[str, Any], number: int, reader: MappedReader)
         watch_for_header(record, number, reader.skipped)
 
 
-def _add_envelope(record: LogRecord, envelope: dict[str, Any], reader: MappedReader, *, is_typed: bool) -> None:
-    """Add an envelope with custom fields, which the message may contradict.
-
-    They record one event. A further line of the message gets those of an event only if it is one by itself.
-    """
-    mapping = reader.mapping
+def _add_envelope(record: LogRecord, envelope: dict[str, Any], mapping: FieldMapping, *, is_typed: bool) -> None:
+    """Add an envelope with custom fields, which the message may contradict."""
     record.update((key, value) for key, value in envelope.items() if key.startswith("@"))
     custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
-    if isinstance(envelope, FurtherLine) and not _event_fields(record, mapping):
-        # A role accounts for text such as `became leader`. Only a spec would take its repetition for a step.
-        kept = {"role", "term"} if resembles_event(message_text(record)) and not reader.skipped.has_spec else set()
-        custom = {
-            key: value
-            for key, value in custom.items()
-            if key.lower() not in NESTED_FIELDS
-            and _event_fields(TextRecord({key: value, key.lower(): value}), mapping) <= kept
-        }
     for key, value in custom.items():
         if not is_typed and key not in record and not isinstance(record, TextRecord):
             record.following = {**record.following, key: ""}  # Like a pair, it has no type.
         record.add_default(key, value)
     add_known_spellings(record, mapping.source_keys)
-    if mapping.is_partial and not isinstance(envelope, FurtherLine) and lift_nested_fields(record):
+    if mapping.is_partial and lift_nested_fields(record):
         add_known_spellings(record, mapping.source_keys)
-
-
-def _event_fields(record: LogRecord, mapping: FieldMapping) -> frozenset[str]:
-    mapped = (name.partition(".")[0] for name in mapping.fields if mapping.text_of(name, record))
-    return EVENT_FIELDS & {*mapped, *(native_record(record) if mapping.is_partial else ())}
-
-
-def _is_step(record: LogRecord, reader: MappedReader) -> bool:
-    return reader.skipped.has_spec and bool(_event_fields(record, reader.mapping))
 
 
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
@@ -181,10 +157,9 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
     clocks = VECTOR_CLOCKS if reader.mapping.is_partial else ()
     damaged: tuple[int, str] | None = None
-    is_custom_step = False  # the first line of the current message is a step only by its custom fields
-    for number, prefix, written in lines(source, skipped):
-        has_custom = prefix and has_own_fields(prefix)
-        needs_record = has_custom and not isinstance(prefix, FurtherLine)
+    custom = CustomFields(reader.mapping, skipped)
+    for number, envelope, written in lines(source, skipped):
+        needs_record = envelope and has_own_fields(envelope)
         text = NO_MESSAGE if needs_record and not written.strip() else written
         if not text or text.isspace():
             continue
@@ -194,7 +169,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         skipped.watch_for_loss(number, text)
         if "\0" in text and may_hold_event(skipped.translated(text.replace("\0", ""))):
             skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
-        if stack_traces.includes(text, prefix.get(CONTAINER)):
+        if stack_traces.includes(text, envelope.get(CONTAINER)):
             skipped.add_stack_trace(number, text)
             if not needs_record:
                 continue
@@ -202,10 +177,10 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         try:
             record = parse_line(text)
         except DamagedLine:
-            damaged = (number, text)
-            continue
+            record = None
         ends_file = number == source.unterminated_line and (lines is plain_lines or source.last_text.endswith(text))
-        if ends_file and _CUT_ENDING.search(text[-_ENDING_LENGTH:]):
+        if record is None or (ends_file and _CUT_ENDING.search(text[-_ENDING_LENGTH:])):
+            custom.report(number, getattr(envelope, "custom", envelope), "its message is damaged")
             damaged = (number, text)
             continue
         place = Place(source.name, number)
@@ -222,16 +197,13 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             prefer_date_to_duration(record)
             if may_have_tags(text) or "{'" in text:
                 decoded(record, place)
-        is_own_step = (needs_record or is_custom_step) and _is_step(record, reader)
-        if has_custom:
-            _add_envelope(record, prefix, reader, is_typed=lines is plain_lines)
+        prefix = custom.envelope_of(number, record, envelope)
+        if prefix and has_own_fields(prefix):
+            _add_envelope(record, prefix, reader.mapping, is_typed=lines is plain_lines)
+            custom.check_merged(number, record, prefix)
         else:
             record.update(prefix)
-        if not isinstance(prefix, FurtherLine):
-            is_custom_step = bool(needs_record) and not is_own_step and _is_step(record, reader)
-        elif is_own_step:
-            skipped.doubt(number, "has custom fields that may be a step of their own, or belong to a later line")
-        if OMITTED in prefix and _is_step(record, reader):  # Any field may be a variable of the spec.
+        if OMITTED in prefix and skipped.has_spec and custom.event_fields(record):  # Any field may be a variable.
             skipped.doubt(number, IS_OMITTED)
         yield number, record
     if damaged is not None and is_truncated(damaged[1]):

@@ -12,7 +12,8 @@ from dscheck.traces.formats.mapping.log_pattern import compiled, matched_groups,
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, system_lines
+from dscheck.traces.formats.service_logs.custom_fields import CONTRADICTED, CustomFields, field_of_key
+from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, contradicted_keys, system_lines
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, TextRecord, split_prefix
 from dscheck.traces.formats.service_logs.system_logs import has_role
@@ -81,6 +82,7 @@ def _records(
     detect = reader.mapping.detect
     reads_events = detect is None and not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
     is_specific = not fields.isdisjoint(("role", "hold", "kind"))
+    custom = CustomFields(reader.mapping, skipped, expression.groupindex)
     for number, prefix, line in lines(source, skipped):
         if not line or line.isspace():
             continue
@@ -93,7 +95,11 @@ def _records(
             if reads_events and _matches_again(match, searches=searches):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
             groups = matched_groups(match)  # A field of the collector must not replace a part of the line.
-            yield number, TextRecord(groups | {key: value for key, value in prefix.items() if key not in groups})
+            envelope = custom.envelope_of(number, TextRecord(groups), prefix)
+            if prefix and (hidden := contradicted_keys(prefix, groups)):
+                skipped.add_members(number, " ".join(f"{key}={prefix[key]}" for key in hidden))
+                custom.report(number, filter(field_of_key, hidden), CONTRADICTED)
+            yield number, TextRecord(groups | {key: value for key, value in envelope.items() if key not in groups})
         elif is_specific and expression.search(line[:_SEARCH_LENGTH]):
             skipped.add_partial_match(number, line)
         elif number == source.unterminated_line and number > 1:

@@ -43,7 +43,6 @@ _SYSLOG_PREFIX = re.compile(
 )
 _SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
 NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
-_ONCE = frozenset({"hold", "kind", "f", "action"})  # These record a step, which further lines must not repeat.
 _ERRORS = ("stderr P ", "stderr F ")
 _DOCKER_ERRORS = '"stream":"stderr"'
 _NODE = lazy_pattern(r"""\bnode(?:_id|_name)?(?:=|["']: ?)["']?([^\s"',}]+)""")
@@ -53,7 +52,11 @@ _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its c
 
 
 class FurtherLine(dict[str, Any]):
-    """The envelope of a line that is not the first of its message, and so only repeats the custom fields."""
+    """The envelope of a line that is not the first of its message. The custom fields of the message are kept apart."""
+
+    def __init__(self, fields: dict[str, Any], custom: dict[str, Any]) -> None:
+        super().__init__(fields)
+        self.custom = custom
 
 
 def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
@@ -139,9 +142,11 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
         lines.insert(0, NO_MESSAGE)
     yield _unwrapped(number, envelope, lines[0], skipped)
     for line in lines[1:]:
-        repeated = {key: value for key, value in envelope.items() if key.lower() not in _ONCE}
-        _, fields, text = _unwrapped(number, repeated, line, skipped)
-        yield number, FurtherLine(fields) if has_own_fields(envelope) else fields, text
+        custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
+        _, fields, text = _unwrapped(
+            number, {key: envelope[key] for key in envelope if key not in custom}, line, skipped
+        )
+        yield number, FurtherLine(fields, custom) if custom else fields, text
 
 
 def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, Any]:
