@@ -23,11 +23,11 @@ from typing import Any, cast
 from dscheck.asyncio_simulation import corners
 from dscheck.asyncio_simulation.isolation import Escape, Redirected, escape, is_user_code
 from dscheck.asyncio_simulation.jobs import UNLIMITED, Jobs, is_job_thread
+from dscheck.asyncio_simulation.network import CLOCK_RESOLUTION
 from dscheck.asyncio_simulation.sockets import Socket, SocketTable
 from dscheck.host.failed_assertions import AssertionWatch
 from dscheck.host.watched_task import WatchedTask, guard_exception, is_shield
 
-CLOCK_RESOLUTION = 1e-9
 _MAX_CLEANUP_TURNS = 50
 _UNSAFE_CALL = "the moment at which a loop notices an executor job's call that is not thread-safe"
 _EMPTY_JOB = Redirected(lambda _: None, lambda: None)  # It needs no thread.

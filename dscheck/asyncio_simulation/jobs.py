@@ -26,7 +26,7 @@ from weakref import WeakValueDictionary
 
 from dscheck.asyncio_simulation.corners import calling_place, note_corner
 from dscheck.asyncio_simulation.isolation import Escape, Redirected, active_run, entered, escape
-from dscheck.asyncio_simulation.network import Packet, require_duration
+from dscheck.asyncio_simulation.network import CLOCK_RESOLUTION, Packet, require_duration
 from dscheck.asyncio_simulation.sockets import SocketTable
 from dscheck.record import mutable
 
@@ -58,6 +58,7 @@ class _Worker:
         self.lock: Any = None
         self.is_initialized = False
         self.idle_since = 0.0
+        self._due = 0.0  # the virtual time at which its latest sleep or timeout ends
         self._unwindings = 0
         self._is_ending = False
         self._is_abandoned = False
@@ -107,6 +108,7 @@ class _Worker:
             suspended = active_run().suspended_jobs
             self.lock = lock
             self.packet = self.table.network.send("job", host, host, self._wake, after=seconds / host.rate)
+            self._due = self.packet.earliest
             deadline = self.table.network.deadline(host, seconds)
             suspended.append(self)
             self._yield()
@@ -127,10 +129,25 @@ class _Worker:
     def wake_if_unlocked(self) -> None:
         """Let the job try again if the lock that it waits for is free."""
         is_held_by_loop = getattr(self.lock, "_is_owned", bool)()  # This thread could take such an `RLock` again.
-        if self.packet is not None and self.lock is not None and not is_held_by_loop and self.lock.acquire(False):
+        is_waiting = self.lock is not None and not self._has_timed_out()
+        if self.packet is not None and is_waiting and not is_held_by_loop and self.lock.acquire(False):
             self.lock.release()
             self.lock = None
             self.table.network.hasten(self.packet)
+
+    def _has_timed_out(self) -> bool:
+        """Return whether a delay keeps the job beyond the timeout of a wait that no release has ended."""
+        if self.packet is None or self.lock is None or self.table.early_timers:
+            return False
+        return max(self.table.network.now, self.packet.earliest) > self._due + CLOCK_RESOLUTION
+
+    def keeps_lock(self) -> bool:
+        """Return whether the job gets the free lock that it waited for. A real thread may even after its timeout."""
+        if self.packet is None or not self._has_timed_out():
+            return True
+        subject = f"the lock for {self.packet.name}"
+        verb: str = active_run().choose([("refuse", subject), ("grant", subject)])[0]
+        return verb == "grant"
 
     def end(self) -> None:
         """Unwind the job, if there is one, and end the thread."""
@@ -481,7 +498,9 @@ def _cooperative(original: Callable[..., bool], takers: "WeakValueDictionary[int
         while (seconds := deadline - run.monotonic()) > 0:
             _state.worker.suspend(seconds, lock)
             if original(lock, False):
-                return True
+                if _state.worker.keeps_lock():
+                    return True
+                lock.release()
         return False
 
     return acquire

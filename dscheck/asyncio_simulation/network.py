@@ -16,6 +16,7 @@ ANY_ADDRESS = "0.0.0.0"  # noqa: S104 - nothing real is bound
 LOCALHOST = "127.0.0.1"
 LOCAL_NAMES = (None, "", ANY_ADDRESS, "localhost", LOCALHOST)
 PacketKind = Literal["udp", "tcp", "control", "job"]
+CLOCK_RESOLUTION = 1e-9
 FIRST_DESCRIPTOR = 1 << 30  # above every real file descriptor
 
 

@@ -14,9 +14,8 @@ from dataclasses import replace
 from functools import partial
 
 from dscheck.asyncio_simulation.cluster import Choice, Cluster, ConditionFailed
-from dscheck.asyncio_simulation.event_loop import CLOCK_RESOLUTION
 from dscheck.asyncio_simulation.limits import COUNTED_FAULTS
-from dscheck.asyncio_simulation.network import Host, Packet
+from dscheck.asyncio_simulation.network import CLOCK_RESOLUTION, Host, Packet
 from dscheck.asyncio_simulation.nodes import Incarnation
 from dscheck.asyncio_simulation.sockets import StreamSocket
 from dscheck.asyncio_simulation.watchdog import Watchdog
@@ -93,7 +92,7 @@ class Scheduler:
                 cluster.log.caveats.add(f"the rest of a job of {name} that still waits for a lock at `until`")
         last_event = self._network.now
         if not (self.is_quiescent() or cluster.early_timers):
-            self._network.now = self._limits.until
+            self._network.now = max(last_event, self._limits.until)
         try:
             cluster.require(cluster.final_conditions, "final condition")
         finally:
@@ -116,7 +115,7 @@ class Scheduler:
             options = self._options_for_packets(packets, resumptions)
         elif resumable:
             options = resumptions
-        elif self._next_time() > self._limits.until:
+        elif self._next_time() > self._limits.until + self._rounding:
             options = {_END: self._check_end}
         else:
             options = {("wait", ""): self._wait}
@@ -161,7 +160,7 @@ class Scheduler:
             has_rival = len(packets) > 1 or bool(resumable)
             if has_rival and first.latest > self._network.now and not self._cluster.early_timers:
                 options["postpone", first.name] = partial(self._delay, first, self._network.now)
-        deadline = min(self._limits.until, *(packet.latest + self._rounding for packet in packets))
+        deadline = min(self._limits.until, *(packet.latest for packet in packets)) + self._rounding
         if not resumable and self._next_time() <= deadline:
             options["wait", ""] = self._wait
         if first.kind == "udp" and self._budget["loss"]:

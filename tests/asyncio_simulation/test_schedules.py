@@ -418,3 +418,32 @@ def test_waiting_for_a_cut_does_not_use_up_the_delay():
     arrivals = set()
     assert_explored(lambda world: writes_during_a_cut(world, arrivals), cut=1, delay=0.3, bound=2, samples=0)
     assert {(2, 2), (2, 2.3)} <= arrivals
+
+
+@pytest.mark.parametrize(("bound", "expected"), [(1, {(False, 1.3)}), (2, {(False, 1.3), (True, 1.3)})])
+def test_a_release_does_not_undo_the_timeout_of_a_delayed_job(bound, expected):
+    def system(world, seen):
+        def job(lock):
+            start = time.monotonic()
+            seen.extend((lock.acquire(timeout=1), round(time.monotonic() - start, 6)))
+
+        async def main(node):
+            (lock := threading.Lock()).acquire()
+            asyncio.get_running_loop().call_later(1.1, lock.release)
+            await asyncio.to_thread(job, lock)
+
+        world.node("a", main)
+
+    assert {outcome for outcome in outcomes(system, delay=0.3, bound=bound) if outcome[1] == 1.3} == expected
+
+
+def test_rounding_does_not_decide_whether_an_event_at_the_end_happens():
+    def system(world, seen):
+        async def main(node):
+            for count in range(4):
+                await asyncio.sleep(0.1)
+                seen.append(count)
+
+        world.node("a", main, server=True)
+
+    assert outcomes(system, until=0.3) == {(0, 1, 2)}
