@@ -1,7 +1,13 @@
 """Tables whose column names decide how their cells are read."""
 
+import csv
+
 import pytest
 
+from dscheck.traces.formats.readers import read_source
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import source_of
+from dscheck.traces.formats.timestamps import TimeDefaults
 from tests.support.log_reading import one, refused
 
 MESSAGE = "node,kind,msg,{0}\na,send,m,1700000005,{1}\nb,recv,m,1700000001,{1}\n"
@@ -70,3 +76,43 @@ def test_a_header_with_swapped_columns_is_no_repetition(text):
 def test_the_ending_of_a_name_should_suit_the_field(text):
     end = one(text).events[-1]
     assert (end.node, end.function, end.value, end.time) == ("a", "get", 7, 2)
+
+
+@pytest.mark.parametrize(
+    "rules",
+    ["", "role = role\n", "node = node\n", "node = node\nrole = role\n"],
+    ids=["none", "amends", "node", "complete"],
+)
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        ('node,role,"x\nb,leader,y"\na,leader,\n', "from log:1 to 2 are read as the names"),
+        ("node,text,role\nb,won,follower,\n", "log:2 has more cells than the header"),
+        ("node,role\na,leader\nb;leader,\n", "log:3 is an event of a node, and not a title"),
+        ("node,role\n#SPILL!,leader\n", "#SPILL! is assumed to be as recorded"),
+        ("node,role\n1.23457E+15,leader\n", "1.23457E+15 is assumed to be as recorded"),
+    ],
+    ids=["header", "wide", "title", "error", "rounded"],
+)
+def test_a_doubtful_row_is_noted_under_any_mapping(text, words, rules):
+    assert words in " ".join(one(text, "csv", mapping=rules or None).notes)
+
+
+def test_a_given_unit_does_not_silently_replace_that_of_a_column():
+    def with_unit(columns, rest):
+        options = ReadOptions(times=TimeDefaults(unit="ms"))
+        return read_source(source_of(MESSAGE.format(columns, rest), "log"), "csv", options)[0]
+
+    assert "`ts (s)` is read in ms" in " ".join(with_unit("ts (s),x", 1).notes)
+    assert "is read in" not in " ".join(with_unit("ts (ms),x", 1).notes)
+    assert "Convert them to one unit" in with_unit("ts,ts_err (min)", 1).unit_doubt
+
+
+def test_a_remark_before_the_name_of_an_entry_is_noted():
+    assert "Read `vars (before).x` as `vars.x`." in one("node,vars (before).x\na,1\n", "csv").notes
+
+
+def test_a_cell_may_be_as_long_as_a_line():
+    limit = csv.field_size_limit()
+    assert len(one(f"node,value\na,{'x' * 140_000}\n").events[0].value) == 140_000
+    assert csv.field_size_limit() == limit

@@ -25,7 +25,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
 from dscheck.traces.formats.skipped_lines import STEP_KEY, SkippedLines, resembles_event
-from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source
 from dscheck.traces.formats.time_bases import UNIT_OF_TIME
 from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -185,6 +185,8 @@ _KIND_CELLS = frozenset(("kind", kind) for kind in ("send", "recv", "invoke", "o
 _ERRORS = frozenset(
     ("#N/A", "#NV", "#REF!", "#BEZUG!", "#VALUE!", "#WERT!", "#DIV/0!", "#NAME?", "#NULL!", "#NUM!", "#ZAHL!")
 )
+# What a spreadsheet shows in place of a value: any error, a column that is too narrow, or a rounded number.
+_STAND_IN = lazy_pattern(r"#[^\W\d_][\w/]*[!?]|#N[/.]?[ABDV]|#{3,}|-?\d[.,]\d+E\+\d+")
 
 
 def looks_like(head: str, name: str) -> str | None:
@@ -219,12 +221,16 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     reader = MappedReader(source.name, options, table.native_record, point=point, columns=columns)
     notes: dict[str, str] = {}
     _skip_title(source, table, reader.skipped, notes)
-    rows = _rows(source, table, reader.skipped, notes, named=not reader.mapping.rules)
+    rows = _rows(source, table, reader.skipped, notes, reader.mapping)
     if reader.mapping.is_partial:
         rows = _with_shared_fields(rows, table, reader, notes)
     if borrows_unit and (bare := next((name for name, field in timed if field == "ts"), None)):
         rows = _with_shown_units(rows, bare, units, notes)
-    trace = reader.trace(rows, NAME, why)
+    limit = csv.field_size_limit(MAX_LINE_BYTES)  # This setting is shared by the whole process.
+    try:
+        trace = reader.trace(rows, NAME, why)
+    finally:
+        csv.field_size_limit(limit)
     guesses = _column_notes(table, reader.mapping) if reader.mapping.is_partial else ()
     if len(units) > 1:
         doubt = f"The columns of times in {source.name} are in {' and '.join(units)}. Convert them to one unit."
@@ -253,13 +259,17 @@ def _time_units(columns: Sequence[tuple[str, str]], given: str | None) -> list[s
     prefixes = {unit[1].lower() for name, _ in columns if (unit := _TIME_UNIT.search(name))}
     units = {f"{_PREFIXES.get(prefix, prefix)}s" for prefix in prefixes}
     units |= {"".join(unit.groups("")).lower() for name, _ in columns if (unit := _LONG_UNIT.search(name))}
-    if given and any(field == "ts_err" and _TIME_UNIT.search(name) for name, field in columns):
+    if given and any(
+        _TIME_UNIT.search(name) or _LONG_UNIT.search(name) for name, field in columns if field == "ts_err"
+    ):
         units.add(given)
     return sorted(units)
 
 
 def _unit_notes(columns: Sequence[tuple[str, str]], given: str | None) -> Iterator[str]:
-    """Name a column of times whose remark is not understood, or which takes its unit from another."""
+    """Name a column of times whose remark is not understood, or which takes its unit from elsewhere."""
+    if given and (overruled := [column[0] for column in columns if _time_units([column], None) not in ([], [given])]):
+        yield f"`{overruled[0]}` is read in {given}, the unit that was given for the trace."
     others = [(name, field) for name, field in columns if not _TIME_UNIT.search(name)]
     if remarked := next((name for name, _ in others if _UNIT.search(name)), None):
         yield f"The remark in `{remarked}` is not read, so all times are assumed to have one unit and zone."
@@ -326,8 +336,8 @@ def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
 
 def _is_renamed(name: str, field: str) -> bool:
     """Return whether a column is read as a field by an alias, or without a remark in brackets that is not its unit."""
-    has_remark = field != name and _UNIT.search(name) and not (field in ("ts", "ts_err") and _TIME_UNIT.search(name))
-    return field not in (name, _field(name)) or ("." not in field and bool(has_remark))
+    is_unit = field in ("ts", "ts_err") and _TIME_UNIT.search(name)
+    return field != name and (field != _field(name) or bool(_UNIT.search(name.partition(".")[0]) and not is_unit))
 
 
 def _skip_title(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str]) -> None:
@@ -355,8 +365,9 @@ def _may_be_row(row: Table, table: Table, *, has_spec: bool) -> bool:
     return row.separator == table.separator and _fullness(row) == (True, len(table.names))
 
 
-def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str], *, named: bool) -> _Rows:
+def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str], mapping: FieldMapping) -> _Rows:
     """Yield the rows, and add the first note on each topic to `notes`."""
+    named = not mapping.rules
     columns = table.fields if named else table.names
     place = Place(source.name, table.line)
     twice = next((name for at, name in enumerate(columns) if name and name in columns[:at]), None)
@@ -369,6 +380,8 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
     own = frozenset(name.lower() for name in table.names if name)
     of_node = dict(zip(table.fields, table.names, strict=True)).get("node", "")
     node = of_node.lower()
+    if "node" in mapping.fields:
+        of_node = next((name for name, field in mapping.sources if field == "node" and name in table.names), "")
     # A header of several lines is read again, strictly: a stray quote may have joined rows to it.
     above = line = table.line - 1 if table.above > table.line else table.above
     lines, copies = tee(text + "\n" for _, text in islice(source.lines(), above, None))
@@ -385,6 +398,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         line = above + reader.line_num
         written = next(copies) if line == start else "".join(islice(copies, line + 1 - start))
         if start == table.line:
+            notes["names"] = f"The lines from {place} to {line} are read as the names of the columns, and not as rows."
             continue
         if _RULE.fullmatch(written):
             skipped.add(start)
@@ -418,14 +432,22 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
                 f"the row has {len(cells)} cells, line {table.line} names {len(columns)} columns",
                 "quote cells that contain the separator, and keep the separators of empty cells at the end",
             )
+        if len(cells) > len(columns) and "wide" not in notes:
+            wide = f"{Place(source.name, start)} has more cells than the header"
+            notes["wide"] = f"{wide}; it is assumed that no separator within a cell has shifted them."
         row = {name: _TRUTH.get(cell, cell) for name, cell in zip(table.names, cells, strict=False) if name and cell}
         for at, name in namesakes:
             if _TRUTH.get(cells[at], cells[at]) != row.get(name, ""):
                 skipped.doubt(start, f"gives `{name}` two values")
-        if named and of_node in row and "title" not in notes and (len(row) == 1 or _SUMMARY.fullmatch(row[of_node])):
-            notes["title"] = f"It is assumed that {Place(source.name, start)} is an event of a node, and not a title."
+        if of_node in row and "title" not in notes and (len(row) == 1 or _SUMMARY.fullmatch(row[of_node])):
+            what = "a row" if mapping.keep else "an event of a node"
+            notes["title"] = f"It is assumed that {Place(source.name, start)} is {what}, and not a title."
         if named and not _ERRORS.isdisjoint(cells):
             _refuse_errors(dict(zip(columns, cells, strict=False)), Place(source.name, start))
+        may_stand_in = "stand-in" not in notes and ("#" in written or "E+" in written)
+        if may_stand_in and (cell := next(filter(_STAND_IN.fullmatch, cells), "")):
+            shown = f"{Place(source.name, start)}: {cell}"
+            notes["stand-in"] = f"{shown} is assumed to be as recorded, although a spreadsheet may have written it."
         if table.separator != "," and "point" not in notes and (cell := next(filter(_GROUPED.fullmatch, cells), "")):
             notes["point"] = _read_as_fraction(cell, Place(source.name, start))
         if "zero" not in notes and (".0" in written or ",0" in written):
