@@ -23,6 +23,8 @@ from dscheck.traces.formats.sources import Source
 NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time
 _NO_TIME = "The pattern reads no time of an operation, and text outside its groups is not searched for one."
+_PART_OF_LINE = "The pattern matches only a part of each line, and text outside its match is not read."
+_WITH_COMMA = re.compile(r"-?\d+,0", re.ASCII)
 
 
 def read(
@@ -40,11 +42,12 @@ def read(
     expression = compiled(pattern, Place(source.name if options.pattern else mapping.file, 0), ())
     reader = MappedReader(source.name, options, text_fields, groups=expression.groupindex)
     lines = lines or (_whole_lines if reader.mapping.detect is None else system_lines)
-    trace = reader.trace(_records(source, lines, expression, reader), format_name, why)
+    notes: list[str] = []
+    trace = reader.trace(_records(source, lines, expression, reader, notes), format_name, why)
     operations = kinds_of(trace.events, OPERATION_KINDS)
     if operations.any() and not marks_of(trace.events, "time")[operations].any() and trace.header.order != "total":
-        trace = replace(trace, notes=(*trace.notes, _NO_TIME))
-    return (trace,)
+        notes.append(_NO_TIME)
+    return (replace(trace, notes=(*trace.notes, *notes)),)
 
 
 def _whole_lines(source: Source, _: SkippedLines) -> Iterator[LoggedLine]:
@@ -73,14 +76,16 @@ def _describes_part_of_line(expression: re.Pattern[str], head: str) -> bool:
 
 
 def _records(
-    source: Source, lines: LineReader, expression: re.Pattern[str], reader: MappedReader
+    source: Source, lines: LineReader, expression: re.Pattern[str], reader: MappedReader, notes: list[str]
 ) -> Iterator[tuple[int, TextRecord]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
     searches = _describes_part_of_line(expression, source.head)
     fields = {*expression.groupindex, *reader.mapping.fields}
     detect = reader.mapping.detect
-    reads_events = detect is None and not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
+    has_events = not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
+    reads_events = detect is None and (has_events or skipped.has_spec)  # Any group may be a variable of a spec.
+    comma_note = ""
     is_specific = not fields.isdisjoint(("role", "hold", "kind"))
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
     for number, prefix, line in lines(source, skipped):
@@ -95,6 +100,9 @@ def _records(
             if reads_events and _matches_again(match, searches=searches):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
             groups = matched_groups(match)  # A field of the collector must not replace a part of the line.
+            if not comma_note and ",0" in line and (cell := next(filter(_WITH_COMMA.fullmatch, groups.values()), "")):
+                place = Place(source.name, number)
+                comma_note = f"{shortened(cell)} ({place}) is assumed to be {cell[:-2]}, with a decimal comma."
             envelope = custom.envelope_of(number, TextRecord(groups), prefix)
             if prefix and (hidden := contradicted_keys(prefix, groups)):
                 skipped.add_members(number, " ".join(f"{key}={prefix[key]}" for key in hidden))
@@ -112,3 +120,4 @@ def _records(
                 f"the regular expression does not match: {shortened(line)}",
                 "pass --skip-unmatched, or set `unmatched = skip` in a mapping file, to skip such lines",
             )
+    notes += filter(None, (_PART_OF_LINE if searches else "", comma_note))

@@ -166,8 +166,8 @@ class Ambiguities:
             one, other = str(value), str(logged["result"])
             if one != other and "value" in aliases_in(logged):
                 return f"has two results, {shortened(one)} in `value` and {shortened(other)} in `result`"
-            if logged["result"] is None and native.get("kind") == "ok":
-                self._repeated_keys["result"] = None
+        if "result" in logged and logged["result"] is None and native.get("kind") == "ok":
+            self._repeated_keys["result"] = None
         return ""
 
     def _near_pair(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:

@@ -17,7 +17,7 @@ from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.service_logs.key_values import unescaped
 from dscheck.traces.formats.service_logs.log_fields import field_of_alias, is_interpreted, normalized
-from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord, nested_object
+from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord, TextRecord, nested_object
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import counted
@@ -58,6 +58,11 @@ def irregular_values(logged: Mapping[str, Any], fields: Mapping[str, str]) -> It
                 reading = typed(field, value) if isinstance(value, str) else value
                 yield text[pair.start() : end.start() if end else None], _literal(reading)
                 break
+        else:  # A string in an object such as `extra={"node": "1,0"}` is typed like the value of a pair.
+            if "{" in text and isinstance(logged, TextRecord) and isinstance(value := logged[key], str):
+                is_quoted = f'"{value}"' in text or f"'{value}'" in text
+                if is_quoted and (reading := typed(field, value)) != value:
+                    yield f'{key}="{value}"', _literal(reading)
 
 
 @lru_cache(maxsize=256)
@@ -76,6 +81,8 @@ def _is_plain(pair: re.Match[str], logged: LogRecord, key: str, field: str) -> b
         if is_stray_sign or logged.following.get(key):
             return False
     written = pair[pair.lastgroup]  # Unlike a name, a value may be a literal such as `None`.
+    if pair.lastgroup != "word" and field in ("key", "value", "result") and typed(field, written) != written:
+        return False  # "1" is read as a number, since some loggers quote every value.
     return field not in NAME_FIELDS or (written == (logged[key] or "") and _is_kept(field, written))
 
 

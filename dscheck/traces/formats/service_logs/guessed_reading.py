@@ -107,7 +107,8 @@ class GuessedReading:
             self._unread_paths |= dict.fromkeys(unread)
             return _rest(logged, unread, self._mapped_paths) if self._has_state else ""
         aliases = aliases_in(logged)
-        shape = (*logged, *native, *aliases.values(), *native.get("other", ()))
+        lifted = [_is_lifted(logged, key) for key in NESTED_FIELDS if key in logged]
+        shape = (*logged, *native, *aliases.values(), *native.get("other", ()), *lifted)
         if (example := self._examples.get(shape)) is None:
             # The reader goes on to add the time to an event, but takes a whole operation apart.
             example = _Shape(
@@ -249,6 +250,7 @@ def node_notes(trace: Trace) -> Iterator[str]:
     unread = trace.unread_text.sentence()
     if trace.is_guessed or unread:
         yield f"{_REST_IS_HARMLESS} {unread}".rstrip()
+    if trace.is_guessed or unread or trace.format in ("log", "ndjson"):
         yield from similar_name_notes(trace)
     yield from trace.unread_text.notes()
     if trace.is_guessed and len(trace.events):

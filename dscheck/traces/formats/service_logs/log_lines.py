@@ -274,6 +274,8 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         record.prose = [part.removeprefix(rest) for part in record.prose]
     for key, value in reversed(spans):
         record.add_context(key, value)
+    if spans:  # Values that an inner span or the event has replaced stay unread.
+        record.prose = [*record.prose, *(f"{key}={value}" for key, value in spans if value not in (None, record[key]))]
     return record
 
 

@@ -145,3 +145,57 @@ def test_a_group_that_json_would_read_as_another_number_is_quoted(verified):
     second = '{"level": "info", "node": "b", "role": "leader", "term": 2, "group": 1.50}'
     _, notes = verified([f"{LEADER} group=1.50", second])
     assert "'group=1.50' (a.log:1, read as '1.50')" in notes
+
+
+def write_and_read(written, *completion):
+    invocation = '{"level": "info", "node": "b", "kind": "invoke", "f": "read", "key": 7}'
+    return [f"node=a kind=invoke f=write {written}", "node=a kind=ok", invocation, *completion]
+
+
+RETURNS_ONE = '{"level": "info", "node": "b", "kind": "ok", "value": 1}'
+FOLLOWS = 'INFO node=a role=follower term=3 extra={"x":1%s}'
+
+
+@pytest.mark.parametrize(
+    ("lines", "words"),
+    [
+        (write_and_read('key=7 value="1"', RETURNS_ONE), """'value="1"' (a.log:1, read as 1)"""),
+        (write_and_read('key="7" value=1', RETURNS_ONE), """'key="7"' (a.log:1, read as 7)"""),
+        (write_and_read('key=7 extra={"Value":"1"}', RETURNS_ONE), """'Value="1"' (a.log:1, read as 1)"""),
+        (['INFO role=leader term=8 extra={"node":"1,0"}', "node=1 role=leader term=8", ELECTION[1]], "read as '1')"),
+        (write_and_read("key=7 value=1", "node=b kind=ok value=1 result=None"), "two values to `result`"),
+        ([FOLLOWS % "", FOLLOWS % ',"lc":"?"', *ELECTION], "'extra.lc=?' (a.log:2)"),
+        (["INFO outer{term=1}:inner{term=3}: node=a role=follower", *ELECTION], "term=1' (a.log:1)"),
+    ],
+)
+def test_no_value_is_changed_or_dropped_silently(verified, lines, words):
+    outcome, notes = verified(lines)
+    assert outcome == "accepted"
+    assert words in notes
+
+
+def test_names_are_compared_when_a_mapping_reads_all_text(verified):
+    lines = ["ts=1 node=a lock=J hold=true", *HANDOVER]
+    assert ALIKE in verified(lines, mapping="node = node\nlock = lock\nhold = hold\nts = ts\n")[1]
+
+
+@pytest.mark.parametrize(
+    ("lines", "words"),
+    [
+        (["1,0 leader 1", "1 leader 1", "2 leader 2"], "'1,0' (a.log:1) is assumed to be 1,"),
+        (["a leader 1; resigned", "b leader 2."], "text outside its match is not read"),
+    ],
+)
+def test_a_pattern_says_what_it_changes_or_omits(tmp_path, lines, words):
+    (log := tmp_path / "a.log").write_text("\n".join([*lines, ""]))
+    (trace,) = dscheck.verify(log, pattern=r"(?<node>\S+) (?<role>leader) (?<term>\d+)").traces
+    assert words in " ".join(trace.notes).replace(f"{tmp_path}/", "")
+
+
+@pytest.mark.parametrize("pattern", [r"(?<host>P) (?<event>go) (?<x>\d)", r"(?<node>P) go (?<x>\d)"])
+def test_a_second_match_may_be_a_step_of_the_spec(tmp_path, pattern):
+    (spec := tmp_path / "s.dsc").write_text("protocol S\nprocess P:\n    var x: 0..3 = 0\n    action go: x = 1\n")
+    (log := tmp_path / "a.log").write_text("> P go 1; P go 3\n")
+    result = dscheck.verify(log, spec=spec, pattern=pattern)
+    assert result.outcome == "unknown"
+    assert "matches the pattern twice" in str(result)
