@@ -22,6 +22,7 @@ from dscheck.asyncio_simulation.watchdog import Watchdog
 
 Options = dict[Choice, Callable[[], None]]
 _END = ("end", "")
+_SUMMED_ROUNDING_SECONDS = 1e-6  # the error of thousands of sleeps, or of one on the wall clock
 
 
 class Scheduler:
@@ -253,6 +254,8 @@ class Scheduler:
         times = self._later_times()
         end = min(times) + self._rounding
         self._network.now = max(time for time in times if time <= end)
+        if any(end < time <= end + _SUMMED_ROUNDING_SECONDS for time in times):
+            self._cluster.log.caveats.add("other orders of events within a microsecond, which rounding may separate")
         for node in self._cluster.running.values():
             if node.wake_time < self._network.now + CLOCK_RESOLUTION:
                 node.wake_time = node.loop.wake_time()

@@ -447,3 +447,12 @@ def test_rounding_does_not_decide_whether_an_event_at_the_end_happens():
         world.node("a", main, server=True)
 
     assert outcomes(system, until=0.3) == {(0, 1, 2)}
+
+
+@pytest.mark.parametrize(("gap", "is_noted"), [(0, False), (1e-8, True), (1e-3, False)])
+def test_a_pass_notes_events_of_two_nodes_that_only_rounding_may_separate(gap, is_noted):
+    def scenario(world):
+        world.node("a", lambda node: asyncio.sleep(1))
+        world.node("b", lambda node: asyncio.sleep(1 + gap))
+
+    assert ("within a microsecond" in str(assert_explored(scenario, bound=0, samples=0))) == is_noted
