@@ -47,6 +47,7 @@ from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
 from dscheck.traces.formats.spans import AboutSpans, in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import (
+    AS_NANOSECONDS,
     AS_UNIX_TIME,
     depends_on_unit,
     has_plain_times,
@@ -209,7 +210,8 @@ def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:
             if is_refuted and not has_durations(trace.header):
                 trace = replace(trace, time_bases={}, notes=tuple(note for note in trace.notes if note != guess))
             if has_plain_times(trace) and not has_durations(trace.header):
-                trace = replace(trace, header=replace(trace.header, unit=declaring.header.unit))
+                kept = tuple(note for note in trace.notes if note != AS_NANOSECONDS)
+                trace = replace(trace, header=replace(trace.header, unit=declaring.header.unit), notes=kept)
         yield Part(part.file, trace)
 
 

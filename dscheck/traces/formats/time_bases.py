@@ -9,7 +9,7 @@ from typing import Any
 from dscheck.record import record
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.packed_events import marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
@@ -32,6 +32,7 @@ TIME_BASES = "time_bases"  # the header field that keeps them in a converted tra
 UNIT_OF_TIME = "unit of time"  # in `Trace.spellings`: the unit that a table names, by the unit that it is read in
 MIXED_AT = ", mixed at "  # in the scale of a node whose own timestamps cannot be compared
 AS_UNIX_TIME = "Timestamps are read as Unix time in {}."
+AS_NANOSECONDS = "Timestamps are read as nanoseconds. For another unit, pass --time-unit, or set `clock.unit`."
 MINUTE = 60 * SECOND
 
 _ONE_ZONE = (
@@ -39,6 +40,8 @@ _ONE_ZONE = (
 )
 _LEAP_YEAR = "The dates are assumed to be in a leap year. For another, pass --year."
 _NO_WHOLE_DAYS = "The timestamps are read without a date, so it is assumed that no whole day passes between them."
+_ROUNDED = "Timestamps are rounded down to whole {}, the unit of the header, which is assumed to hide no violation."
+_ONE_START = "The files are assumed to begin on the same day, or in the same year if they name the day."
 _MAX_TIME = (1 << 63) - 1
 _MAX_NODES = 6  # in a note
 
@@ -103,11 +106,15 @@ def timing_of(
         if given is None and (sizes > 1).any():
             units = [name for name in TIME_UNITS if (sizes == NANOSECONDS[name]).any()]
             notes = (*notes, AS_UNIX_TIME.format(" and ".join(units)))
+        elif given is None and any(_within(times, NANOSECONDS[name], UNIX_SECONDS).any() for name in TIME_UNITS[1:]):
+            notes = (*notes, AS_NANOSECONDS)
         for code, size, is_unix in _integer_spellings(codes[timed], times, sizes):
             spellings.setdefault(names[code], []).append(TimeBase(size, UTC if is_unix else ""))
     size = NANOSECONDS[unit]
     if (sizes != size).any():
         events.numbers("time")[timed] = times * sizes // size
+        if (times * sizes % size).any():
+            notes = (*notes, _ROUNDED.format(unit))
     bases = {name: _combined(name, spellings[name], size) for name in names if name in spellings}
     if any(base.scale.startswith(LOCAL) for base in bases.values()):
         bases = _with_zones_of_nodes(bases, names, codes[timed], times_of(events)[timed] * size)
@@ -160,7 +167,15 @@ def _integer_units(times: Numbers, given: TimeUnit | None) -> tuple[TimeUnit, Nu
         choices = [NANOSECONDS[unit] for unit in units]
         return units[0], np.select([is_unix[unit] for unit in units], choices, choices[0])
     first = int((times != 0).argmax())
-    return _integer_units(times, next((unit for unit in units if is_unix[unit][first]), "ns"))
+    likely = (unit for unit in units if is_unix[unit][first] or _stand_apart(times, is_unix[unit]))
+    return _integer_units(times, next(likely, "ns"))
+
+
+def _stand_apart(times: Numbers, chosen: Marks) -> bool:
+    """Return whether some times are too close together, and too far from all others, for a counter passing by."""
+    first, last = int(times[chosen].min()), int(times[chosen].max())
+    is_near = (times > first // 500) & (times // 500 < last) & ~chosen  # Units differ by a factor of 1,000.
+    return 0 < last - first < first // 10_000 and not is_near.any()
 
 
 def _outgrows_unix_seconds(codes: Numbers, times: Numbers) -> bool:
@@ -283,7 +298,11 @@ def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tup
     recorded = {node for trace in traces for node in trace.time_bases}
     bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
     times = [time for source in sources for time in source.times or ()]
-    return bases, (*_zone_notes(bases), *_calendar_notes(bases, times))
+    notes = (*_zone_notes(bases), *_calendar_notes(bases, times))
+    # Over half a period, a file that seems to precede the others may as well lie within or after them.
+    periods = [base.period for base in bases.values() if NO_DATE in base.scale or NO_YEAR in base.scale]
+    is_long = bool(times) and any(period < 2 * (max(times) - min(times)) for period in periods)
+    return bases, (*notes, _ONE_START) if is_long else notes
 
 
 def wrapping_nodes(traces: Sequence[Trace], bases: Mapping[str, TimeBase]) -> set[str]:

@@ -309,6 +309,7 @@ class TimestampParser:
         self._first_unread = ""
         self._first_open: dict[str, str] = {}  # by the keys of `_USUAL_READINGS`
         self._mixes_resolutions = False
+        self._has_whole_seconds = False
 
     @property
     def are_whole(self) -> bool:
@@ -355,9 +356,10 @@ class TimestampParser:
             return self.whole(value, node)
         except TimestampError as error:
             local = _LOCAL_DATE.fullmatch(str(value).strip())
-            if local is not None and (self._style is None or self._open_day):
+            if local is not None and (self._style is None or (self._open_day and self._style == "dates")):
                 self._open_day = self._open_day or local[0].removesuffix(local[5])
-                if local[0].removesuffix(local[5]) == self._open_day and (found := parse_date(local[5].lstrip(", "))):
+                time = local[5].lstrip(", ")
+                if local[0].removesuffix(local[5]) == self._open_day and (found := self._time_of_day(time, local[0])):
                     self._must_be("dates", is_unix_time=False)
                     scale = f"{found.scale.removesuffix(NO_DATE)} on {self._open_day}"
                     return self._counted(found._replace(scale=scale, period=0), node)
@@ -368,11 +370,20 @@ class TimestampParser:
             )
             return None
 
+    def _time_of_day(self, time: str, text: str) -> Timestamp | None:
+        """Parse what follows the day in a date."""
+        with suppress(ValueError):
+            if (found := parse_date(time, self.defaults.zone)) is not None:
+                self._note_open_parts(f" {time}", text)
+                return found
+        return None
+
     def notes(self) -> tuple[str, ...]:
         """Return notes on the assumptions made."""
         notes = [self._first_unread] if self._first_unread else []
         if self._style == "seconds" and self.defaults.unit is None:
-            notes.append("Timestamps with a decimal point are read as seconds.")
+            others = ", and so are the integers among them" if self._has_whole_seconds else ""
+            notes.append(f"Timestamps with a decimal point are read as seconds{others}.")
         if self._style == "dates" and self._mixes_resolutions:
             notes.append("A node writes dates with and without a fraction, so a missing fraction is assumed to be 0.")
         if self._style == "dates" and self.defaults.zone:
@@ -415,6 +426,7 @@ class TimestampParser:
             raise TimestampError(f"too large for the unit {unit or 's'}", "use one format for all timestamps")
         is_unix_time = time // SECOND in UNIX_SECONDS
         self._must_be("seconds", is_unix_time=is_unix_time)
+        self._has_whole_seconds |= number[2] is None and unit is None and not is_unix_time and whole != 0
         return Timestamp(time, max(1, size // 10 ** len((number[3] or "")[:9])), UTC if is_unix_time else SECONDS)
 
     def _is_integer(self, number: re.Match[str]) -> bool:
@@ -444,11 +456,15 @@ class TimestampParser:
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
-        for part in _OPEN_PART.finditer(text):
-            self._first_open.setdefault(str(part.lastgroup), text)
-        if (" +" in text or " -" in text) and "zone" not in self._first_open and _drops_offset(text):
-            self._first_open["zone"] = text
+        self._note_open_parts(text, text)
         return found
+
+    def _note_open_parts(self, parsed: str, text: str) -> None:
+        """Remember a timestamp if the part of it that was parsed has a second reading."""
+        for part in _OPEN_PART.finditer(parsed):
+            self._first_open.setdefault(str(part.lastgroup), text)
+        if (" +" in parsed or " -" in parsed) and "zone" not in self._first_open and _drops_offset(parsed):
+            self._first_open["zone"] = text
 
     def _unwrapped(self, found: Timestamp, text: str) -> Timestamp:
         """Move a date without a day or a year to the period in which it is closest to the previous such date."""
@@ -504,7 +520,7 @@ def _drops_offset(text: str) -> bool:
     """Return whether a date ends with an offset other than the one that it is read with."""
     if (offset := _LAST_OFFSET.search(text)) is None:
         return False
-    found = next(filter(None, (_compiled(form).fullmatch(text.strip("[]")) for form in _FORMS)), None)
+    found = next(filter(None, (_compiled(form).fullmatch(text.strip("[] ")) for form in _FORMS)), None)
     return found is not None and zone_named(found["zone"] or "") != zone_named(offset[1])
 
 

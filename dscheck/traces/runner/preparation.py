@@ -14,7 +14,7 @@ from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, nod
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
 from dscheck.traces.formats.readers import itf
-from dscheck.traces.formats.time_bases import has_plain_times
+from dscheck.traces.formats.time_bases import AS_NANOSECONDS, has_plain_times
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.time_formatting import EPOCH_SECONDS
 
@@ -27,9 +27,8 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     """
     durations = options.durations()
     with_units = [duration for duration in durations.values() if has_unit(duration)]
-    if _unit_may_be_wrong(trace, has_options=bool(with_units)):
-        note = "Timestamps are read as nanoseconds. For another unit, pass --time-unit, or set `clock.unit`."
-        trace = replace(trace, notes=(*trace.notes, note))
+    if _unit_may_be_wrong(trace, has_options=bool(with_units)) and AS_NANOSECONDS not in trace.notes:
+        trace = replace(trace, notes=(*trace.notes, AS_NANOSECONDS))
     has_count = any(in_unit(duration, "ns") for duration in durations.values() if not has_unit(duration))
     if has_count and trace.header.unit == "ns" and any(base.scale for base in trace.time_bases.values()):
         trace = replace(trace, notes=(*trace.notes, "A duration without a unit is read in ns, the unit of the trace."))

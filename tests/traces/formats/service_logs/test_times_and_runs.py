@@ -10,6 +10,7 @@ from dscheck.cli.commands import run
 
 DAY = "2024-03-05 "
 HEADER = {"format": "dscheck-trace/1"}
+OPEN_DAY = ("03/04/2025 02:00:03Z", "03/04/2025 02:00:08Z")
 
 
 @pytest.fixture
@@ -133,3 +134,53 @@ def test_draft_does_not_cut_a_term_at_a_digit_separator(written, term):
     )
     sentence, _, draft = dscheck.verify(files).errors[0].help.partition("\n")
     assert "a draft was tried" in sentence or not dscheck.verify(files, mapping=draft).ok
+
+
+def held(node, *times):
+    return [{"node": node, "ts": time, "lock": "L", "hold": at == 0} for at, time in enumerate(times)]
+
+
+@pytest.mark.parametrize("others", [(3000, 8000), (1_700_000_003_000, 1_700_000_008_000)])
+def test_unix_times_keep_their_unit_after_a_small_number(written, others):
+    records = [{"node": "b", "ts": 1}, *held("b", *others), *held("a", 1_700_000_001, 1_700_000_005)]
+    assert dscheck.verify(written(records)).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("texts", "note"),
+    [
+        ([held("a", 10**9, 15 * 10**8) + held("b", 2 * 10**9, 3 * 10**9)], "are read as nanoseconds"),
+        ([held("a", 0.5, 1.5) + held("b", 10**9, 13 * 10**8)], "so are the integers"),
+        (
+            [section("a", "03/04/2025 10:00:01 UTC +530", "03/04/2025 10:00:05Z") + section("b", *OPEN_DAY)],
+            "the first of its zones",
+        ),
+        (
+            [
+                section("a", "10:00:00Z", "20:00:00Z") + section("a", "23:59:50Z", "00:00:10Z"),
+                section("b", "00:00:05Z", "00:00:08Z"),
+            ],
+            "begin on the same day",
+        ),
+    ],
+)
+def test_acceptance_names_its_reading_of_times(written, texts, note):
+    report = dscheck.verify(written(*texts))
+    assert report.outcome == "accepted"
+    assert note in notes_of(report)
+
+
+def test_rounding_to_the_unit_of_a_mapping_is_named(written):
+    files = written(held("a", 0.1, 2.9) + held("b", 11.1, 12.1))
+    mapping = "header.unit = s\nnode = node\nlock = lock\nhold = hold\nts = ts\n"
+    assert "rounded down to whole s" in notes_of(dscheck.verify(files, mapping=mapping))
+
+
+def test_zone_option_applies_to_an_ambiguous_day(written):
+    files = written(section("a", "03/04/2025 10:00:01 PST", "03/04/2025 10:00:05 PST") + section("b", *OPEN_DAY))
+    assert dscheck.verify(files, time_zone="Asia/Manila").outcome == "unknown"
+
+
+def test_ambiguous_day_after_an_integer_is_not_read(written):
+    lines = (f'time="{time}" node=a role=leader term=1\n' for time in ("03/04/2025", 5, OPEN_DAY[0]))
+    assert "is not used" in notes_of(dscheck.verify(written("".join(lines))))
