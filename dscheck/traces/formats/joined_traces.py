@@ -31,16 +31,11 @@ from dscheck.traces.formats.header_fields import (
     with_specs,
 )
 from dscheck.traces.formats.line_order import NEWEST_FIRST, against_reversed, has_falling_times, with_oldest_first
+from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.formats.order_evidence import UNORDERED, notes_on, worded
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
-from dscheck.traces.formats.rotations import (
-    boundary_problems,
-    joined_edges,
-    naming_problems,
-    with_common_node_key,
-    with_continued_messages,
-)
+from dscheck.traces.formats.rotations import boundary_problems, joined_edges, naming_problems, with_common_node_key
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
@@ -111,7 +106,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
             doubts.doubt_at(Place(forwards.name, 0), problem)
         else:
             differences += (f"{forwards.name} {problem}.",)
-    traces = list(with_continued_messages(list(with_common_node_key(traces)))) if rotated else traces
+    traces = list(with_common_node_key(traces)) if rotated else traces
     for place, problem in naming_problems(traces) if rotated else ():
         doubts.doubt_at(place, problem)
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
@@ -187,7 +182,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         doubts.doubt_at(continued[0], "continues a log that is to be sorted by time, but has no header with `sort`")
     if header.order != "per-node" and NEWEST_FIRST in notes:
         doubts.doubt(0, f"declares {header.order} order, but a file that continues it has its newest line first")
-    return doubts.attach_to(whole)
+    return doubts.attach_to(with_recounted_messages(whole) if rotated else whole)
 
 
 def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:

@@ -12,6 +12,7 @@ from dscheck.traces.events.event import Event, Trace, TraceHeader
 from dscheck.traces.events.packed_events import PackedEvents, at_nodes, marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
 
 MISSING_TIMESTAMP = "the events cannot be sorted by time, because this one has no `ts`"
 SORTED = "The events are sorted by timestamp."
@@ -81,7 +82,7 @@ def with_oldest_first(trace: Trace) -> Trace:
     if not nodes.issuperset(nodes_in(events)) or _first_numbered(events, nodes, 1) is not None:
         return trace
     backwards = packed(events).reordered(np.arange(len(events))[::-1])
-    return replace(trace, events=backwards, notes=(*trace.notes, NEWEST_FIRST))
+    return with_recounted_messages(replace(trace, events=backwards, notes=(*trace.notes, NEWEST_FIRST)))
 
 
 def against_reversed(traces: Sequence[Trace]) -> Trace | None:

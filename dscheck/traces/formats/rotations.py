@@ -77,22 +77,6 @@ def _at_node(node: str, event: Event) -> Event:
     return replace(event, node=node, op=op)
 
 
-def with_continued_messages(traces: Sequence[Trace]) -> Iterator[Trace]:
-    """Make each rotation continue the numbers that `messages = in-order` has given to the messages of older ones."""
-    counts: Counter[tuple[str, str]] = Counter()
-    for trace in traces:
-        if counts & trace.edges.messages:
-            yield replace(trace, events=packed(trace.events).mapped(partial(_renumbered, counts)))
-        else:
-            yield trace
-        counts = counts + trace.edges.messages
-
-
-def _renumbered(counts: Counter[tuple[str, str]], event: Event) -> Event:
-    name, _, number = (event.msg or "").rpartition("#")
-    return replace(event, msg=f"{name}#{int(number) + earlier}") if (earlier := counts[event.kind, name]) else event
-
-
 def joined_edges(traces: Sequence[Trace]) -> FileEdges:
     """Return what a later comparison with other files needs to know of these."""
     return FileEdges(

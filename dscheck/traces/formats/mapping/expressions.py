@@ -18,6 +18,7 @@ from dscheck.traces.events.event import REPORTED_LEADER, Place
 from dscheck.traces.formats.clock_parsing import clock_in_text
 from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.json_text import DECODER
+from dscheck.traces.formats.service_logs.log_fields import Mapped
 from dscheck.traces.formats.service_logs.log_lines import FILE, LogRecord, TextRecord, nested_object
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,
@@ -95,6 +96,7 @@ class MappingLine:
         nodes: for a rule, `header.nodes`, by which `own` finds an entry of a list.
         lacks_node: for a rule, `own` was applied before the node was known.
         several: for a rule, the first value whose lines have different translations.
+        gives_argument: for a rule such as `ok.value`, it has also supplied the argument of a whole operation.
     """
 
     number: int
@@ -112,6 +114,7 @@ class MappingLine:
     nodes: tuple[str, ...] = field(default=(), compare=False)
     lacks_node: bool = field(default=False, compare=False)
     several: str = field(default="", compare=False)
+    gives_argument: bool = field(default=False, compare=False)
 
     def drop(self, value: Dropped, place: Place) -> None:
         """Account for a value that the rule in this line drops."""
@@ -286,7 +289,7 @@ def _member(of: Mapping[str, Any], key: str) -> Any:
     """Return the value of a key of a record. Only here does the format matter: it says which strings have no type."""
     found = of.get(key, ABSENT)
     if found.__class__ is not str:
-        return NULL if found is None else found
+        return NULL if found is None else ABSENT if found.__class__ is Mapped else found
     if key != FILE and (isinstance(of, TextRecord) or key in getattr(of, "following", ())):
         return NullText(found) if found.strip() == "null" else Text(found)
     return found

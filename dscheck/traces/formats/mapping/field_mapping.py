@@ -144,6 +144,10 @@ class FieldMapping:
         early = (*self.keep, *(rule for rule in self.rules if rule.name == "kind"))
         return any("own(" in rule.lines[0].text for rule in early)
 
+    @cached_property
+    def _maps_argument(self) -> bool:
+        return any(rule.name == "value" and not rule.gives_result for rule in self.rules)
+
     def _node_in(self, of: Mapping[str, Any], default: str) -> str:
         """Return the node for `own` in `keep` and `kind`, which are evaluated before the rules for `node`."""
         return (self._needs_node_early and self.text_of("node", of).strip()) or default
@@ -201,7 +205,9 @@ class FieldMapping:
                 objects.set_object(rule.name, value)
             elif is_whole_result:
                 native["result"] = value
-                native.setdefault("value", value)  # the completion of a write may repeat its argument
+                if "value" not in native and not self._maps_argument:  # The completion of a write may repeat it.
+                    native["value"] = value
+                    rule.lines[0].gives_argument = True
             else:
                 native[rule.name] = value
                 if rule.name == "node":

@@ -41,6 +41,9 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
         notes = (*notes, f"{mapping.file}:{line.number}: `own` needs a rule that gives `node` in the same record.")
     for line in (rule.lines[0] for rule in rules if rule.lines[0].several):
         notes = (*notes, f"{mapping.file}:{line.number}: only one line is read of {shortened(line.several)}.")
+    for line in (rule.lines[0] for rule in rules if rule.lines[0].gives_argument):
+        reading = "a result is assumed to repeat a missing argument, since no rule gives `invoke.value`"
+        notes = (*notes, f"{mapping.file}:{line.number}: {reading}.")
     for rule in (rule for rule in mapping.rules if rule.lines[0].retyped):
         notes = (*notes, f"{mapping.file}:{rule.line}: the string {rule.lines[0].retyped}, and assumed to equal it.")
     for line in (rule.lines[0] for rule in rules if rule.lines[0].incomplete_date):

@@ -18,12 +18,14 @@ from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field
-from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time
+from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time, newest_first
+from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.formats.mapping.expressions import as_text
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
+from dscheck.traces.formats.readers.cloudwatch import NAME as CLOUDWATCH
 from dscheck.traces.formats.readers.journald import IS_OMITTED, JOURNAL_MARKS, omitted_fields
 from dscheck.traces.formats.readers.journald import NAME as JOURNAL
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
@@ -70,6 +72,7 @@ DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]
 
 _NODE_SAMPLE = 1000  # events from which the key of the node is chosen
 _DECISIVE_FIELDS = frozenset({"role", "hold", "kind", "action"})
+_CONTEXT_FIELDS = ("call", "f", "kind", "role")  # The default meaning of other keys depends on these.
 
 
 class MappedReader:
@@ -109,6 +112,7 @@ class MappedReader:
         rules = self.mapping.rules
         has_result = "result" in named or any(rule.gives_result and rule.kind in (None, "ok") for rule in rules)
         self._value_is_result = bool(named) and not has_result
+        self._may_lack_results = not (named or has_result or options.among_others)  # Only all records can tell.
         has_spec = self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
         self._ambiguities = Ambiguities(self.mapping, self._spellings, has_spec=has_spec)
         self._reading = GuessedReading(self.mapping, self.skipped.unread_text, has_spec=has_spec)
@@ -123,6 +127,7 @@ class MappedReader:
         self._notes: list[str] = []
         self._header_record: Mapping[str, Any] | None = None
         self._first_without_node: Place | None = None
+        self._carried_among_several: list[Place] = []
         self._is_sorted = False
         self._node_key = "node"
         self._constants: dict[str, Any] = {}
@@ -166,6 +171,9 @@ class MappedReader:
             self._notes.append("Identical messages are paired in order, counting within each file and its rotations.")
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
+        for place in self._carried_among_several if format_name not in (JOURNAL, CLOUDWATCH) else ():  # They sort.
+            if newest_first(sorted(timing.events, key=lambda event: event.place.line)):
+                self.skipped.doubt(place.line, "has no node, and `carry` cannot choose one if the newest line is first")
         declared = self._header(TraceHeader(order, unit=timing.unit))
         events, builder, order_notes = in_order_of_time(
             timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL
@@ -203,7 +211,7 @@ class MappedReader:
             unread_text=self.skipped.unread_text if self._has_chatter else UnreadText(),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
         )
-        return self.skipped.attach_to(trace)
+        return self.skipped.attach_to(with_recounted_messages(trace))
 
     def _header(self, known: TraceHeader) -> TraceHeader:
         return self.mapping.header(known, self._header_record, self._options.order)
@@ -251,7 +259,7 @@ class MappedReader:
         """Translate the records to native fields, and skip those that are not events."""
         mapping = self.mapping
         uses_defaults = mapping.is_partial
-        maps_context = uses_defaults and self._has_chatter and not mapping.fields.isdisjoint(("call", "f", "kind"))
+        maps_context = uses_defaults and self._has_chatter and not mapping.fields.isdisjoint(_CONTEXT_FIELDS)
         mapped_keys = mapping.source_keys
         translates_values = any(rule.table and rule.name in ("key", "value", "result") for rule in mapping.rules)
         file_node = node_of_file(self._file, self._options.files)
@@ -344,7 +352,7 @@ class MappedReader:
         if "node" not in self.mapping.fields:
             entries = self._with_detected_nodes(entries)
         elif self.mapping.carry:
-            entries = with_carried_nodes(list(entries), self.skipped, self._notes)
+            entries = with_carried_nodes(list(entries), self.skipped, self._notes, self._carried_among_several)
         for entry in entries:
             self._assign_claims()
             if entry.native.get("node") is not None:
@@ -429,6 +437,7 @@ class MappedReader:
             if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_operation(native):
                 self._unread_times.add(logged, str(native["node"]), place)
             if is_operation(native):
+                self._may_lack_results &= "result" not in logged
                 if self._value_is_result:
                     native.setdefault("result", native.get("value"))
                 operations.append(split_operation(native, place))
@@ -442,6 +451,10 @@ class MappedReader:
                 what = "a whole operation" if operations[-1][0].place is place else "an event"
                 remedy = "an operation needs `f` and the time of its `call`; remove other rows, such as totals"
                 raise TraceError(place, f"this is {what}, unlike the records before", remedy)
+        if operations and self._may_lack_results:
+            for begin, end in operations:
+                end.record["value"] = begin.record["value"]
+            self._notes.append("No operation has a `result`, so its `value` is also read as its result.")
         if operations:
             ordered, notes = in_real_time(operations)
             to_sort = [(end.record, end.place) for end in ordered]

@@ -21,12 +21,17 @@ class Entry(NamedTuple):
     native: dict[str, Any]
 
 
-def with_carried_nodes(entries: Sequence[Entry], skipped: SkippedLines, notes: list[str]) -> Iterator[Entry]:
+def with_carried_nodes(
+    entries: Sequence[Entry], skipped: SkippedLines, notes: list[str], by_order: list[Place]
+) -> Iterator[Entry]:
     """Give an entry without a node the one that its container or file named last, or else names first.
 
     A container or file that never names a node is one itself. If it alternates between nodes, nothing is carried. Nodes
     that name themselves only once do not alternate when their lines are interleaved. Two leaders of a term then look
     like one that announces itself twice, which is reported to `skipped`.
+
+    Args:
+        by_order: receives the first entry whose node depends on the direction in which the log is read.
     """
     named: dict[str, list[Any]] = {}
     for entry in entries:
@@ -44,6 +49,7 @@ def with_carried_nodes(entries: Sequence[Entry], skipped: SkippedLines, notes: l
         notes.append(f"{nameless} names no node, so all its lines are assumed to come from one.")
     terms: dict[str, Any] = {}
     announcements: dict[tuple[str, ...], Place] = {}
+    pending: dict[str, Place] = {}  # by writer, the first entry without a node since one was named
     for entry in entries:
         place, logged, native = entry
         writer = _writer(entry)
@@ -55,6 +61,10 @@ def with_carried_nodes(entries: Sequence[Entry], skipped: SkippedLines, notes: l
                 if (first := announcements.setdefault(election, place)) is not place:
                     problem = f"announces a leader of term {term} like {first}, and may come from another node"
                     skipped.doubt(place.line, problem)
+            if "node" not in native:
+                pending.setdefault(writer, place)
+            elif (since := pending.pop(writer, None)) and native["node"] != current[writer] and not by_order:
+                by_order.append(since)
             current[writer] = native.setdefault("node", current[writer])
         if ONLY_NAMES not in native:
             yield entry

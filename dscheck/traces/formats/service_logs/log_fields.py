@@ -136,7 +136,11 @@ class Mapped(str):
 def add_mapped_context(
     record: dict[str, Any], text_of: Callable[[str, Mapping[str, Any]], str], mapped_keys: Container[str]
 ) -> None:
-    """Add the mapped `call`, `f` and `kind` to a record if its result, times or message id depend on them."""
+    """Add the mapped `call`, `f`, `kind` and `role` to a record if the meaning of its other keys depends on them."""
+    terms = _alias_candidates(tuple(record)).get("term", ())
+    has_epoch = any(key.lower() in _TERM_ONLY_WITH_ROLE for key in terms)
+    if has_epoch and "role" not in record and (role := text_of("role", record)):
+        record["role"] = Mapped(role)
     has_id = any(key != "msg" for key in _alias_candidates(tuple(record)).get("msg", ()))
     has_result = "result" in record and "result" not in mapped_keys
     if has_result and "call" not in record and (call := text_of("call", record)):
