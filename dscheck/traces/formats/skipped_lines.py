@@ -159,6 +159,7 @@ class SkippedLines:
         has_colours: colour codes were removed from a line.
         has_spec: the actions of the log may be compared with a spec, so that each one matters.
         translated: adds to a text the native fields that a mapping would find in it.
+        is_mapped_event: whether the user's pattern or rules read a line as an event.
         unread_text: what was not interpreted, in skipped lines and in those of events.
     """
 
@@ -178,6 +179,7 @@ class SkippedLines:
         self.has_colours = False
         self.has_spec = False
         self.translated: Callable[[str], str] = str
+        self.is_mapped_event: Callable[[str], bool] = lambda _: False
         self.unread_text = UnreadText()
         self._members = UnreadText()
 
@@ -227,7 +229,9 @@ class SkippedLines:
         """Report an event in a line that a container runtime or a collector has split, wherever the cut is."""
         previous = self._previous_parts.pop(writer, "")
         joined = previous + text
-        if (is_continued or previous) and (may_hold_event(self.translated(joined)) or _TERM_EVENT.search(joined)):
+        if (is_continued or previous) and (
+            may_hold_event(self.translated(joined)) or _TERM_EVENT.search(joined) or self.is_mapped_event(joined)
+        ):
             self.doubt(line, "is only a part of a line, which the container runtime or collector has split")
         elif is_continued:  # one report is enough
             self._previous_parts[writer] = joined[-_MAX_OVERLAP:]

@@ -24,6 +24,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
     LoggedLine,
+    assuming,
     contradicted_keys,
     date_of_unix_time,
     message_lines,
@@ -99,7 +100,7 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     times = dates if is_in_utc else _comparable(dates, defaults, source.name, skipped)
     if not is_in_utc and times != sorted(times):
         for _, envelope, _ in ordered:
-            envelope[ASSUMPTIONS] = (*envelope.get(ASSUMPTIONS, ()), _SORTED)
+            envelope.update(assuming(envelope, _SORTED))
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
@@ -201,7 +202,7 @@ def _doubt_ties(
         note = (
             f"The order within a millisecond is assumed, and that no event is a copy, as at {Place(file, tied[0][0])}."
         )
-        envelope[ASSUMPTIONS] = (*envelope.get(ASSUMPTIONS, ()), note)
+        envelope.update(assuming(envelope, note))
 
 
 def _may_be_event(message: LoggedLine, skipped: SkippedLines) -> bool:

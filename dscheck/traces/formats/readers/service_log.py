@@ -149,6 +149,13 @@ def _add_envelope(record: LogRecord, envelope: dict[str, Any], mapping: FieldMap
         add_known_spellings(record, mapping.source_keys)
 
 
+def _is_event(text: str, custom: CustomFields) -> bool:
+    try:
+        return custom.is_event(parse_line(text))
+    except DamagedLine:
+        return False
+
+
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
@@ -158,6 +165,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     clocks = VECTOR_CLOCKS if reader.mapping.is_partial else ()
     damaged: tuple[int, str] | None = None
     custom = CustomFields(reader.mapping, skipped)
+    if reader.mapping.rules:
+        skipped.is_mapped_event = lambda text: _is_event(text, custom)
     for number, envelope, written in lines(source, skipped):
         needs_record = envelope and has_own_fields(envelope)
         text = NO_MESSAGE if needs_record and not written.strip() else written

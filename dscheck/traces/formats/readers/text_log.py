@@ -3,21 +3,31 @@
 import re
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
-from dscheck.traces.formats.mapping.log_pattern import compiled, matched_groups, text_fields
+from dscheck.traces.formats.mapping.log_pattern import SYNONYMS, compiled, matched_groups, text_fields
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
+from dscheck.traces.formats.readers.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.custom_fields import CONTRADICTED, CustomFields, field_of_key
-from dscheck.traces.formats.service_logs.log_envelopes import LineReader, LoggedLine, contradicted_keys, system_lines
-from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS
+from dscheck.traces.formats.service_logs.log_envelopes import (
+    NO_MESSAGE,
+    FurtherLine,
+    LineReader,
+    LoggedLine,
+    contradicted_keys,
+    has_own_fields,
+    system_lines,
+)
+from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, TextRecord, split_prefix
 from dscheck.traces.formats.service_logs.system_logs import has_role
-from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source
 
 NAME = "text"
@@ -60,6 +70,12 @@ def _full_match(expression: re.Pattern[str], line: str) -> re.Match[str] | None:
     return expression.fullmatch(line.rstrip()) or expression.fullmatch(line)
 
 
+def _with_aliases(match: re.Match[str]) -> TextRecord:
+    """Return the groups of a match, also under the names of the fields that they stand for."""
+    groups = matched_groups(match)
+    return TextRecord({SYNONYMS.get(name, name): text for name, text in groups.items()} | groups)
+
+
 def _matches_again(match: re.Match[str], *, searches: bool) -> bool:
     """Return whether a line has a second match, after the first one or after a carriage return."""
     line = match.string
@@ -88,29 +104,48 @@ def _records(
     comma_note = ""
     is_specific = not fields.isdisjoint(("role", "hold", "kind"))
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
+    matched = expression.search if searches else partial(_full_match, expression)
+    skipped.is_mapped_event = lambda text: bool((match := matched(text)) and custom.is_event(_with_aliases(match)))
+    is_plain = lines in (_whole_lines, system_lines)
     for number, prefix, line in lines(source, skipped):
+        has_custom = bool(prefix) and has_own_fields(prefix)
+        if has_custom and detect is not None:  # A named mapping reads only the text.
+            unread = uninterpreted_text({key: value for key, value in prefix.items() if not key.startswith("@")})
+            if resembles_event(unread):
+                skipped.add_members(number, unread)
         if not line or line.isspace():
+            custom.pass_over_line(number, prefix)
             continue
         skipped.watch_for_loss(number, line)
         if stack_traces.includes(text := split_prefix(line)[1], prefix.get(CONTAINER)):
             matches = _full_match(expression, line) if reads_events else detect and has_role(reader.mapping, text)
             matches = matches or (reads_events and searches and expression.search(line[:_SEARCH_LENGTH]))
             skipped.add_stack_trace(number, text, matches=bool(matches))
-        elif match := expression.search(line) if searches else _full_match(expression, line):
+        elif line == NO_MESSAGE and not (has_custom and matched(line)):
+            skipped.add(number)
+        elif match := matched(line):
             if reads_events and _matches_again(match, searches=searches):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
             groups = matched_groups(match)  # A field of the collector must not replace a part of the line.
             if not comma_note and ",0" in line and (cell := next(filter(_WITH_COMMA.fullmatch, groups.values()), "")):
                 place = Place(source.name, number)
                 comma_note = f"{shortened(cell)} ({place}) is assumed to be {cell[:-2]}, with a decimal comma."
-            envelope = custom.envelope_of(number, TextRecord(groups), prefix)
+            is_further = isinstance(prefix, FurtherLine)
+            envelope = custom.envelope_of(number, _with_aliases(match), prefix) if is_further else prefix
             if prefix and (hidden := contradicted_keys(prefix, groups)):
                 skipped.add_members(number, " ".join(f"{key}={prefix[key]}" for key in hidden))
                 custom.report(number, filter(field_of_key, hidden), CONTRADICTED)
-            yield number, TextRecord(groups | {key: value for key, value in envelope.items() if key not in groups})
+            added = {key: value for key, value in envelope.items() if key not in groups}
+            record = TextRecord(groups | added)
+            if has_custom:
+                custom.check_merged(number, record, added)
+            if OMITTED in added and skipped.has_spec and reader.mapping.is_partial:  # Any field may be a variable.
+                skipped.doubt(number, IS_OMITTED)
+            yield number, record
+            continue
         elif is_specific and expression.search(line[:_SEARCH_LENGTH]):
             skipped.add_partial_match(number, line)
-        elif number == source.unterminated_line and number > 1:
+        elif number == source.unterminated_line and number > 1 and (is_plain or source.last_text.endswith(line)):
             skipped.add_truncated(number, line)
         elif skipped.permitted:
             skipped.add_text(number, line)
@@ -120,4 +155,5 @@ def _records(
                 f"the regular expression does not match: {shortened(line)}",
                 "pass --skip-unmatched, or set `unmatched = skip` in a mapping file, to skip such lines",
             )
+        custom.pass_over_line(number, prefix)
     notes += filter(None, (_PART_OF_LINE if searches else "", comma_note))

@@ -16,6 +16,7 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import REPORTED_LEADER
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.log_pattern import SYNONYMS
 from dscheck.traces.formats.service_logs.assumed_readings import field_named_like
 from dscheck.traces.formats.service_logs.log_envelopes import FurtherLine, contradicted_keys, has_own_fields
 from dscheck.traces.formats.service_logs.log_fields import (
@@ -25,7 +26,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     uninterpreted_text,
 )
 from dscheck.traces.formats.service_logs.log_lines import LogRecord, TextRecord
-from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event
+from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event, resembles_event
 
 CONTRADICTED = "its message gives it another value"
 _OF_WRITER = frozenset({"", "node", "group", "src", "timestamp", "keep", "header"})  # These hold for every line.
@@ -57,9 +58,14 @@ class CustomFields:
         mapped = (name.partition(".")[0] for name in mapping.fields if mapping.text_of(name, record))
         return EVENT_FIELDS & {*mapped, *(native_record(record) if mapping.is_partial else ())}
 
+    def is_event(self, record: Mapping[str, Any]) -> bool:
+        """Return whether the mapping keeps a record, and finds an event in it."""
+        return self._mapping.keeps(record) and bool(self.event_fields(record))
+
     def is_checked(self, key: str) -> bool:
         """Return whether a check may read a key as a field of a single event."""
-        field = self._mapped.get(key.lower()) or (self._mapping.is_partial and field_of_key(key))
+        name = SYNONYMS.get(key, key) if self._groups else key
+        field = self._mapped.get(key.lower()) or (self._mapping.is_partial and field_of_key(name))
         return bool(field) and not key.startswith("@") and (self._skipped.has_spec or field not in _OF_SPEC)
 
     def report(self, number: int, keys: Iterable[str], problem: str) -> None:
@@ -75,6 +81,15 @@ class CustomFields:
             hidden = TextRecord({key: envelope[key] for key in record.conflicts if key in envelope})
             if self.event_fields(hidden) - fields:
                 self.report(number, hidden, CONTRADICTED)
+            elif self._mapping.is_partial and resembles_event(text := uninterpreted_text(hidden)):
+                self._skipped.doubt(number, f"has the custom field {shortened(text)}, but {CONTRADICTED}")
+
+    def pass_over_line(self, number: int, envelope: Mapping[str, Any]) -> None:
+        """Report the custom fields of a line that does not become a record."""
+        custom = {key: value for key, value in envelope.items() if key not in self._groups and not key.startswith("@")}
+        self.report(number, custom, "the pattern does not read the first line of its message")
+        if custom and self._skipped.has_spec:  # Any field may be a variable.
+            self._skipped.add_members(number, uninterpreted_text(custom))
 
     def envelope_of(self, number: int, record: Mapping[str, Any], envelope: dict[str, Any]) -> dict[str, Any]:
         """Return the envelope of a line. A further line gets no custom field that would repeat a step."""

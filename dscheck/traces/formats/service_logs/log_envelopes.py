@@ -121,6 +121,12 @@ def has_own_fields(envelope: dict[str, Any]) -> bool:
     return any(not key.startswith("@") for key in envelope)
 
 
+def assuming(envelope: dict[str, Any], note: str) -> dict[str, tuple[str, ...]]:
+    """Return the field that adds a note to the assumptions of an envelope."""
+    earlier = envelope.get(ASSUMPTIONS)
+    return {ASSUMPTIONS: (*earlier, note) if isinstance(earlier, tuple) else (note,)}  # A logged value is no tuple.
+
+
 def named_node(message: LoggedLine) -> str:
     """Return the node that a collected message names plainly, or an empty string."""
     _, envelope, text = message
@@ -166,10 +172,10 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
             delay = collected.time - own.time
             if own.scale != collected.scale:
                 delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
-                envelope = envelope | {ASSUMPTIONS: (*envelope.get(ASSUMPTIONS, ()), _SHORT_DELAY)}
+                envelope = envelope | assuming(envelope, _SHORT_DELAY)
             if delay >= own.resolution:
                 if own.resolution > collected.resolution:
-                    envelope = envelope | {ASSUMPTIONS: (*envelope.get(ASSUMPTIONS, ()), _END_OF_PERIOD)}
+                    envelope = envelope | assuming(envelope, _END_OF_PERIOD)
                 return envelope | {TIME: _date(collected._replace(time=collected.time - delay + own.resolution - 1))}
     return envelope
 

@@ -5,8 +5,8 @@ import random
 
 import pytest
 
-from tests.support.log_reading import one
-from tests.traces.formats.test_joined_exports import WITHOUT_SPEC, entry, event, results
+from tests.support.log_reading import one, refused
+from tests.traces.formats.test_joined_exports import WITH_SPEC, WITHOUT_SPEC, entry, event, results
 from tests.traces.formats.test_log_exports import lines
 
 DOCKER = '{"log":"x","stream":"stdout","role":"leader","term":"2"}'
@@ -28,8 +28,10 @@ def journal(**fields):
         ({"MESSAGE": "x", "NEW_ROLE": None}, "--all"),
         ({"MESSAGE": "x", "_ROLE": "leader"}, "outside its messages"),
         ({"MESSAGE": "x", "SYSLOG_RAW": "<6>x\0 role=leader"}, "outside its messages"),
+        ({"MESSAGE": '{"fields": {"x": 1}}', "FIELDS": '{"role": "leader"}'}, "another value"),
+        ({"MESSAGE": "detail=x", "DETAIL": "became leader"}, "another value"),
     ],
-    ids=range(8),
+    ids=range(10),
 )
 def test_fields_that_are_not_merged_prevent_acceptance(fields, words):
     assert words in "".join(one(journal(**fields), **WITHOUT_SPEC).unparsed)
@@ -90,3 +92,74 @@ def test_every_undocumented_leaf_is_quoted():
         for text in exports_with(name, value):
             trace = one(text)
             assert "zebra" in " ".join([*trace.notes, trace.unread_text.sentence()]), text
+
+
+ANY_TEXT = "(?<text>.*)"
+SPLIT = {"_LINE_BREAK": "line-max"}
+
+
+def messages(*entries):
+    return lines(entry("A", at + 1, at, MESSAGE=text, **fields) for at, (text, fields) in enumerate(entries))
+
+
+@pytest.mark.parametrize(
+    ("entries", "words"),
+    [
+        ([("\nup", {"ROLE": "leader"})], "does not read"),
+        ([("Traceback (most recent call last):", {}), ("  up", {"ROLE": "leader"})], "does not read"),
+        ([("up", {"ROLE": ""})], "empty"),
+        ([("up", {"ACTION": "inc", "OWNER": None})], "--all"),
+    ],
+    ids=["blank", "traceback", "empty", "omitted"],
+)
+def test_a_pattern_loses_no_custom_field(entries, words):
+    text = messages(("up", {"ROLE": "follower"}), *entries)
+    assert words in "".join(one(text, "journald", pattern=ANY_TEXT, **WITH_SPEC).unparsed)
+
+
+@pytest.mark.parametrize("message", ["", "  at Main.run(Main.java:1)"])
+def test_a_pattern_need_not_match_blank_messages_or_stack_traces(message):
+    trace = one(messages(("a is leader", {}), (message, {"IMAGE_NAME": "db"})), "journald", pattern=PATTERN)
+    assert (trace.unparsed, len(trace.events)) == ((), 1)
+
+
+def test_a_whole_last_message_must_match_the_pattern():
+    text = messages(("a is leader", {}), ("b became leader", {})).rstrip()
+    assert "does not match" in refused(text, "journald", pattern=PATTERN).message
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"pattern": r"(?:(?<node>\w+) won (?<term>\d+))?.*"},
+        {"mapping": "node = @container\nterm = @text\n  /won (\\d+)/ -> \\1\n"},
+        {"mapping": "pattern = (?<line>.*)\nnode = @container\nterm = line\n  /won (\\d+)/ -> \\1\n"},
+    ],
+    ids=["pattern", "rules", "both"],
+)
+@pytest.mark.parametrize(("start", "end"), [("b won 1", "2"), ("b w", "on 12"), ("b is idl", "e")])
+def test_a_split_line_is_doubted_if_the_user_reads_it_as_an_event(options, start, end):
+    trace = one(messages(("a won 12", {}), (start, SPLIT), (end, {})), "journald", **options)
+    assert ("only a part" in "".join(trace.unparsed)) == ("won" in start + end)
+
+
+def test_a_named_mapping_locates_the_custom_events_that_it_ignores():
+    text = messages(("a699218099cd87ba became leader at term 2", {}), ("up", {"ROLE": "leader"}))
+    assert "role=leader" in " ".join(one(text, "journald", system="etcd").notes)
+
+
+def test_a_wrapper_may_have_a_member_with_an_internal_name():
+    wrapper = json.dumps({"log": "10:00:00 x", "stream": "stdout", "term": 2, "@assumptions": 3})
+    assert len(one(lines([event(1), event(2, message=wrapper)])).events) == 2
+
+
+def test_the_group_event_is_an_action_on_further_lines_too():
+    trace = one(messages(("\ninc", {"NODE": "n1"})), "journald", pattern=r"(?<event>\w+)", **WITH_SPEC)
+    assert trace.events[0].node == "n1"
+
+
+def test_a_spec_may_need_any_custom_field_of_an_unread_line():
+    text = messages(("up", {"EVENT": "inc"}), ("\nup", {"EVENT": "inc", "OWNER": "3"}))
+    trace = one(text, "journald", pattern=ANY_TEXT, **WITH_SPEC)
+    assert "custom field 'event'" in "".join(trace.unparsed)
+    assert "owner=3" in " ".join(trace.notes)
