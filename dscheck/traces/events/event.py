@@ -226,7 +226,7 @@ class FileEdges:
         messages: for `messages = in-order`, the number of events with each kind and message.
         node_key: the source of the node in a service log.
         constants: if that is the file name, the keys that could name a node but have only one value.
-        numbered: for each node that records `seq`, the default numbers of its events that do not.
+        numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for each node of several joined rotations, what these record about the order of its events.
         remarks: for each such node, what the audit of that order found.
     """
@@ -239,7 +239,7 @@ class FileEdges:
     messages: Counter[tuple[str, str]] = field(default_factory=Counter)
     node_key: str = ""
     constants: Mapping[str, Any] = field(default_factory=dict)
-    numbered: Mapping[str, Sequence[int]] = field(default_factory=dict)
+    numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     remarks: Mapping[str, Mapping[str, Place]] = field(default_factory=dict)
 

@@ -11,7 +11,7 @@ from typing import Any
 
 from dscheck.spelling import closest
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.arrays import first_occurrences
+from dscheck.traces.events.arrays import first_occurrences, np
 from dscheck.traces.events.event import (
     GROUP_SYNONYMS,
     LOSSY,
@@ -300,7 +300,7 @@ class EventBuilder:
         self.times = TimestampParser(".", times)
         self._times_are_whole = False
         self._unit = unit
-        self.numbered_nodes: dict[str, list[int]] = {}
+        self.numbered_nodes: dict[str, list[bool]] = {}
         self._has_ids = False
         self._id_notes: tuple[str, ...] = ()
         self.unknown: dict[str, Place] = {}
@@ -348,9 +348,11 @@ class EventBuilder:
             if event_draft.seq > _LARGEST:
                 raise TraceError(place, "the next sequence number exceeds 64 bits", "record smaller values in `seq`")
             if node in self.numbered_nodes:
-                self.numbered_nodes[node].append(event_draft.seq)
-        elif node not in self.numbered_nodes:
-            self.numbered_nodes[node] = list(range(1, self._last.get(node, 0) + 1))
+                self.numbered_nodes[node].append(True)
+        elif (lacks_seq := self.numbered_nodes.get(node)) is None:
+            self.numbered_nodes[node] = [True] * self._last[node] + [False] if node in self._last else []
+        elif lacks_seq:
+            lacks_seq.append(False)
         self._last[node] = event_draft.seq
         if event_draft.op is not None:
             self._has_ids = True
@@ -385,6 +387,10 @@ class EventBuilder:
             return None
         if has_seq:
             self.numbered_nodes |= {node: [] for node in nodes if node not in self.numbered_nodes}
+        if any(map(self.numbered_nodes.get, nodes)):
+            for template, count in zip(templates.table, np.bincount(templates.codes).tolist(), strict=False):
+                if lacks_seq := self.numbered_nodes[template.node]:
+                    lacks_seq += [False] * count
         self._has_ids |= bool(columns.operations.table)
         new = {name for template in templates.table for name in template.other}.difference(self.unknown, FIELDS)
         if new:

@@ -32,6 +32,7 @@ from dscheck.traces.formats.header_fields import (
 )
 from dscheck.traces.formats.line_order import NEWEST_FIRST, against_reversed, has_falling_times, with_oldest_first
 from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
+from dscheck.traces.formats.numbering import in_new_order
 from dscheck.traces.formats.order_evidence import UNORDERED, notes_on, worded
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
@@ -291,7 +292,9 @@ def _events(
     resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated, gaps=header.gaps)
     notes, new = resolve(events, sizes, edges, several, wrapping) if several else ((), FileEdges())
     if timed:
-        events.arrange(np.argsort(np.concatenate(latest), kind="stable"))
+        order = np.argsort(np.concatenate(latest), kind="stable")
+        new = replace(new, numbered={**new.numbered, **in_new_order(new.numbered, events, order)})
+        events.arrange(order)
     return events, notes, new
 
 

@@ -13,6 +13,7 @@ from dscheck.traces.events.packed_events import PackedEvents, at_nodes, marks_of
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
+from dscheck.traces.formats.numbering import in_new_order, lacking_seq
 
 MISSING_TIMESTAMP = "the events cannot be sorted by time, because this one has no `ts`"
 SORTED = "The events are sorted by timestamp."
@@ -104,7 +105,7 @@ def _is_reversed(trace: Trace) -> bool:
 
 
 def _fully_numbered(trace: Trace) -> set[str]:
-    return {node for node, defaults in trace.edges.numbered.items() if not defaults}
+    return {node for node, lacks_seq in trace.edges.numbered.items() if not lacks_seq}
 
 
 def in_order_of_time(
@@ -125,40 +126,41 @@ def in_order_of_time(
         without = next((event for event in events if event.time is None), None)
         if without is not None:
             raise TraceError(without.place, MISSING_TIMESTAMP)
-        events, builder = builder.in_order(packed(events).reordered(np.argsort(times_of(events), kind="stable")))
+        order = np.argsort(times_of(events), kind="stable")
+        numbered.update(in_new_order(numbered, packed(events), order))
+        events, builder = builder.in_order(packed(events).reordered(order))
         unsorted = _first_numbered(events, numbered, -1)
         return events, builder, (SORTED, _NOT_SORTED.format(unsorted.node, unsorted.place)) if unsorted else (SORTED,)
     is_numbered = bool(numbered) and not any(numbered.values()) and numbered.keys() >= set(nodes_in(events))
     if header.order != "per-node" or is_numbered or keeps_direction or not newest_first(events):
         return events, builder, ()
-    backwards = packed(events).reordered(np.arange(len(events))[::-1])
-    if any(numbered.values()):
-        if (defaults := _recount(backwards, numbered)) is None:
+    order = np.arange(len(events))[::-1]
+    backwards = packed(events).reordered(order)
+    if changed := in_new_order(numbered, packed(events), order):
+        if not _recount(backwards, numbered | changed):
             return events, builder, ()
-        numbered.update(defaults)
+        numbered.update(changed)
     elif _first_numbered(events, numbered, 1) is not None:
         return events, builder, ()
     return *builder.in_order(backwards), (NEWEST_FIRST,)
 
 
-def _recount(backwards: PackedEvents, numbered: Mapping[str, Sequence[int]]) -> dict[str, list[int]] | None:
-    """Recompute the default `seq` of a reversed log and return them, or None if a recorded one is then too low."""
+def _recount(backwards: PackedEvents, numbered: Mapping[str, Sequence[bool]]) -> bool:
+    """Recompute the default `seq` of a reversed log. Return False if a recorded one is then too low."""
     names, node = backwards.nodes()
     seq = backwards.numbers("seq").copy()
     by_node = np.argsort(node, kind="stable")
-    defaults: dict[str, list[int]] = {}
     for own in np.split(by_node, np.flatnonzero(np.diff(node[by_node])) + 1):
         if (name := names[node[own[0]]]) not in numbered:
             continue
-        is_default = np.isin(seq[own], numbered[name]) & (seq[own] - 1 == np.append(seq[own[1:]], 0))
+        is_default = lacking_seq(numbered[name], len(own))
         positions = np.arange(1, len(own) + 1)
         skipped = seq[own] - positions
         if (np.diff(skipped[~is_default], prepend=0) < 0).any():
-            return None
+            return False
         counted = positions + np.maximum.accumulate(np.where(is_default, 0, skipped))
         if (counted < 1).any():  # an overflow
-            return None
+            return False
         seq[own] = counted
-        defaults[name] = counted[is_default].tolist()
     backwards.numbers("seq")[:] = seq
-    return defaults
+    return True

@@ -3,11 +3,12 @@
 A completion belongs to the last invocation of its process, as in Knossos' `history` namespace.
 """
 
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.traces.events.arrays import Marks, Numbers, grouped_order, np
 from dscheck.traces.events.event import EventKind, Place
-from dscheck.traces.events.packed_events import ABSENT, CodedColumn, EventColumns
+from dscheck.traces.events.packed_events import ABSENT, CodedColumn, EventColumns, PackedEvents
 
 OPERATION_KINDS = frozenset({"invoke", "ok", "fail", "info"})
 _MAX_PAIRING_NOTES = 3
@@ -124,6 +125,24 @@ def numbered(columns: EventColumns, last_seq: dict[str, int], pairing: Pairing) 
         seq[by_node] = np.arange(1, len(seq) + 1) + np.repeat(previous - (ends - sizes), sizes)
     last_seq.update(zip(nodes.table, seq[by_node[ends - 1]].tolist(), strict=True))
     return replace(columns, seq=seq, generated_ids=ids)
+
+
+def lacking_seq(of_last: Sequence[bool], count: int) -> Marks:
+    """Mark those of the `count` events of a node that lack `seq`, given its entry in `FileEdges.numbered`."""
+    return np.append(np.zeros(count, np.bool_), np.array(of_last, np.bool_))[len(of_last) :]
+
+
+def in_new_order(of_nodes: Mapping[str, Sequence[bool]], events: PackedEvents, order: Numbers) -> dict[str, list[bool]]:
+    """Return the entries of `FileEdges.numbered` that change when the events are put in an order."""
+    if not any(of_nodes.values()):
+        return {}
+    names, node = events.nodes()
+    by_node, rank = np.argsort(node, kind="stable"), np.argsort(order)
+    return {
+        name: lacking_seq(of_nodes[name], len(own))[np.argsort(rank[own])].tolist()
+        for own in np.split(by_node, np.flatnonzero(np.diff(node[by_node])) + 1)
+        if of_nodes.get(name := names[node[own[0]]])
+    }
 
 
 def _is_operation(columns: EventColumns) -> Marks:

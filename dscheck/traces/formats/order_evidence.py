@@ -14,11 +14,13 @@ AGAINST_LINES = "The order of {nodes} follows `seq` rather than the lines or rot
 AGAINST_TIMES = "The order of {nodes} goes against the timestamps, as at {place}."
 RESTART = "`seq` of {nodes} starts again, as at {place}, so a restart is assumed."
 UNNUMBERED = "Some events of {nodes} have no `seq`, as at {place}. They are assumed to continue the count."
+UNCOUNTED = "Some events of {nodes} have no `seq`, and the number at {place} does not count them."
 INTERRUPTED = "An operation of {nodes} is open at the end of a file, so a restart is assumed."
 BY_TIME = "Events of {nodes} span several files, and are ordered by timestamp, or else by file."
+BY_CLOCKS = "Events of {nodes} span several files, and are ordered by their vector clocks, assuming no restart."
 UNFORCED = "Neither `seq` nor a timestamp orders the files of {nodes} at {place}, so another order is possible."
 UNORDERED = "The files of {nodes} cannot be ordered by timestamp."  # makes an acceptance unknown
-_NOTES = (AGAINST_LINES, AGAINST_TIMES, RESTART, UNNUMBERED, INTERRUPTED, UNFORCED, BY_TIME)
+_NOTES = (AGAINST_LINES, AGAINST_TIMES, RESTART, UNNUMBERED, UNCOUNTED, INTERRUPTED, UNFORCED, BY_TIME, BY_CLOCKS)
 _MAX_SEQ = (1 << 62) - 1  # The difference of larger numbers could overflow.
 
 Remarks = Mapping[str, Mapping[str, Place]]  # for each node, the sentences that apply to it, each with an example
@@ -63,6 +65,7 @@ def audit(evidence: Evidence, order: Numbers) -> Iterator[tuple[str, int]]:
     ranks, numbers, rises, distances = evidence.counts(order)
     restarts = ranks[(rises < distances) & ((rises <= 0) | (numbers <= distances))]
     restarts = restarts[restarts > 0]
+    uncounted = ranks[(rises > 0) & (rises < distances) & (numbers > distances)]
     by_log, timed = order[np.argsort(evidence.log[order], kind="stable")], order[evidence.timed[order]]
     earlier, later = order[:-1], order[1:]
     is_numbered = evidence.is_recorded[earlier] & evidence.is_recorded[later] & (not len(restarts))
@@ -72,7 +75,8 @@ def audit(evidence: Evidence, order: Numbers) -> Iterator[tuple[str, int]]:
         AGAINST_LINES: by_log[1:][by_log[1:] < by_log[:-1]],
         AGAINST_TIMES: timed[1:][evidence.times[timed[1:]] < evidence.times[timed[:-1]]],
         RESTART: order[restarts],
-        UNNUMBERED: np.flatnonzero(~evidence.is_recorded & bool(len(ranks))),
+        UNNUMBERED: np.flatnonzero(~evidence.is_recorded & (len(ranks) > 0 and not len(uncounted))),
+        UNCOUNTED: order[uncounted],
         BY_TIME: later[needs_times],
         UNFORCED: later[needs_times & ~is_later],
     }

@@ -11,8 +11,9 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import FileEdges
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, times_of
+from dscheck.traces.formats.numbering import lacking_seq
 from dscheck.traces.formats.order_choice import chosen_order, has_duplicates, runs
-from dscheck.traces.formats.order_evidence import BY_TIME, INTERRUPTED, UNORDERED, Evidence, audit
+from dscheck.traces.formats.order_evidence import BY_CLOCKS, BY_TIME, INTERRUPTED, UNFORCED, UNORDERED, Evidence, audit
 
 _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflow
 _CLOCKS_RESTART = "Vector clocks restart in another file and are ignored; messages determine the order."
@@ -65,6 +66,8 @@ def resolve_restarts(
         inside = _inside_operations(of_operation[own], invokes[own], part[own]) if must_pair else None
         order, is_in_conflict = chosen_order(evidence, inside, gaps=gaps)
         found = dict(audit(evidence, order))
+        if UNFORCED in found and not (is_recorded.any() or must_pair) and _are_ordered_by(clocks[own], evidence):
+            order, found = np.argsort(clocks[own]), {BY_CLOCKS: 0}
         if is_in_conflict or (must_pair and BY_TIME in found and evidence.falls_between_files(order)):
             found[UNORDERED] = 0
         calls = own[of_operation[own]]
@@ -76,13 +79,20 @@ def resolve_restarts(
         if not is_recorded.all() or has_duplicates(numbers):
             seq[own[order]] = _steps(evidence, order, shows_skips=gaps or not is_in_conflict).cumsum()
         if is_recorded.any():
-            numbered[name] = seq[own[~is_recorded]].tolist()
+            numbered[name] = [] if is_recorded.all() else (~is_recorded[np.argsort(own)]).tolist()
         if rotated:
             ranks = np.argsort(np.argsort(seq[own], kind="stable"))
             as_read[name] = ranks, numbers, is_recorded, begins_file, begins_log
     if clocks_restart:
         events.forget_clocks()
     return (_CLOCKS_RESTART,) * clocks_restart, FileEdges(numbered=numbered, as_read=as_read, remarks=remarks)
+
+
+def _are_ordered_by(entries: Numbers, evidence: Evidence) -> bool:
+    """Return whether a node's own entries in its vector clocks order all its events, and no source disagrees."""
+    if entries.min() < 1 or has_duplicates(entries):
+        return False
+    return dict(audit(evidence, np.argsort(entries))).keys() <= {BY_TIME, UNFORCED}
 
 
 def _as_read(name: str, own: Numbers, seq: Numbers, edges: FileEdges) -> tuple[Numbers, Numbers, Marks, Marks, Marks]:
@@ -94,10 +104,7 @@ def _as_read(name: str, own: Numbers, seq: Numbers, edges: FileEdges) -> tuple[N
     numbers, is_first = seq[own], np.arange(len(own)) == 0
     if name not in edges.numbered:  # Not every source says so, but numbers other than the defaults were recorded.
         return own, numbers, np.full(len(own), (np.diff(numbers, prepend=0) != 1).any()), is_first, is_first
-    is_default = np.isin(numbers, edges.numbered[name])
-    if is_default.sum() > len(edges.numbered[name]):  # After a restart, a number may be both recorded and a default.
-        is_default &= np.diff(numbers, prepend=0) == 1
-    return own, numbers, ~is_default, is_first, is_first
+    return own, numbers, ~lacking_seq(edges.numbered[name], len(own)), is_first, is_first
 
 
 def _inside_operations(of_operation: Marks, invokes: Marks, part: Numbers) -> Marks:

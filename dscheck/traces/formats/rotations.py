@@ -82,5 +82,5 @@ def joined_edges(traces: Sequence[Trace]) -> FileEdges:
     return FileEdges(
         times=tuple(time for trace in traces for time in trace.edges.times),
         messages=sum((trace.edges.messages for trace in traces), Counter()),
-        numbered={node: defaults for trace in traces for node, defaults in trace.edges.numbered.items()},
+        numbered=dict(entry for trace in traces for entry in trace.edges.numbered.items()),
     )

@@ -322,3 +322,30 @@ def test_a_lost_event_is_found_without_a_search(monkeypatch: pytest.MonkeyPatch)
     monkeypatch.setattr(order_choice, "_SPARE_STEPS", -100)
     assert dscheck.verify(laid_out("1@1:1 3@2:2 | 1@3:3 2@4:4 3@5:5"), merge=True).exit_code() == 1
     assert dscheck.verify(laid_out("2@-:1 | 1@-:2 | 1@-:3"), merge=True).exit_code() == 3
+
+
+@pytest.mark.parametrize(
+    ("layout", "exit_code"),
+    [
+        ("1@1:1 -@2:1 1@3:1 2@5:1 | 2@4:1", 3),
+        ("1@1:1 -@2:1 1@3:1 2@4:1 | 3@5:1", 0),
+        ("-@16:1 -@15:1 3@14:1 -@13:1 2@12:1 -@11:1", 1),
+        ("-@15:1 -@14:1 3@13:1 2@12:1 -@11:1", 0),
+    ],
+)
+def test_a_recorded_number_is_not_taken_for_an_equal_default(layout: str, exit_code: int) -> None:
+    assert dscheck.verify(laid_out(layout), merge=True).exit_code() == exit_code
+
+
+def test_a_note_names_a_number_that_leaves_out_unnumbered_events() -> None:
+    notes = " ".join(dscheck.verify(laid_out("1@1:1 2@2:2 -@3:3 | 3@4:4"), merge=True).traces[0].notes)
+    assert "y.jsonl:2 does not count them" in notes
+    assert "continue the count" not in notes
+
+
+@pytest.mark.parametrize(("terms", "exit_code"), [((2, 1), 0), ((1, 2), 1)])
+def test_vector_clocks_order_files_that_nothing_else_orders(terms: Events, exit_code: int) -> None:
+    records = [{"node": "a", "role": "leader", "term": term, "vc": {"a": 2 - at}} for at, term in enumerate(terms)]
+    records += [{"node": "b", "vc": {"b": 1}}]
+    sources = [read_source(source_of(json.dumps(one), f"{at}.jsonl"), "native")[0] for at, one in enumerate(records)]
+    assert dscheck.verify(sources, merge=True, checks=["single-leader"]).exit_code() == exit_code
