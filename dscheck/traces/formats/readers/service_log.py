@@ -143,7 +143,7 @@ def _add_envelope(record: LogRecord, envelope: dict[str, Any], mapping: FieldMap
     for key, value in custom.items():
         if not is_typed and key not in record and not isinstance(record, TextRecord):
             record.following = {**record.following, key: ""}  # Like a pair, it has no type.
-        record.add_default(key, value)
+        (record.add_member if is_typed else record.add_default)(key, value)
     add_known_spellings(record, mapping.source_keys)
     if mapping.is_partial and lift_nested_fields(record):
         add_known_spellings(record, mapping.source_keys)

@@ -34,6 +34,7 @@ NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time
 _NO_TIME = "The pattern reads no time of an operation, and text outside its groups is not searched for one."
 _PART_OF_LINE = "The pattern matches only a part of each line, and text outside its match is not read."
+_BESIDE_LINE = 'Fields beside `log` are read like groups of the pattern, so "1" is assumed to be the number 1.'
 _WITH_COMMA = re.compile(r"-?\d+,0", re.ASCII)
 
 
@@ -76,6 +77,12 @@ def _with_aliases(match: re.Match[str]) -> TextRecord:
     return TextRecord({SYNONYMS.get(name, name): text for name, text in groups.items()} | groups)
 
 
+def _trimmed_group(match: re.Match[str], line: str) -> str:
+    """Return a group that would also take the spaces at the end of a line, which was matched without them."""
+    whole = match.re.fullmatch(line)
+    return next((name for name in match.re.groupindex if whole and whole[name] != match[name]), "")
+
+
 def _matches_again(match: re.Match[str], *, searches: bool) -> bool:
     """Return whether a line has a second match, after the first one or after a carriage return."""
     line = match.string
@@ -101,7 +108,7 @@ def _records(
     detect = reader.mapping.detect
     has_events = not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
     reads_events = detect is None and (has_events or skipped.has_spec)  # Any group may be a variable of a spec.
-    comma_note = ""
+    comma_note = space_note = ""
     is_specific = not fields.isdisjoint(("role", "hold", "kind"))
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
     matched = expression.search if searches else partial(_full_match, expression)
@@ -130,8 +137,12 @@ def _records(
             if not comma_note and ",0" in line and (cell := next(filter(_WITH_COMMA.fullmatch, groups.values()), "")):
                 place = Place(source.name, number)
                 comma_note = f"{shortened(cell)} ({place}) is assumed to be {cell[:-2]}, with a decimal comma."
+            if reads_events and not space_note and match.string != line and (group := _trimmed_group(match, line)):
+                space_note = f"Trailing spaces are dropped, as from `{group}` at {Place(source.name, number)}."
             is_further = isinstance(prefix, FurtherLine)
             envelope = custom.envelope_of(number, _with_aliases(match), prefix) if is_further else prefix
+            if has_custom and lines is _whole_lines and _BESIDE_LINE not in notes:
+                notes.append(_BESIDE_LINE)
             if prefix and (hidden := contradicted_keys(prefix, groups)):
                 skipped.add_members(number, " ".join(f"{key}={prefix[key]}" for key in hidden))
                 custom.report(number, filter(field_of_key, hidden), CONTRADICTED)
@@ -156,4 +167,4 @@ def _records(
                 "pass --skip-unmatched, or set `unmatched = skip` in a mapping file, to skip such lines",
             )
         custom.pass_over_line(number, prefix)
-    notes += filter(None, (_PART_OF_LINE if searches else "", comma_note))
+    notes += filter(None, (_PART_OF_LINE if searches else "", comma_note, space_note))

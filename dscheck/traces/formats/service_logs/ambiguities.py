@@ -70,6 +70,7 @@ class Ambiguities:
         self._is_partial = mapping.is_partial
         self._mapped_keys = mapping.source_keys | mapping.source_paths
         self._value_keys = {"value", "result", *_paths_of(mapping, "value", "result")}
+        self._typed_keys = {*self._value_keys, "key", *_paths_of(mapping, "key")}
         self._id_keys = _paths_of(mapping, *_NAMES, "msg", "op")
         self._mapped_names = frozenset(_paths_of(mapping, *_NAMES))
         self._kind_keys = _paths_of(mapping, "kind") or ["kind"]
@@ -109,8 +110,8 @@ class Ambiguities:
                     self._repeated_keys[key] = None
             if self._is_partial and ("vc" in logged or "vv" in logged):
                 self._repeated_keys |= dict.fromkeys(_repeated_entries(logged))
-            for key in sorted(logged.nulls) if logged.nulls else ():
-                if key in self._value_keys or key.startswith(SPEC_VALUES):
+            for key in sorted(logged.overruled) if logged.overruled else ():
+                if not self._typed_keys.isdisjoint((key, key.lower())) or key.startswith(SPEC_VALUES):
                     self._repeated_keys[key] = None
             if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
                 return "may be two events, because it gives their kind twice"
@@ -230,7 +231,7 @@ class Ambiguities:
                 written += rest
             if not _FRAGILE_NAME.search(written):
                 continue
-            read = typed("lock", name) if isinstance(logged, TextRecord) or key in logged.following else name
+            read = typed("lock", name) if logged.is_untyped(key) else name
             is_undecoded = key in logged.written and "\\" in read
             for text in (written, unescaped(written)) if is_undecoded else (written,):
                 if problem := self._spellings.problem(NAME, text, read, place):

@@ -17,7 +17,7 @@ from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.service_logs.key_values import unescaped
 from dscheck.traces.formats.service_logs.log_fields import field_of_alias, is_interpreted, normalized
-from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord, TextRecord, nested_object
+from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord, nested_object
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import counted
@@ -48,8 +48,9 @@ def irregular_values(logged: Mapping[str, Any], fields: Mapping[str, str]) -> It
     Args:
         fields: for each key to examine, the field that is read from it.
     """
-    if not isinstance(logged, LogRecord) or not (text := str(logged.get(TEXT, ""))):
+    if not isinstance(logged, LogRecord) or TEXT not in logged:
         return
+    text = str(logged[TEXT])
     for key, field in fields.items():
         for pair in _pair_of(key).finditer(text):
             if not _is_plain(pair, logged, key, field):
@@ -59,10 +60,9 @@ def irregular_values(logged: Mapping[str, Any], fields: Mapping[str, str]) -> It
                 yield text[pair.start() : end.start() if end else None], _literal(reading)
                 break
         else:  # A string in an object such as `extra={"node": "1,0"}` is typed like the value of a pair.
-            if "{" in text and isinstance(logged, TextRecord) and isinstance(value := logged[key], str):
-                is_quoted = f'"{value}"' in text or f"'{value}'" in text
-                if is_quoted and (reading := typed(field, value)) != value:
-                    yield f'{key}="{value}"', _literal(reading)
+            is_string = logged.strings and isinstance(value := logged[key], str) and value in logged.strings
+            if is_string and logged.is_untyped(key) and (reading := typed(field, value)) != value:
+                yield f'{key}="{value}"', _literal(reading)
 
 
 @lru_cache(maxsize=256)

@@ -242,7 +242,9 @@ def _is_level(key: str, value: str) -> bool:
 
 def _is_lifted(logged: Mapping[str, Any], key: str) -> bool:
     """Return whether a key holds an object whose members have become fields of the record."""
-    return (nested := nested_object(logged.get(key))) is not None and nested.keys() <= logged.keys()
+    if not isinstance(logged, LogRecord) or (nested := nested_object(logged.get(key))) is None:
+        return False
+    return not nested or (key in logged.lifted and nested.keys() <= logged.keys())
 
 
 def node_notes(trace: Trace) -> Iterator[str]:

@@ -169,15 +169,18 @@ def lift_nested_fields(record: LogRecord) -> bool:
     size = len(record)
     for key in NESTED_FIELDS:
         if key in record and (nested := nested_object(record[key])):
+            record.lifted |= {key}
             for name, value in nested.items():
                 if not isinstance(record, TextRecord):
-                    record.add_default(name, value)
+                    record.add_member(name, value)
                 elif name in record or _fits(name, value):  # Otherwise the object is listed as unread.
-                    record.add_default(name, _as_text(name, value))
+                    text = _as_text(name, value)
+                    (record.add_member if text is value else record.add_default)(name, text)
                 if record.conflicts and (values := record.conflicts.get(f"{key}.{name}")):
                     record.conflicts[name] = values
             if isinstance(nested, LogRecord):
                 record.conflicts = nested.conflicts | record.conflicts
+                record.overruled |= nested.overruled
     spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
     for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
         if isinstance(span, dict) and "name" in span:
@@ -204,7 +207,7 @@ def _as_text(key: str, value: Any) -> str | None:
 def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
     """Copy the value of a key such as `Lock` to the native field or mapped key that differs from it only in case."""
     for key, known in other_spellings(tuple(record), mapped_keys):
-        record.add_default(known, record[key])
+        (record.add_default if record.is_untyped(key) else record.add_member)(known, record[key])
         if key in record.following:
             record.following = {known: record.following[key], **record.following}
         if key in record.written:

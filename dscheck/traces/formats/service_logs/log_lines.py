@@ -71,7 +71,9 @@ class LogRecord(dict[str, Any]):
 
     Attributes:
         conflicts: two of the values of each key that has several.
-        nulls: the keys that have a null beside the value that was kept.
+        overruled: the keys that have a null, or the same text in another type, beside the value that was kept.
+        strings: the values that were strings in an object, before they came under a key that `is_untyped`.
+        lifted: the keys of the objects whose members were copied to the record.
         following: for each key of a `key=value` pair, the words that may be the rest of its value.
         written: the text of each value of a pair that may have been changed by reading it.
         repeated: the keys of several pairs, even if their values are equal.
@@ -85,7 +87,9 @@ class LogRecord(dict[str, Any]):
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
     following: Mapping[str, str] = NOTHING
     written: Mapping[str, str] = NOTHING
-    nulls: frozenset[str] = frozenset()
+    overruled: set[str] | frozenset[str] = frozenset()
+    strings: set[str] | frozenset[str] = frozenset()
+    lifted: frozenset[str] = frozenset()
     repeated: Container[str] = ()
     line = ""
     own_time = ""
@@ -98,7 +102,7 @@ class LogRecord(dict[str, Any]):
         earlier = self.get(key)
         if earlier is None or value is None:
             if key in self and earlier is not value:
-                self.nulls |= {key}
+                self.overruled = _including(self.overruled, key)
         elif earlier is not value and _comparable(key, earlier) != _comparable(key, value):
             self.conflicts = self.conflicts or {}
             self.conflicts[key] = (earlier, value)
@@ -110,6 +114,19 @@ class LogRecord(dict[str, Any]):
         self[key] = value
         self.add(key, own)
 
+    def add_member(self, key: str, value: Any) -> None:
+        """Like `add_default`, for a value from an object, in which `1` differs from `"1"`."""
+        if not self.is_untyped(key):
+            if key in self and self[key] != value:
+                self.overruled = _including(self.overruled, key)
+        elif isinstance(value, str):
+            self.strings = _including(self.strings, value)
+        self.add_default(key, value)
+
+    def is_untyped(self, key: str) -> bool:
+        """Return whether a string under a key is read like the value of a pair."""
+        return isinstance(self, TextRecord) or key in self.following
+
     def add_context(self, key: str, value: Any) -> None:
         """Set a key from a span around the event, after the event's own fields and those of inner spans.
 
@@ -119,6 +136,13 @@ class LogRecord(dict[str, Any]):
             self[key] = value
         elif key.lower().startswith("node"):
             self.add_default(key, value)
+
+
+def _including(texts: set[str] | frozenset[str], text: str) -> set[str]:
+    """Add to a record's own set, which replaces the empty one that all records share."""
+    own = texts if isinstance(texts, set) else set(texts)
+    own.add(text)
+    return own
 
 
 def _comparable(key: str, value: Any) -> str:
@@ -230,7 +254,9 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
             record.label = label[1]
         record.conflicts = {**before.conflicts, **record.conflicts}
         record.following, record.repeated, record.written = before.following, before.repeated, before.written
-        record.nulls |= before.nulls
+        record.overruled |= before.overruled
+        if paired := {key.lower() for key in before.following}:
+            record.strings = {item for key, item in record.items() if key.lower() in paired and isinstance(item, str)}
         record.prose = (*before.prose, *record.prose)
         for key, value in before.items():
             record.add_default(key, value)
@@ -351,7 +377,7 @@ def _object(text: str) -> LogRecord | None:
     record.prose = (comment,) if comment else ()
     if len(value) < len(tree.keys):
         for key, item in zip(tree.keys, tree.values, strict=True):
-            record.add(str(key and ast.literal_eval(key)), encode(ast.literal_eval(item)))
+            record.add_member(str(key and ast.literal_eval(key)), encode(ast.literal_eval(item)))
     for key, item in zip(tree.keys, tree.values, strict=True):
         if any(isinstance(node, ast.Dict) and len(ast.literal_eval(node)) < len(node.keys) for node in ast.walk(item)):
             record.add_default(str(key and ast.literal_eval(key)), ast.unparse(item))

@@ -199,3 +199,35 @@ def test_a_second_match_may_be_a_step_of_the_spec(tmp_path, pattern):
     result = dscheck.verify(log, spec=spec, pattern=pattern)
     assert result.outcome == "unknown"
     assert "matches the pattern twice" in str(result)
+
+
+@pytest.mark.parametrize(
+    ("completion", "words"),
+    [
+        ('{"log":"done", "stream": "stdout", "node": "b", "kind": "ok", "value": "1"}', "(a.log:4, read as 1)"),
+        (r'node=b kind=ok extra="{\"Value\":\"1\"}"', """'Value="1"' (a.log:4, read as 1)"""),
+        (RETURNS_ONE[:-1] + ', "extra": {"fields": {"value": 2}}}', "'fields.value=2' (a.log:4)"),
+        (RETURNS_ONE[:-1] + ', "fields": {"value": "1"}}', "two values to `value`"),
+        ('node=b kind=ok Value=1 {"value": "1"}', "(a.log:4, read as 1)"),
+        ('node=b kind=ok value=1 {"extra": {"value": "1"}}', "(a.log:4, read as 1)"),
+        (RETURNS_ONE[:-1] + ', "Value": "1"}', "two values to `value`"),
+        ("{'node': 'b', 'kind': 'ok', 'value': '1', 'value': 1}", "two values to `value`"),
+        ("node=b kind=ok extra={'value': '1', 'value': 1}", "two values to `value`"),
+    ],
+)
+def test_a_member_of_an_object_is_not_retyped_or_dropped_silently(verified, completion, words):
+    outcome, notes = verified(write_and_read("key=7 value=1", completion))
+    assert outcome == "accepted"
+    assert words in notes
+
+
+def test_a_pattern_says_that_it_drops_spaces_at_the_end_of_a_group(tmp_path):
+    (log := tmp_path / "a.log").write_text("a invoke write x\na ok write \nb invoke read\nb ok read x \n")
+    (trace,) = dscheck.verify(log, pattern=r"(?<node>\w+) (?<kind>\w+) (?<f>\w+) ?(?<value>.+)?").traces
+    assert "from `value` at a.log:4" in " ".join(trace.notes).replace(f"{tmp_path}/", "")
+
+
+def test_a_pattern_says_how_it_reads_the_fields_of_an_envelope(tmp_path):
+    (log := tmp_path / "a.log").write_text('{"log":"a", "stream": "stdout", "role": "leader", "term": "1"}\n')
+    (trace,) = dscheck.verify(log, pattern=r'\{"log":"(?<node>\w+).*').traces
+    assert "read like groups of the pattern" in " ".join(trace.notes)
