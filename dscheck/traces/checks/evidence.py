@@ -490,7 +490,9 @@ def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iter
         names = compress(column_of(trace.events, subject.contested), selected) if subject.contested else repeat(None)
         uses = set(zip(names, nodes, strict=False))
         # Other nodes that are recorded could have competed, unless a guessed reading has missed their events.
-        is_sole_user = len({node for _, node in uses}) == 1 < len(nodes_in(trace.events))
+        recorded = {node for node in nodes_in(trace.events) if node.lstrip(":") != FAULT_INJECTOR}
+        users = {node for _, node in uses}
+        is_sole_user = len(users) == 1 and not recorded <= users
         if trace.is_guessed or not is_sole_user:
             yield from _uncontested(uses, subject, evidence)
 

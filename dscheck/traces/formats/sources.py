@@ -27,7 +27,10 @@ _MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
 _GZIP = b"\x1f\x8b"
 # The first bytes of gzip, Zstandard, xz and bzip2, which `cat app.log*` puts after the text.
 _COMPRESSED = (_GZIP + b"\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
-_NARROW_FIELD = re.compile(rb'(?:node|role|state|term|hold|kind|action|value|[ "](?:h?lc|vc|vv))(?:=|":)')
+# A field, or the end of a line of ASCII, without the zero bytes of UTF-16.
+_NARROW_TEXT = re.compile(
+    rb'(?:node|role|state|term|hold|kind|action|value|[ "](?:h?lc|vc|vv))(?:=|":)|\n(?<=[\t\r -~]{16}\n)(?!\0)'
+)
 _BYTE_ORDER_MARK = "\ufeff"
 _SWAPPED_MARK = "\ufffe"
 # grep follows each colour with K, which erases the line, and `tput sgr0` also resets the character set.
@@ -288,7 +291,7 @@ def _as_utf_8(name: str, blocks: Iterator[bytes]) -> Iterator[bytes]:
     decoder = codecs.getincrementaldecoder(encoding)()
     try:
         for block in chain(blocks, (b"",)):
-            text = "" if (is_narrow := _NARROW_FIELD.search(block)) else decoder.decode(block, final=not block)
+            text = "" if (is_narrow := _NARROW_TEXT.search(block)) else decoder.decode(block, final=not block)
             if is_narrow or _SWAPPED_MARK in text:
                 rest = "as UTF-8" if is_narrow else "with another byte order"
                 message = f"the text begins as {encoding}, and continues {rest}"

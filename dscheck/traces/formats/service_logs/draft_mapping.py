@@ -51,15 +51,21 @@ _IMPLIED_ROLES = {
 }
 _ROLE_CHANGE = rf"(?i)(?:{ROLE_WORDS}) (?:to|-+>|=>) ({ROLE_WORDS})\b"
 _ROLE_IN_CAPITALS = r"\b(LEADING|FOLLOWING|LOOKING)\b"
-_TERM_WORDS = ("term", "epoch", "view", "ballot", "generation", "gen", "round")
-_BEFORE_TERM = (*(rf"(?i)\b{word}[ :=#]*" for word in _TERM_WORDS), rf"(?i)(?:{ROLE_WORDS}) (?:of|in|for) ")
-_NUMBER = r"(?!0x)(\d[\da-f]*(?:[,._']\d+)*)"  # A draft that meets `1,200` or `1b` fails, rather than read 1.
+_TERM_WORDS = ("term", "epoch", "view", "ballot", "generation", "gen", "round")  # the likeliest first
+_NO_UNIT = r"(?=(?:0x\w+|\d+)(?:[.!)]*$|[,;:.] | (?:now|with|after|at|on)\b))"  # unlike `in 15 ms` or `of 3 nodes`
+_BEFORE_TERM = (
+    *(rf"(?i)\b{word}[ :=#]*" for word in _TERM_WORDS),
+    rf"(?i)(?:{ROLE_WORDS}) (?:of|in|for) {_NO_UNIT}",
+)
+# A draft that meets `1,200`, `1b` or `1->2` fails, rather than read 1.
+_NUMBER = r"(?!0x)(\d[\da-f]*(?:(?:[,._']| to | ?(?:-+>|=>|→) ?)\d+)*)"
 _NODES_IN_TEXT = (
     r"(?i)\b(?:node|server|member|replica|myid)[ =:#]+((?=[\w.-]*\d|[a-z]\b)\w+(?:(?:[.@-]|::)\w+)*(?::\d+)?)",
     r"(?i)(?<![\w-])((?:\w+-)*(?:n|s|c|node|server|member|replica|client|worker)[-_]?\d+(?:-\w+)*)\b",
     r"([\w.@-]+(?::\d+)?):? (?:became|becomes|is|acquired|released)\b",
 )
-_NOT_NEGATED = r"(?i)(?<!not |n't |yet )(?<!never )(?<!be )(?<![a-z])"
+_NOT_NEGATED = r"(?i)(?<!not |n't |yet )(?<!never )(?<!be )(?<!not been |n't been |yet been )(?<![a-z])"
+_MAY_BE_NEGATED = re.compile(r"(?i)\b(?:(?:can)?not|never|fail(?:ed|s|ure)?|unable|error|refus\w+)\b|n't")
 _ACQUIRED = rf"{_NOT_NEGATED}(?:acquired|acquires|granted|locked)\b|^(?:acquire|lock)$"
 _RELEASED = rf"{_NOT_NEGATED}(?:released|releases|unlocked)\b|^(?:release|unlock)$"
 _LOCK_NAME = r"""["']?([^\s=,()]+?)["']?[.;:!]*(?![^\s,])"""
@@ -227,6 +233,8 @@ class _Draft:
                 self._rules.setdefault(field, []).extend([f"{field} = {path}", *rows])
                 self._used.add(path)
                 self._events += [record for records in matches.values() for record in records]
+                if field in ("role", "hold"):
+                    self._warn_of_negation(path, results)
                 return True
         return False
 
@@ -236,6 +244,12 @@ class _Draft:
         texts = (str(event.get(path, "")) for event in self._events)
         if text := next((text for text in texts if len(set(re.findall(pattern, text))) > 1), None):
             self._warnings.append(f"# check: `{field}` has several readings in {shortened(text)}")
+
+    def _warn_of_negation(self, path: str, patterns: Iterable[str]) -> None:
+        """Quote the first text that one of the expressions matches although it has a word of negation or failure."""
+        texts = (str(record[path]) for pattern in patterns for record in self._matching(path, pattern))
+        if text := next(filter(_MAY_BE_NEGATED.search, texts), None):
+            self._warnings.append(f"# check: {shortened(text)} is read as if it had happened")
 
     def _warn_of_cut_names(self, matches: Iterable[re.Match[str]]) -> None:
         """Quote the first two words of which an expression takes the same part for the node."""
@@ -274,8 +288,15 @@ class _Draft:
             self._add("role", flags, "true -> leader", "false -> follower")
 
     def _add_terms(self) -> None:
-        keys = [path for word in _TERM_WORDS for path in self._holding(is_term) if path.lower().endswith(word)]
-        keys = _own_first(sorted(keys, key=lambda path: (-sum(path in event for event in self._events), len(path))))
+        ranks = {
+            path: rank
+            for rank, word in enumerate(_TERM_WORDS)
+            for path in self._holding(is_term)
+            if path.lower().endswith(word)
+            and not self._text_beside(path, (start + _NUMBER for start in _BEFORE_TERM[:rank]))
+        }
+        counts = {path: sum(path in event for event in self._events) for path in ranks}
+        keys = _own_first(sorted(ranks, key=lambda path: (not counts[path], ranks[path], -counts[path], len(path))))
         if not keys or not all(keys[0] in event for event in self._events):
             for start in _BEFORE_TERM:
                 if self._extract("term", self._texts, {start + _NUMBER: r"\1", rf"{start}0x(\w+)": r"hex(\1)"}):
@@ -285,6 +306,11 @@ class _Draft:
         if "term" not in self._rules:
             self._add("term", keys)  # the term may be logged in lines of its own
 
+    def _text_beside(self, path: str, patterns: Iterable[str]) -> str | None:
+        """Return the first text that one of the expressions matches in an event that has this path."""
+        texts = [str(event.get(text, "")) for event in self._events if path in event for text in self._texts]
+        return next((text for pattern in patterns for text in texts if re.search(pattern, text)), None)
+
     def _add_locks(self) -> None:
         paths = [*self._texts, *(path for path in self._values if not path.startswith("@"))]
         if not self._add("hold", self._named("hold", "held")) and self._kind_path() is None:
@@ -292,9 +318,10 @@ class _Draft:
         if "hold" not in self._rules:
             return
         self._warn_of_second_match("hold", r"(?i)acquired|released")
-        if self._add("lock", self._named("lock", "lockname", "lockid", "resource", "mutex", "key")):
-            return
-        if not self._extract("lock", self._texts, dict.fromkeys(_LOCKS_IN_TEXT, r"\1")):
+        if self._add("lock", keys := self._named("lock", "lockname", "lockid", "resource", "mutex", "key")):
+            if text := self._text_beside(keys[0], _LOCKS_IN_TEXT):
+                self._warnings.append(f"# check: `lock` has several readings in {shortened(text)}")
+        elif not self._extract("lock", self._texts, dict.fromkeys(_LOCKS_IN_TEXT, r"\1")):
             self._extract("lock", paths, {_RELEASED: "lock", _ACQUIRED: "lock"})
 
     def _kind_path(self) -> str | None:
