@@ -14,6 +14,7 @@ from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHead
 from dscheck.traces.events.packed_events import marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
 from dscheck.traces.formats.timestamps import (
+    DAY,
     LOCAL,
     NO_DATE,
     NO_YEAR,
@@ -128,6 +129,7 @@ def timing_of(
             notes = (*notes, f"`ts_err` is read in {unit}, the unit of the trace.")
         else:
             events = events.mapped(partial(_with_scaled_error, max(1, NANOSECONDS[parser.defaults.unit] // size)))
+            notes = (*notes, f"`ts_err` is read in {parser.defaults.unit}, the unit given for plain numbers.")
     return Timing(events, unit, bases, notes, is_mixed)
 
 
@@ -334,7 +336,9 @@ def _calendar_notes(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tupl
     if any(NO_DATE in base.scale for base in bases.values()):
         return (_NO_WHOLE_DAYS,)
     lacks_year = times and any(NO_YEAR in base.scale for base in bases.values())
-    return (_LEAP_YEAR,) if lacks_year and may_include_leap_day(min(times), max(times)) else ()
+    # Different offsets can bring February 28 and March 1 closer together than the day that lies between them.
+    margin = DAY if any(base.scale.startswith(UTC) for base in bases.values()) else 0
+    return (_LEAP_YEAR,) if lacks_year and may_include_leap_day(min(times), max(times) + margin) else ()
 
 
 def _zone_notes(bases: Mapping[str, TimeBase]) -> tuple[str, ...]:

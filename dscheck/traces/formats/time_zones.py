@@ -31,7 +31,17 @@ ZONE_PATTERN = (  # An offset after a name decides, as in `GMT +0200` and `CST +
     rf"|(?:{_NAME})(?:(?<![Zz]) [+-]\d\d:?\d\d)?|\((?:{_NAME})\)|{_REGION}"
 )
 # What may repeat an offset: Go writes `+0200 CEST m=+0.5`, Java `+02:00[Europe/Berlin]`, and JavaScript `(CEST)`.
-ZONE_COMMENT_PATTERN = rf"(?: (?:{_NAME}|[+-]\d{{2,4}}|\((?:{_NAME})\))|\[(?:{_REGION}|UTC)\])?(?: m=[+-][\d.]+)?"
+ZONE_COMMENT_PATTERN = (
+    rf"(?P<comment> (?:{_NAME}|[+-]\d{{2,4}}|\((?:{_NAME})\))|\[(?:{_REGION}|UTC)\])?(?: m=[+-][\d.]+)?"
+)
+
+
+@lru_cache(maxsize=256)
+def may_contradict(comment: str, zone: str) -> bool:
+    """Return whether the comment after a zone may give another offset. A name only describes an offset before it."""
+    name = comment.strip(" []")
+    is_description = name[0] not in "+-" and (_OFFSET.fullmatch(zone) or (zone == "Z" and comment[0] == "["))
+    return not is_description and zone_named(name) != zone_named(zone)
 
 
 def may_abbreviate(written: str, name: str, local: datetime) -> bool:

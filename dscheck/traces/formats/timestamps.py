@@ -15,8 +15,13 @@ from dscheck.record import record
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.time_zones import ZONE_COMMENT_PATTERN, ZONE_PATTERN, may_abbreviate, zone_named
-from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.formats.time_zones import (
+    ZONE_COMMENT_PATTERN,
+    ZONE_PATTERN,
+    may_abbreviate,
+    may_contradict,
+    zone_named,
+)
 
 TimeUnit = Literal["ns", "us", "ms", "s"]
 TIME_UNITS: tuple[TimeUnit, ...] = ("ns", "us", "ms", "s")
@@ -109,12 +114,14 @@ class Timestamp(NamedTuple):
         resolution: the value of its last digit, in nanoseconds.
         scale: see `TimeBase.scale`.
         period: the nanoseconds after which the format repeats itself; 0 if it never does.
+        open_parts: the parts that have a second reading, as keys of `_USUAL_READINGS`.
     """
 
     time: int
     resolution: int
     scale: str
     period: int = 0
+    open_parts: tuple[str, ...] = ()
 
 
 def with_plain_spaces(text: str) -> str:
@@ -155,14 +162,28 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     seconds, scale = _start_of_minute(day, hour * 60 + int(parts["minute"]), parts["zone"], zone)
     if period == DAY or (period and year is None):
         scale += NO_DATE if period == DAY else NO_YEAR
+    open_parts = _open_parts(parts, may_end_with_id=form is _FORMS[1] and text.startswith(_MONTH_NAMES))
     if parts["second"] is None:
-        return Timestamp(seconds * SECOND, 60 * SECOND, scale, period)
+        return Timestamp(seconds * SECOND, 60 * SECOND, scale, period, open_parts)
     fraction = parts["fraction"] or ""
     resolution = 10 ** (9 - len(fraction))
     in_minute = int(parts["second"]) * SECOND + int(fraction or 0) * resolution
     if in_minute > 60 * SECOND:  # It would overlap the next minute. Exactly 60 is in order, and comes from rounding.
         scale += " in a leap second"
-    return Timestamp(seconds * SECOND + in_minute, resolution, scale, period)
+    return Timestamp(seconds * SECOND + in_minute, resolution, scale, period, open_parts)
+
+
+def _open_parts(parts: dict[str, Any], *, may_end_with_id: bool) -> tuple[str, ...]:
+    """Return the parts of a date that have a second reading."""
+    found = ["hour"] if parts["hour"] == "24" else []
+    if may_end_with_id and parts["year"]:
+        found.append("year")
+    if zone := parts["zone"]:
+        if zone.strip("()") in ("BST", "CDT", "PST"):
+            found.append("abbreviation")
+        if parts["comment"] and may_contradict(parts["comment"], zone):
+            found.append("zone")
+    return tuple(found)
 
 
 @lru_cache(maxsize=256)
@@ -215,13 +236,6 @@ def parse_unix_time(text: str) -> Timestamp | None:
 _NUMBER = re.compile(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)
 _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadsheet"
 _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
-# The parts of a date that have a second reading. Each group is named after a key of `_USUAL_READINGS`.
-_OPEN_PART = lazy_pattern(
-    r"(?P<hour>24:(?:(?<=[^\d:]24:)|(?<=\d{4}:24:))|T24)|\A(?=[A-Z][a-z]{2} +\d.* (?P<year>\d{4})\Z)"
-    r"|:(?=[\d.,]++(?i: ?[ap]\.? ?m\.?)?\s*+\(?(?P<abbreviation>BST|CDT|PST)(?! [+-]))"
-    r"|(?:[A-Z]{3}|[Z)]) (?P<zone>\(?[A-Z]{3,4}\)?)\Z"
-)
-_LAST_OFFSET = lazy_pattern(r"(?:[A-Za-z)]|[+-][\d:]+) ([+-]\d{2,4})(?: m=\S+)?\Z")
 _USUAL_READINGS = {
     "hour": "is assumed to be on the next day",  # Java's `kk` and JavaScript's Intl write 24 for 0
     "year": "is assumed to end with its year",  # and not with a process id
@@ -229,6 +243,8 @@ _USUAL_READINGS = {
     "abbreviation": "is assumed to have the usual offset of its abbreviation, unless --time-zone uses that name",
     "zone": "is assumed to be in the first of its zones",
     "order": "is assumed to order day and month like the dates before it",
+    "exponent": "is assumed not to be rounded",
+    "period": "is assumed to be before that midnight or New Year, and not to follow a pause",
 }
 _MONTHS = 12
 _ROUNDED_FROM = 10**11  # spreadsheets round larger numbers and write them with an exponent
@@ -303,6 +319,7 @@ class TimestampParser:
         self._style: str | None = None
         self._is_unix_time = True
         self._last_dates: dict[int, int] = {}  # by period
+        self._last_wraps: dict[int, int] = {}  # how many periods were added to each of these
         self._year = defaults.year
         self._day_first: bool | None = None
         self._open_day = ""
@@ -374,7 +391,7 @@ class TimestampParser:
         """Parse what follows the day in a date."""
         with suppress(ValueError):
             if (found := parse_date(time, self.defaults.zone)) is not None:
-                self._note_open_parts(f" {time}", text)
+                self._note_open_parts(found, text)
                 return found
         return None
 
@@ -390,9 +407,9 @@ class TimestampParser:
             notes.append(
                 f"Dates whose zone is missing, unknown or ambiguous are assumed to be in {self.defaults.zone}."
             )
-        notes += [f"The timestamp {text} {_USUAL_READINGS[part]}." for part, text in self._first_open.items()]
         if self.first_wrap:
             notes.append(f"Midnight or New Year is assumed to pass before the timestamp {self.first_wrap}.")
+        notes += [f"The timestamp {text} {_USUAL_READINGS[part]}." for part, text in self._first_open.items()]
         if self._first_step_back:
             notes.append(f"The timestamp {self._first_step_back}, which is closest to the one before it.")
         if self._first_leap:
@@ -409,6 +426,8 @@ class TimestampParser:
             return self._date(text)
         unit: TimeUnit | None = "s" if isinstance(value, Seconds) else self.defaults.unit
         if number[4] is not None:
+            if int(number[4]) > len(number[3] or ""):  # Its last digit is above the units.
+                self._first_open.setdefault("exponent", text)
             text = _without_exponent(text)
             return self._parsed(Seconds(text) if isinstance(value, Seconds) else text)
         if len(number[1]) > _MAX_DIGITS:
@@ -456,15 +475,12 @@ class TimestampParser:
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
-        self._note_open_parts(text, text)
+        self._note_open_parts(found, text)
         return found
 
-    def _note_open_parts(self, parsed: str, text: str) -> None:
-        """Remember a timestamp if the part of it that was parsed has a second reading."""
-        for part in _OPEN_PART.finditer(parsed):
-            self._first_open.setdefault(str(part.lastgroup), text)
-        if (" +" in parsed or " -" in parsed) and "zone" not in self._first_open and _drops_offset(parsed):
-            self._first_open["zone"] = text
+    def _note_open_parts(self, found: Timestamp, text: str) -> None:
+        for part in found.open_parts:
+            self._first_open.setdefault(part, text)
 
     def _unwrapped(self, found: Timestamp, text: str) -> Timestamp:
         """Move a date without a day or a year to the period in which it is closest to the previous such date."""
@@ -475,10 +491,14 @@ class TimestampParser:
             if periods < 0:
                 self._first_step_back = self._first_step_back or f"{text} is assumed to be in {self._year}"
             found = parse_date(text, self.defaults.zone, self._year) or found
-        elif periods > 0:
-            found = found._replace(time=found.time + periods * found.period)
-        elif periods < 0:  # as likely a long pause as a step back
-            self._first_leap = self._first_leap or text
+        else:
+            wraps = max(periods, 0)
+            found = found._replace(time=found.time + wraps * found.period)
+            if wraps < self._last_wraps.get(found.period, 0):
+                self._first_open.setdefault("period", text)
+            elif periods < 0:  # as likely a long pause as a step back
+                self._first_leap = self._first_leap or text
+            self._last_wraps[found.period] = wraps
         if periods > 0:
             self.first_wrap = self.first_wrap or text
         self._last_dates[found.period] = found.time
@@ -514,14 +534,6 @@ class TimestampParser:
                 f"write {before}{after}, or {before}.{after}0 for seconds",
             )
         self._point = sign
-
-
-def _drops_offset(text: str) -> bool:
-    """Return whether a date ends with an offset other than the one that it is read with."""
-    if (offset := _LAST_OFFSET.search(text)) is None:
-        return False
-    found = next(filter(None, (_compiled(form).fullmatch(text.strip("[] ")) for form in _FORMS)), None)
-    return found is not None and zone_named(found["zone"] or "") != zone_named(offset[1])
 
 
 def _without_exponent(text: str) -> str:

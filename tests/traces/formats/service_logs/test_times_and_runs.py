@@ -184,3 +184,33 @@ def test_zone_option_applies_to_an_ambiguous_day(written):
 def test_ambiguous_day_after_an_integer_is_not_read(written):
     lines = (f'time="{time}" node=a role=leader term=1\n' for time in ("03/04/2025", 5, OPEN_DAY[0]))
     assert "is not used" in notes_of(dscheck.verify(written("".join(lines))))
+
+
+@pytest.mark.parametrize(
+    ("time", "note"),
+    [
+        ("[2024-03-05 15:30:01 UTC +530]", "first of its zones"),
+        ("Tue Mar 5 15:30:01 UTC +530 2024", "first of its zones"),
+        ("2024-03-05 15:30:01 UTC IST m=+0.5", "first of its zones"),
+        ("2024-03-05 15:30:01 Europe/London IST", "first of its zones"),
+        ("2024-03-05 15:30:01 EST[Australia/Sydney]", "first of its zones"),
+        ("20240305T153001 PST", "usual offset"),
+        ("1.70963e+09", "not to be rounded"),
+    ],
+)
+def test_second_reading_is_named_in_every_format(written, time, note):
+    assert note in notes_of(dscheck.verify(written([{"node": "a", "lc": 1, "ts": time}])))
+
+
+def test_step_back_over_midnight_is_named(written):
+    log = section("a", "23:00:00Z", "00:10:00Z") + section("b", "14:00:00Z", "14:01:00Z")
+    assert "14:00:00Z is assumed to be before that midnight" in notes_of(dscheck.verify(written(log)))
+
+
+def test_unit_of_errors_is_named_beside_dates(written):
+    files = written([{"node": "a", "lc": 1, "ts": f"{DAY}10:00:05Z", "ts_err": 1000}])
+    assert "`ts_err` is read in s," in notes_of(dscheck.verify(files, time_unit="s"))
+
+
+def test_offsets_may_hide_the_leap_day(written):
+    assert "leap year" in notes_of(dscheck.verify(written(held("a", "Feb 28 23:30:00 -0100", "Mar 1 00:20:00Z"))))
