@@ -153,7 +153,7 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     hour = int(parts["hour"])
     if (half := parts["half"]) and hour <= _NOON:
         hour = hour % _NOON + (_NOON if half[0] in "Pp" else 0)
-    if zone is None and form is _FORMS[-1] and parts["zone"] == "Z":
+    if zone is None and form is _FORMS[-1] and text[0].isalpha() and parts["zone"] == "Z":
         # klog names no zone. A mapping writes a date in UTC like this, to compare it with those of klog.
         parts["zone"] = None
     month = parts.get("month")
@@ -243,6 +243,7 @@ _USUAL_READINGS = {
     "abbreviation": "is assumed to have the usual offset of its abbreviation, unless --time-zone uses that name",
     "zone": "is assumed to be in the first of its zones",
     "order": "is assumed to order day and month like the dates before it",
+    "dots": "is assumed to have the day first",
     "exponent": "is assumed not to be rounded",
     "period": "is assumed to be before that midnight or New Year, and not to follow a pause",
 }
@@ -512,6 +513,8 @@ class TimestampParser:
         one, sign, other, year, time = local.groups()
         day_first = self._day_first
         if sign == ".":
+            if int(one) != int(other) and int(one) <= _MONTHS:
+                self._first_open.setdefault("dots", local[0])
             day_first = True
         elif max(int(one), int(other)) > _MONTHS:
             day_first = int(one) > _MONTHS

@@ -11,7 +11,7 @@ without the logger's prefix.
 
 import json
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
@@ -21,7 +21,7 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
-from dscheck.traces.events.packed_events import EventColumns, EventList, marks_of
+from dscheck.traces.events.packed_events import EventColumns, EventList, marks_of, nodes_in, times_of
 from dscheck.traces.formats.bulk_reading import irregular_lines
 from dscheck.traces.formats.edn import Loss, values
 from dscheck.traces.formats.edn_names import EdnNames
@@ -32,6 +32,7 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import encode
+from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.native.scanner import Column, Dialect
@@ -259,6 +260,7 @@ class _History:
         self._pairing = Pairing()
         self._last_seq: dict[str, int] = {}
         self._times = TimestampParser(defaults=options.times)
+        self._parsed_times = 0  # those that are neither integers nor 0
         self._is_line_based = True
         self._other_fields: dict[str, Any] = {}
 
@@ -295,7 +297,8 @@ class _History:
                     f"({place})."
                 )
         if operation.get("time").__class__ not in (int, NoneType):
-            operation["time"] = self._times.read(":time", operation["time"], place)
+            operation["time"] = self._times.read(":time", operation["time"], place, node)
+            self._parsed_times += operation["time"] != 0
         event = _drafted(operation, node, place)
         self._other_fields.update(event.other)
         event.seq = self._last_seq[node] = self._last_seq.get(node, 0) + 1
@@ -334,7 +337,8 @@ class _History:
         if not len(self.events):
             raise no_event(self._file, "no operation was found")
         events, key_notes = with_independent_keys(self.events.events())
-        notes = (*self._pairing.notes(), *self._times.notes(), *key_notes, *filter(None, [self._loss_note]))
+        timing = self._timing(events)
+        notes = (*self._pairing.notes(), *timing.notes, *key_notes, *filter(None, [self._loss_note]))
         if (twice := self.names.ambiguous_name(events)) is not None:
             self._source.doubt(0, f"has both a keyword and a string {shortened(twice)}, which are read as equal")
         is_timed = marks_of(events, "time").any()
@@ -345,7 +349,15 @@ class _History:
         header = header_of(events, "total", self._options)
         if (unit := self._options.times.unit) is not None and not self._times.spellings:  # all times are integers
             header = replace(header, unit=unit)
-        return Trace(self._file, name, why, header, events, notes)
+        return Trace(self._file, name, why, header, timing.events, notes, time_bases=timing.bases)
+
+    def _timing(self, events: Sequence[Event]) -> Timing:
+        """Interpret dates and fractions. Integers among them bypass the parser, so they have a scale of their own."""
+        if not self._times.spellings:
+            return Timing(events, "ns", {})
+        if (times_of(events)[marks_of(events, "time")] != 0).sum() > self._parsed_times:
+            self._times.spellings.update({(node, "", 0): 1 for node in nodes_in(events)})
+        return timing_of(events, self._times, "ns")
 
 
 def _node(operation: Any, place: Place) -> str:

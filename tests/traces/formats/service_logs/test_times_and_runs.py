@@ -196,6 +196,7 @@ def test_ambiguous_day_after_an_integer_is_not_read(written):
         ("2024-03-05 15:30:01 EST[Australia/Sydney]", "first of its zones"),
         ("20240305T153001 PST", "usual offset"),
         ("1.70963e+09", "not to be rounded"),
+        ("03.04.2025 10:00:01Z", "day first"),
     ],
 )
 def test_second_reading_is_named_in_every_format(written, time, note):
@@ -214,3 +215,25 @@ def test_unit_of_errors_is_named_beside_dates(written):
 
 def test_offsets_may_hide_the_leap_day(written):
     assert "leap year" in notes_of(dscheck.verify(written(held("a", "Feb 28 23:30:00 -0100", "Mar 1 00:20:00Z"))))
+
+
+@pytest.mark.parametrize(
+    ("times", "expected"),
+    [
+        ((1.5, 2.5, 3, 4), "unknown"),
+        ((f"{DAY}12:00:01", f"{DAY}12:00:02", f"{DAY}10:00:03Z", f"{DAY}10:00:04Z"), "unknown"),
+        ((0, 3.5, 1.5, 2.5), "accepted"),
+    ],
+)
+def test_jepsen_times_keep_their_scale(written, times, expected):
+    steps = [(0, "invoke", "write", 1), (0, "ok", "write", 1), (1, "invoke", "read", "nil"), (1, "ok", "read", "nil")]
+    history = "".join(
+        f"{{:process {node} :type :{kind} :f :{name} :value {value} :time {json.dumps(time)}}}\n"
+        for (node, kind, name, value), time in zip(steps, times, strict=True)
+    )
+    assert dscheck.verify(written(history), model="register", order="per-node").outcome == expected
+
+
+def test_compact_date_keeps_its_zone(written):
+    records = held("a", "20240305 10:00:01Z", "20240305 10:00:05Z") + held("b", f"{DAY}12:00:02", f"{DAY}12:00:03")
+    assert dscheck.verify(written(records)).outcome == "unknown"
