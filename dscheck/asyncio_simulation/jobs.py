@@ -320,8 +320,9 @@ class Jobs:
     def _pool_worker(self, pool: _Pool, job: _Job) -> _Worker:
         # The threads of a `ThreadPoolExecutor` queue up for work, but it promises no order, and starts another if the
         # last one has not yet reported that it is idle.
-        has_rival = bool(pool.idle) and pool.running < pool.size
-        index = int(has_rival and self._choose(job, "the thread for", "reuse", "change") == "change")
+        count = len(pool.idle) + (pool.running + len(pool.idle) <= pool.size)
+        verbs = ["reuse", "change", *(f"change ({number})" for number in range(2, count))]
+        index = verbs.index(self._choose(job, "the thread for", *verbs)) if count > 1 else 0
         if index < len(pool.idle):
             return pool.idle.pop(index)
         return self._new_worker(f"{pool.thread_name_prefix}_{pool.running - 1 + index}", job)

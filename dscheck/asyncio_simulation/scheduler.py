@@ -34,6 +34,7 @@ class Scheduler:
         self._network = cluster.network
         self._limits = cluster.limits
         self._rounding = 0.0 if cluster.early_timers else CLOCK_RESOLUTION  # Times this close are the same moment.
+        self._last_moment = cluster.limits.until + (0.0 if cluster.early_timers else _SUMMED_ROUNDING_SECONDS)
         self._budget: dict[str, int] = {fault: getattr(cluster.limits, fault) for fault in COUNTED_FAULTS}
 
     def run(self) -> None:
@@ -116,15 +117,16 @@ class Scheduler:
             options = self._options_for_packets(packets, resumptions)
         elif resumable:
             options = resumptions
-        elif self._next_time() > self._limits.until + self._rounding:
-            options = {_END: self._check_end}
         else:
-            options = {("wait", ""): self._wait}
+            options = self._passage_of_time()
         if cluster.early_timers:
             return options | self._early_faults(next(iter(options)), packets)
         # A step takes no time and cannot see a cut, so a cut before it is the same as one after it.
-        hosts = [] if awake or _END in options else self._network.hosts.values()
+        hosts = [] if awake or next(iter(options)) == _END else self._network.hosts.values()
         return options | self._crashes_and_resets() | self._cuts(hosts, now + self._limits.cut_for)
+
+    def _passage_of_time(self) -> Options:
+        return {_END: self._check_end} if self._next_time() > self._last_moment else {("wait", ""): self._wait}
 
     def _early_faults(self, default: Choice, packets: list[Packet]) -> Options:
         """Return the fewer crashes, resets and cuts of a schedule with `early_timers`, in the order of its digest."""
@@ -161,9 +163,11 @@ class Scheduler:
             has_rival = len(packets) > 1 or bool(resumable)
             if has_rival and first.latest > self._network.now and not self._cluster.early_timers:
                 options["postpone", first.name] = partial(self._delay, first, self._network.now)
-        deadline = min(self._limits.until, *(packet.latest for packet in packets)) + self._rounding
+        deadline = min(packet.latest for packet in packets) + self._rounding
+        if self._cluster.early_timers:
+            deadline = min(deadline, self._last_moment)
         if not resumable and self._next_time() <= deadline:
-            options["wait", ""] = self._wait
+            options |= self._passage_of_time()
         if first.kind == "udp" and self._budget["loss"]:
             options["loss", first.name] = partial(self._network.in_flight.remove, first)
         if first.kind == "udp" and self._budget["duplicate"]:
@@ -254,6 +258,7 @@ class Scheduler:
         times = self._later_times()
         end = min(times) + self._rounding
         self._network.now = max(time for time in times if time <= end)
+        times += [host.cut_until for host in self._network.hosts.values()]
         if any(end < time <= end + _SUMMED_ROUNDING_SECONDS for time in times):
             self._cluster.log.caveats.add("other orders of events within a microsecond, which rounding may separate")
         for node in self._cluster.running.values():

@@ -43,6 +43,19 @@ def test_enough_deviations_reach_every_order_of_events_and_samples_stay_within_t
     assert explored(scripts, faults, bound=0, samples=20) <= allowed
 
 
+@pytest.mark.parametrize(
+    ("kinds", "seed", "until"),
+    [
+        *cases(pytest.mark.second_tier, [("delay",), ("pause",), ("delay", "cut")], range(2), 0),
+        *cases(pytest.mark.slow, SINGLES, range(3), 1),
+    ],
+)
+def test_the_end_of_a_run_only_cuts_its_schedule_short(kinds, seed, until):
+    scripts, faults = generate(kinds, seed, 4)
+    faults["until"] = until
+    assert explored(scripts, faults, 1) == outcomes(scripts, faults, 1)
+
+
 @pytest.mark.second_tier
 @pytest.mark.parametrize("length", [1, 2, 3, 4])
 @pytest.mark.parametrize("kind", ["cut", "delay"])

@@ -456,3 +456,56 @@ def test_a_pass_notes_events_of_two_nodes_that_only_rounding_may_separate(gap, i
         world.node("b", lambda node: asyncio.sleep(1 + gap))
 
     assert ("within a microsecond" in str(assert_explored(scenario, bound=0, samples=0))) == is_noted
+
+
+@pytest.mark.parametrize(("timer", "is_reached"), [(1.1, True), (1.3, False)])
+def test_one_deviation_lets_time_pass_beyond_the_end_within_the_delay(timer, is_reached):
+    def system(world, seen):
+        async def main(node):
+            loop = asyncio.get_running_loop()
+            loop.call_later(timer, seen.append, "timer")
+            await asyncio.sleep(0.9)
+            for name in "12":
+                loop.run_in_executor(None, seen.append, name)
+
+        world.node("a", main)
+
+    assert (() in outcomes(system, delay=0.3, until=1, bound=1)) == is_reached
+
+
+@pytest.mark.parametrize(("excess", "expected"), [(1e-8, ("woke",)), (1e-5, ())])
+def test_the_end_of_a_run_allows_for_the_rounding_of_many_sleeps(excess, expected):
+    def system(world, seen):
+        async def main(node):
+            asyncio.get_running_loop().call_later(1 + excess, seen.append, "woke")
+
+        world.node("a", main)
+
+    assert outcomes(system, until=1) == {expected}
+
+
+@pytest.mark.parametrize(("gap", "is_noted"), [(0, False), (1e-8, True)])
+def test_a_pass_notes_an_event_that_only_rounding_may_separate_from_the_end_of_a_cut(gap, is_noted):
+    def scenario(world):
+        world.node("a", lambda node: asyncio.sleep(1 - gap))
+
+    assert ("within a microsecond" in str(assert_explored(scenario, cut=1, cut_for=1, samples=0))) == is_noted
+
+
+@pytest.mark.parametrize(("size", "expected"), [(3, {1, 2, 3}), (4, {1, 2, 3, None})])
+def test_one_deviation_gives_a_job_any_idle_thread_or_a_new_one(size, expected):
+    def system(world, seen):
+        local = threading.local()
+
+        def job(seconds):
+            local.mark = seconds
+            time.sleep(seconds)
+
+        async def main(node):
+            asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(size))
+            await asyncio.gather(*(asyncio.to_thread(job, seconds) for seconds in (1, 2, 3)))
+            seen.append(await asyncio.to_thread(getattr, local, "mark", None))
+
+        world.node("a", main)
+
+    assert outcomes(system, bound=1) == {(mark,) for mark in expected}

@@ -8,6 +8,7 @@ With one it follows the default order and counts deviations, which is what the e
 """
 
 from itertools import product
+from math import inf
 from typing import NamedTuple
 
 TICKS = 60  # per unit of time; a sleep is a whole number of ticks on a clock that is a quarter fast or slow
@@ -99,6 +100,7 @@ class _Model:
             for script in scripts
         ]
         self.delay, self.pause, self.cut_for = (faults.get(name, 0) * TICKS for name in ("delay", "pause", "cut_for"))
+        self.until = faults.get("until", inf) * TICKS
 
     def search(self, bound):
         count = len(self.scripts)
@@ -111,6 +113,9 @@ class _Model:
                 if (state := level.pop()) in seen:
                     continue
                 seen.add(state)
+                if state.now > self.until:
+                    found.add(state.log)
+                    continue
                 moves = self.results(state) if state.result else self.moves(state, any_order=bound is None)
                 if (default := next(moves)) is None:
                     found.add(state.log)
