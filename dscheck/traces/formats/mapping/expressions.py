@@ -33,7 +33,8 @@ from dscheck.traces.formats.timestamps import (
 ABSENT: Any = object()
 NULL: Any = object()  # what a path finds where the record has null
 NAME_FIELDS = frozenset({"node", "peer", "msg", "op", "lock", "f", "action", "role"})
-_NAMES_OR_NUMBERS = ("group", f"other.{REPORTED_LEADER}")  # These read `1.0` as 1.
+TIME_FIELDS = ("ts", "call", "return")
+_NAMES_OR_NUMBERS = ("group", "other.step", "other.step_of", f"other.{REPORTED_LEADER}")  # These read `1.0` as 1.
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
 _HEXADECIMAL = re.compile(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
@@ -361,6 +362,9 @@ def _format_string(written: str) -> str:
 def _written_value(text: str, name: str) -> Any:
     """Read the value of a translation as JSON if possible. A name such as `1.10` keeps its text."""
     value = constant(text)
+    if name in TIME_FIELDS and isinstance(value, float) and "e" not in text.lower():
+        # Trailing zeros give the resolution. Leading ones show that the point does not separate thousands.
+        return text.strip().zfill(len("0000.000"))
     if name in _NAMES_OR_NUMBERS:
         return text if isinstance(value, float) and not text.endswith(".0") else value
     return text if name in NAME_FIELDS and isinstance(value, int | float) else value

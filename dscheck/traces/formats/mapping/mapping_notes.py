@@ -21,6 +21,7 @@ _MAX_NOTES = 12
 _EXAMPLE_LENGTH = 40
 _NEVER_NULL = tuple(f"other.{name}" for name in ("step", "message", "observes", REPORTED_LEADER))
 _ON_PURPOSE = " If that is intended, end the rule with `* -> null`."
+_GROUP = re.compile(r"(?<!\\)([$\\])[1-9](?![\d.])")
 _COMMENT = re.compile(r'(?:"[^"]*"|[^"]*?)\s#\s')
 
 
@@ -90,7 +91,12 @@ def mapping_doubts(mapping: FieldMapping) -> Iterator[str]:
     for line in (rule.lines[0] for rule in (*mapping.rules, *mapping.keep) if rule.lines[0].invalid_json):
         yield f"has invalid JSON where {mapping.file}:{line.number} reads a string: {shortened(line.invalid_json)}"
     for line in (line for rule in (*mapping.rules, *mapping.keep) for line in rule.lines[1:] if line.fits):
-        if _COMMENT.match(sides_of(line)[1]):
+        pattern, value = sides_of(line)
+        sign, unreplaced = ("(", "$") if pattern.startswith("/") else ("*", "$\\")
+        if sign in pattern and (group := _GROUP.search(value)) and group[1] in unreplaced:
+            remedy = r"write a group as in `/(\w+)-pod/ -> \1`"
+            yield f"gets a value from {mapping.file}:{line.number} in which `{group[0]}` is not replaced; {remedy}"
+        if _COMMENT.match(value):
             remedy = "give a comment a line of its own, or quote the value"
             yield f"gets a value from {mapping.file}:{line.number} that includes the text after `#`; {remedy}"
 

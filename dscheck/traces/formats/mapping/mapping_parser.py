@@ -17,6 +17,7 @@ from dscheck.traces.formats.header_fields import (
     setting,
 )
 from dscheck.traces.formats.mapping.expressions import (
+    TIME_FIELDS,
     MappingLine,
     expression,
     first_key,
@@ -48,7 +49,6 @@ _SETTINGS = {
     "time_unit": (),
 }
 _TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit"}
-_TIME_FIELDS = ("ts", "call", "return")
 _LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
 _NAME = re.compile(r"[\w-]+")
 
@@ -160,4 +160,4 @@ def _rule(name: str, value: str, place: Place) -> Rule:
     if part and not may_be_a_path(part):
         held = setting(part, value, place)
         return Rule(target, kind, lambda _, __: held, (), lines)
-    return Rule(target, kind, expression(value, place, lines[0], is_time=target in _TIME_FIELDS), (), lines)
+    return Rule(target, kind, expression(value, place, lines[0], is_time=target in TIME_FIELDS), (), lines)

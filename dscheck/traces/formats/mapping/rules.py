@@ -100,6 +100,18 @@ class Rule:
     def _translates_null(self) -> bool:
         return any(sides_of(line)[0] == "null" for line in self.lines[1:])
 
+    @cached_property
+    def _respellings(self) -> dict[str, str]:
+        """Maps `2.0` to a pattern `2` and `True` to `true`, unless a more specific line than `*` matches them."""
+        patterns = [sides_of(line)[0] for line in self.lines[1:]]
+        others = {word.title(): word for word in ("true", "false") if word in patterns}
+        others |= {f"{one}{point}0": one for one in patterns if one.removeprefix("-").isdecimal() for point in ".,"}
+        return {text: one for text, one in others.items() if all(line(text, "") is ABSENT for line in self._specific)}
+
+    @cached_property
+    def _specific(self) -> list[Callable[[str, Any], Any]]:
+        return [translated for translated in self.table if translated("", "") is ABSENT]
+
     def value(self, of: Mapping[str, Any], node: str) -> Any:
         """Return the value of the rule for a record, or ABSENT."""
         value = self.outcome(of, node)
@@ -133,6 +145,8 @@ class Rule:
 
     def _translated(self, value: Any) -> Any:
         text = value if isinstance(value, str) else as_text(value)
+        if value.__class__ is not str:  # A quoted string has a type.
+            text = self._respellings.get(text, text)
         if (result := self.known.get(text, ABSENT)) is ABSENT:
             result = self._first_match(text)
             if len(self.known) < _MAX_CACHED or value is None:
@@ -153,8 +167,7 @@ class Rule:
 
     def _watch_lines(self, text: str) -> None:
         """Remember a message whose lines may be several events. A translation that matches anything finds none."""
-        specific = [translated for translated in self.table if translated("", "") is ABSENT]
-        results = ((translated(part, part) for translated in specific) for part in text.splitlines())
+        results = ((translated(part, part) for translated in self._specific) for part in text.splitlines())
         found = {as_text(next((one for one in of_line if one is not ABSENT), None)) for of_line in results}
         if len(found - {"null"}) > 1:
             self.lines[0].several = self.lines[0].several or str(text)

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.formats.header_fields import may_be_a_path
+from dscheck.traces.formats.header_fields import KINDS, may_be_a_path
 from dscheck.traces.formats.line_order import SORTED, has_falling_times
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled
@@ -70,6 +70,8 @@ def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterat
             yield subject, f"on {trace.name}"
         elif name == "time_unit" and mapping.unit not in (None, mapping.times.unit) and trace.format in _LOGS:
             yield subject, "on integers, which have the unit of `header.unit`"
+        elif name == "time_unit" and mapping.times.unit != trace.header.unit and (plain := _plain_duration(mapping)):
+            yield subject, f"on `header.{plain}`, which is in {trace.header.unit}"
         elif name == "carry" and "node" not in mapping.fields:
             yield subject, "without a rule for `node`"
     for rule in mapping.rules:
@@ -84,6 +86,12 @@ def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterat
     for rule in (*mapping.keep, *mapping.header_rules):
         if rule.kind is not None:
             yield f"`{rule.kind}.` ({Place(mapping.file, rule.line)})", f"on `{rule.name}`"
+
+
+def _plain_duration(mapping: FieldMapping) -> str:
+    """Return the first header field that is a duration without a unit, other than 0, or an empty string."""
+    values = ((rule.name, rule.value({}, "")) for rule in mapping.header_rules if KINDS.get(rule.name) == "count")
+    return next((name for name, value in values if isinstance(value, int) and value), "")
 
 
 def _may_contain(source: Source, delimiter: str) -> bool:

@@ -35,6 +35,8 @@ def with_carried_nodes(
     """
     named: dict[str, list[Any]] = {}
     for entry in entries:
+        if entry.native.get("node") == "":
+            del entry.native["node"]
         nodes = named.setdefault(_writer(entry), [])
         if "node" in entry.native and nodes[-1:] != [entry.native["node"]]:
             nodes.append(entry.native["node"])
