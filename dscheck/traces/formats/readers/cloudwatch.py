@@ -20,7 +20,6 @@ from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, objec
 from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.service_logs.custom_fields import pass_over
 from dscheck.traces.formats.service_logs.log_envelopes import (
-    ASSUMPTIONS,
     CHANNEL,
     IS_PART,
     LoggedLine,
@@ -33,7 +32,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 from dscheck.traces.formats.service_logs.log_fields import uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, additions_to, fields_beside_line
 from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, may_hold_event, resembles_event
-from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser, parse_unix_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -55,7 +54,6 @@ _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
 _STATES = frozenset({"role", "hold", "kind"})
 _STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
 _SORTED = "The messages are sorted by time, assuming that no clock was set back, and that all zones are known or equal."
-_UNTYPED = 'The strings beside `log` are read like text, so "1" is assumed to equal 1.'
 _UNORDERED = "has an event whose order within its millisecond the export does not show"
 # What Fluent Bit adds about the container and the parts of a line.
 _OF_WRAPPER = re.compile(
@@ -93,7 +91,11 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     """Yield the lines of the messages in order of time, with their log stream. A repeated event counts once."""
     is_json = source.head.lstrip().startswith(("{", "["))
     batches = _json_batches(source, skipped) if is_json else [_csv_events(source, skipped)]
-    ordered, origins = _distinct_messages(batches, source.name, skipped)
+    limit = csv.field_size_limit(MAX_LINE_BYTES)  # This setting is shared by the whole process.
+    try:
+        ordered, origins = _distinct_messages(batches, source.name, skipped)
+    finally:
+        csv.field_size_limit(limit)
     is_query = True in origins
     dates = [envelope[TIME] for _, envelope, _ in ordered]
     is_in_utc = all(map(_IN_UTC.fullmatch, dates))
@@ -186,13 +188,13 @@ def _doubt_ties(
     stretch = 0
     tied = []
     for at, message in enumerate(messages):
-        line, envelope, _ = message
+        line, envelope, text = message
         stretch += is_unordered or (at > 0 and times[at] < times[at - 1])
         key = envelope.get(CONTAINER), times[at]
         if counts[times[at]] == 1:
             continue
         tied.append(message)
-        if _may_be_event(message, skipped):
+        if _may_be_event(message, skipped) or any(map(skipped.is_mapped_event, text.split("\n"))):
             node = named_node(message)
             is_split = node and streams.setdefault((node, times[at]), key) != key
             if is_split or (key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]):
@@ -260,8 +262,6 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
     envelope = envelope | {key: value for key, value in read.items() if envelope.get(key) in (None, "")}
     if repeated := [*repeated_keys(text, wrapper), *contradicted_keys(envelope, read)]:
         skipped.doubt(line, f"gives `{min(repeated)}` two values")
-    if any(isinstance(read.get(key), str) for key in ("key", "value", "result")):
-        envelope[ASSUMPTIONS] = (_UNTYPED,)
     if wrapper.keys() & {"partial_message", "_p", "logtag"}:
         is_docker_part = wrapper.get("partial_message") == "true" and wrapper.get("partial_last") != "true"
         envelope[IS_PART] = is_docker_part or "P" in (wrapper.get("_p"), wrapper.get("logtag"))
@@ -302,16 +302,19 @@ def _json_batches(source: Source, skipped: SkippedLines) -> Iterator[_Events]:
             else:
                 response[name] = cursor.value()
         has_time = not events or response.keys() & {"timestamp", "@timestamp"}
-        if events is None or (has_time and response.keys() & {"message", "@message"}):
-            yield [(line, response), *(events or ())]
+        if is_event := events is None or (has_time and response.keys() & {"message", "@message"}):
+            yield [(line, response)]
+        if events is None or (is_event and not events):
             continue
         if response.get("messageType") == "CONTROL_MESSAGE":
             response["logEvents"] = [event for _, event in events]
         else:
-            yield [(at, {"logStream": response.get("logStream"), **event}) for at, event in events]
+            stream = {"logStream": response.get("logStream")}
+            yield [(at, event if "@logStream" in event else stream | event) for at, event in events]
             _check_query(response, len(events), skipped)
             pages.add(line, response, [event for _, event in events])
-        pass_over(response, _OF_RESPONSE, line, "", skipped)
+        if not is_event:
+            pass_over(response, _OF_RESPONSE, line, "", skipped)
     pages.end()
 
 

@@ -208,6 +208,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
                 decoded(record, place)
         prefix = custom.envelope_of(number, record, envelope)
         if prefix and has_own_fields(prefix):
+            if reader.mapping.is_partial and any(isinstance(value, dict | list) for value in prefix.values()):
+                prefix = decoded(dict(prefix), place)
             _add_envelope(record, prefix, reader.mapping, is_typed=lines is plain_lines)
             custom.check_merged(number, record, prefix)
         else:

@@ -18,7 +18,7 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import SYNONYMS
 from dscheck.traces.formats.service_logs.assumed_readings import field_named_like
-from dscheck.traces.formats.service_logs.log_envelopes import FurtherLine, contradicted_keys, has_own_fields
+from dscheck.traces.formats.service_logs.log_envelopes import FurtherLine, assuming, contradicted_keys, has_own_fields
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     NESTED_FIELDS,
@@ -29,6 +29,8 @@ from dscheck.traces.formats.service_logs.log_lines import LogRecord, TextRecord
 from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event, resembles_event
 
 CONTRADICTED = "its message gives it another value"
+_UNTYPED = 'Custom fields are read like text, so values such as "1" and 1, or a byte and its escape, are assumed equal.'
+_VALUES = frozenset({"key", "value", "result"})
 _OF_WRITER = frozenset({"", "node", "group", "src", "timestamp", "keep", "header"})  # These hold for every line.
 _OF_SPEC = frozenset({"action", "args", "vars", "vars_before", "observes"})
 _OTHER_KEYS = frozenset({*FIELDS, *NESTED_FIELDS, REPORTED_LEADER, "observes"})
@@ -49,6 +51,7 @@ class CustomFields:
         self._mapping = mapping
         self._skipped = skipped
         self._groups = groups
+        self._is_noted = False
         sources = ((key.lower(), field.partition(".")[0]) for key, field in mapping.sources)
         self._mapped = {key: field for key, field in sources if field not in _OF_WRITER}
 
@@ -73,8 +76,17 @@ class CustomFields:
         if key := next(filter(self.is_checked, keys), None):
             self._skipped.doubt(number, f"has the custom field {shortened(key)}, but {problem}")
 
+    def _is_untyped_value(self, key: str, record: LogRecord) -> bool:
+        """Return whether a key holds a string that is converted before it is compared. A spec may compare any."""
+        is_value = self._skipped.has_spec or (self._mapped.get(key.lower()) or field_of_key(key)) in _VALUES
+        is_text = isinstance(record, TextRecord) or key in record.following
+        return is_value and is_text and not key.startswith("@") and isinstance(record.get(key), str)
+
     def check_merged(self, number: int, record: LogRecord, envelope: Mapping[str, Any]) -> None:
         """Report an event field that is empty, or that is lost because the message has another value for its key."""
+        if not self._is_noted and any(self._is_untyped_value(key, record) for key in envelope):
+            record.update(assuming(record, _UNTYPED))
+            self._is_noted = True
         if record.conflicts or "" in envelope.values():
             fields = self.event_fields(record)
             self.report(number, [key for key in sorted(fields) if envelope.get(key) == ""], "it is empty")

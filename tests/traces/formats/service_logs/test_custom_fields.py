@@ -6,8 +6,8 @@ import random
 import pytest
 
 from tests.support.log_reading import one, refused
-from tests.traces.formats.test_joined_exports import WITH_SPEC, WITHOUT_SPEC, entry, event, results
-from tests.traces.formats.test_log_exports import lines
+from tests.traces.formats.test_joined_exports import COLUMNS, WITH_SPEC, WITHOUT_SPEC, entry, event, results
+from tests.traces.formats.test_log_exports import START, lines, table
 
 DOCKER = '{"log":"x","stream":"stdout","role":"leader","term":"2"}'
 PATTERN = r"(?<node>\w+) is (?<role>\w+)"
@@ -163,3 +163,50 @@ def test_a_spec_may_need_any_custom_field_of_an_unread_line():
     trace = one(text, "journald", pattern=ANY_TEXT, **WITH_SPEC)
     assert "custom field 'event'" in "".join(trace.unparsed)
     assert "owner=3" in " ".join(trace.notes)
+
+
+WRITE = {"kind": "invoke", "f": "write"}
+
+
+@pytest.mark.parametrize(
+    ("text", "options", "is_noted"),
+    [
+        (lines([event(1, message="x", **WRITE, value="1")]), {}, True),
+        (lines([event(1, message=json.dumps(WRITE), key="1")]), {}, True),
+        (lines([event(1, message=json.dumps(WRITE), val="1")]), {"mapping": "value = val\n"}, True),
+        (journal(MESSAGE="x", KIND="invoke", F="write", VALUE='"a"'), {}, True),
+        (journal(MESSAGE="x", KIND="invoke", F="write", VALUE='"a"'), {"pattern": ANY_TEXT}, True),
+        (lines([event(1, message="x", **WRITE, value=1)]), {}, False),
+        (journal(MESSAGE="x", ROLE="leader", TERM="2"), {}, False),
+    ],
+    ids=range(7),
+)
+def test_a_note_says_that_custom_values_have_no_type(text, options, is_noted):
+    trace = one(text, "journald" if "__CURSOR" in text else None, **options, **WITHOUT_SPEC)
+    assert ("read like text" in " ".join(trace.notes)) == is_noted
+
+
+def test_tagged_values_are_decoded_in_custom_fields_too():
+    fields = WRITE | {"value": {"#set": [2, 1]}}
+    inside, beside = (one(lines([event(1, message=json.dumps(fields))])), one(lines([event(1, message="x", **fields)])))
+    assert inside.events[0].value == beside.events[0].value
+
+
+def test_a_response_with_a_message_of_its_own_is_still_a_page():
+    response = {"events": [event(1)], "nextToken": "x", "message": "OK", "timestamp": START}
+    assert "nextToken" in "".join(one(lines([response])).unparsed)
+
+
+def test_the_stream_of_a_query_is_not_an_unread_member():
+    assert "Unread" not in " ".join(one(results({"@message": "role=leader", "@logStream": "a"})).notes)
+
+
+def test_unordered_events_of_a_pattern_prevent_acceptance():
+    times = [(0, "a true"), (1, "b true"), (0, "a false")]
+    text = lines(event(at, time, message=message) for at, (time, message) in enumerate(times))
+    trace = one(text, "cloudwatch", pattern=r"(?<node>\w+) (?<hold>true|false)")
+    assert "order within" in "".join(trace.unparsed)
+
+
+def test_a_long_message_is_read_from_csv():
+    assert len(one(table([event(1), event(2, 1, message="." * 131_073)], COLUMNS)).events) == 1
