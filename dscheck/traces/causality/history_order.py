@@ -115,8 +115,9 @@ def _is_timed(trace: Trace) -> bool:
 
 
 def _lines_are_recorded(trace: Trace) -> bool:
-    """Whether the events are in the order in which one file recorded them."""
-    return not (trace.files or header_value(trace.header, "sort") or {OPERATIONS_SORTED, BY_CAUSES} & set(trace.notes))
+    """Whether the events are in the order in which one file recorded them, or one rotated log with timestamps."""
+    is_joined = trace.files and not (trace.edges.is_one_log and _is_timed(trace))
+    return not (is_joined or header_value(trace.header, "sort") or {OPERATIONS_SORTED, BY_CAUSES} & set(trace.notes))
 
 
 def rests_on_timestamps(trace: Trace) -> bool:
@@ -131,7 +132,9 @@ def _sorted_by_time(trace: Trace) -> Trace:
     of_history = kinds_of(trace.events, _OF_HISTORIES)
     times = times_of(trace.events)[of_history]
     in_order = times[:-1] <= times[1:] if _lines_are_recorded(trace) else times[:-1] < times[1:]
-    if in_order.all() and trace.files:  # Nothing but the timestamps relates the files.
+    if (
+        in_order.all() and trace.files and not _lines_are_recorded(trace)
+    ):  # Nothing but the timestamps relates the files.
         return _noted(trace, OPERATIONS_SORTED)
     if in_order.all() or _first_fall(trace, of_history) is not None:
         return trace
@@ -311,11 +314,11 @@ def why_unordered(trace: Trace, *, accepted: bool) -> str:
         return ""
     if reason := why_files_overlap(trace) or _why_causes_are_unusable(trace):
         return reason
-    if BY_CAUSES in trace.notes:
-        return _why_causes_do_not_suffice(trace)
-    if _is_spread_over_files(trace) and (not _has_causes(trace) or order_is_uncertain(trace)):
+    if BY_CAUSES in trace.notes and (reason := _why_causes_do_not_suffice(trace)):
+        return reason
+    if _is_spread_over_files(trace) and (not _causes_relate_processes(trace) or order_is_uncertain(trace)):
         return "The operations are in several files, and nothing orders them. Record timestamps in `ts`."
-    if not _lines_contradict_timestamps(trace):
+    if BY_CAUSES in trace.notes or not _lines_contradict_timestamps(trace):
         return ""
     if not _is_timed(trace):
         return "Some events lack timestamps, and the others contradict the order of the lines. Record `ts` for all."
@@ -335,6 +338,14 @@ def why_files_overlap(trace: Trace) -> str:
 def _why_causes_are_unusable(trace: Trace) -> str:
     order = happens_before(trace) if _has_causes(trace) else None
     return f"The operations cannot be ordered: {order.reason}." if isinstance(order, NoOrder) else ""
+
+
+def _causes_relate_processes(trace: Trace) -> bool:
+    """Return whether the order has a source besides the lines. `seq` alone suffices only for a single process."""
+    order = happens_before(trace) if BY_CAUSES in trace.notes or _has_causes(trace) else None
+    if not isinstance(order, HappensBefore):
+        return False
+    return order.relates_nodes() or not np.ptp(packed(trace.events).nodes()[1][kinds_of(trace.events, _OF_HISTORIES)])
 
 
 def _why_causes_do_not_suffice(trace: Trace) -> str:

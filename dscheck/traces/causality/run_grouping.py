@@ -136,7 +136,7 @@ class Runs:
             return [group[0] for group in groups]
         oldest = groups[0][0].file
         return [
-            Part(oldest, replace(self._with_order(part.trace), files=part.trace.files or (part.file,)))
+            Part(oldest, self._as_execution(part))
             for group in groups
             for part in (self._join_rotations(group) if len(group) > 1 else group)
         ]
@@ -154,7 +154,11 @@ class Runs:
             return []
         return [Part(oldest, trace)]
 
-    def _with_order(self, trace: Trace) -> Trace:
+    def _as_execution(self, part: Part) -> Trace:
+        """Apply `--order` to an execution of a rotated log, and name its files."""
+        trace = part.trace
+        if not trace.files:
+            trace = replace(trace, files=(part.file,), edges=replace(trace.edges, is_one_log=True))
         return replace(trace, header=replace(trace.header, order=self.reading.order or trace.header.order))
 
     def _together(self, held: list[Part], why: str, unclear: TraceError | None) -> Iterator[Part]:

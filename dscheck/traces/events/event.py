@@ -226,6 +226,8 @@ class FileEdges:
         messages: for `messages = in-order`, the number of events with each kind and message.
         node_key: the source of the node in a service log.
         constants: if that is the file name, the keys that could name a node but have only one value.
+        named: for `carry`, the nodes that each file or container names in turn, unless it alternates between them.
+        is_one_log: the events are the lines of a log's rotations, unsorted and all read in one direction.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for each node of several joined rotations, what these record about the order of its events.
         remarks: for each such node, what the audit of that order found.
@@ -239,6 +241,8 @@ class FileEdges:
     messages: Counter[tuple[str, str]] = field(default_factory=Counter)
     node_key: str = ""
     constants: Mapping[str, Any] = field(default_factory=dict)
+    named: Mapping[str, Sequence[Any]] = field(default_factory=dict)
+    is_one_log: bool = False
     numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     remarks: Mapping[str, Mapping[str, Place]] = field(default_factory=dict)

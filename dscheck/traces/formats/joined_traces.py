@@ -36,7 +36,13 @@ from dscheck.traces.formats.numbering import in_new_order
 from dscheck.traces.formats.order_evidence import UNORDERED, notes_on, worded
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.restarts import resolve_restarts
-from dscheck.traces.formats.rotations import boundary_problems, joined_edges, naming_problems, with_common_node_key
+from dscheck.traces.formats.rotations import (
+    boundary_problems,
+    joined_edges,
+    naming_problems,
+    with_common_node_key,
+    with_nodes_of_other_rotations,
+)
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
@@ -107,7 +113,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
             doubts.doubt_at(Place(forwards.name, 0), problem)
         else:
             differences += (f"{forwards.name} {problem}.",)
-    traces = list(with_common_node_key(traces)) if rotated else traces
+    traces = list(with_common_node_key(list(with_nodes_of_other_rotations(traces)))) if rotated else traces
     for place, problem in naming_problems(traces) if rotated else ():
         doubts.doubt_at(place, problem)
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
@@ -169,13 +175,19 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     ]
     remarks = {node: found for trace in traces for node, found in trace.edges.remarks.items()}
     outdated = {note for trace in traces for note in notes_on(trace.edges.remarks)}
+    is_sorted = any(header_value(trace.header, "sort") for trace in traces)
+    is_one_log = rotated and not is_sorted and len({NEWEST_FIRST in trace.notes for trace in traces}) == 1
     events, assumed, new = _events(traces, several, wrapping, header, rotated=rotated)
     remarks |= new.remarks
     notes = tuple(dict.fromkeys((*(note for note in notes if note not in outdated), *notes_on(remarks), *assumed)))
     unread["overlap"] = unread["overlap"] or worded(UNORDERED, remarks)
     numbered = unread["edges"].numbered | new.numbered
     unread["edges"] = replace(
-        unread["edges"], numbered=numbered, as_read=new.as_read, remarks=remarks if rotated else {}
+        unread["edges"],
+        numbered=numbered,
+        as_read=new.as_read,
+        remarks=remarks if rotated else {},
+        is_one_log=is_one_log,
     )
     header = replace(header, nodes=tuple(nodes))
     whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)

@@ -56,9 +56,10 @@ def resolve_restarts(
             continue
         in_parts = runs(of_node, part)
         entries = np.concatenate([np.unique(clocks[positions]) for positions in in_parts])
-        clocks_restart |= has_duplicates(entries[entries > 0])
         read = [_as_read(name, positions, seq, edges[part[positions[0]]]) for positions in in_parts]
         own, numbers, is_recorded, begins_file, begins_log = map(np.concatenate, zip(*read, strict=True))
+        counts_on = not gaps and is_recorded.all() and not has_duplicates(numbers) and entries.min() > 0
+        clocks_restart |= has_duplicates(entries[entries == 1 if counts_on else entries > 0])
         begins_log &= by_time or not rotated
         has_time = timed[own] & (name not in wrapping)
         evidence = Evidence(numbers, is_recorded, begins_file.cumsum(), begins_log.cumsum(), times[own], has_time)

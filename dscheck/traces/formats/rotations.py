@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import combinations, pairwise
@@ -51,16 +51,34 @@ def with_common_node_key(traces: Sequence[Trace]) -> Iterator[Trace]:
         if (key := next((key for key in keys if trace.edges.constants.get(key) is not None), None)) is None:
             yield trace
             continue
-        node = str(trace.edges.constants[key])
-        numbered = dict(zip([node], trace.edges.numbered.values(), strict=False))
-        yield replace(
-            trace,
-            header=replace(trace.header, nodes=(node,)),
-            events=packed(trace.events).mapped(partial(_at_node, node)),
-            edges=replace(trace.edges, node_key=key, numbered=numbered),
-            time_bases=dict(zip([node], trace.time_bases.values(), strict=False)),
-            notes=(*trace.notes, f"As in other rotations, {node} replaces the file name as the node of {trace.name}."),
-        )
+        named = replace(trace, edges=replace(trace.edges, node_key=key))
+        yield _renamed(named, dict.fromkeys(nodes_in(trace.events), str(trace.edges.constants[key])), "the file name")
+
+
+def with_nodes_of_other_rotations(traces: Sequence[Trace]) -> Iterator[Trace]:
+    """Apply `carry` to a file or container that names its node only in other rotations, as at its start."""
+    current = {writer: nodes[0] for trace in traces[::-1] for writer, nodes in trace.edges.named.items() if nodes}
+    for trace in traces:
+        current |= {writer: nodes[-1] for writer, nodes in trace.edges.named.items() if nodes}
+        renamed = trace
+        for writer in [writer for writer, nodes in trace.edges.named.items() if not nodes and writer in current]:
+            if writer in (present := nodes_in(renamed.events)) and str(current[writer]) not in present:
+                renamed = _renamed(renamed, {writer: str(current[writer])}, writer)
+        yield renamed
+
+
+def _renamed(trace: Trace, names: Mapping[str, str], replaced: str) -> Trace:
+    """Rename some nodes of a rotation, with a note that calls their former name `replaced`."""
+    numbered = {names.get(node, node): flags for node, flags in trace.edges.numbered.items()}
+    notes = (f"As in other rotations, {new} replaces {replaced} as the node of {trace.name}." for new in names.values())
+    return replace(
+        trace,
+        header=replace(trace.header, nodes=tuple(names.get(node, node) for node in trace.header.nodes)),
+        events=packed(trace.events).mapped(partial(_at_node, names)),
+        edges=replace(trace.edges, numbered=numbered),
+        time_bases={names.get(node, node): base for node, base in trace.time_bases.items()},
+        notes=(*trace.notes, *notes),
+    )
 
 
 def naming_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
@@ -71,8 +89,9 @@ def naming_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
             yield Place(newer.name, 0), f"takes the names of its nodes from another source than {older.name}"
 
 
-def _at_node(node: str, event: Event) -> Event:
+def _at_node(names: Mapping[str, str], event: Event) -> Event:
     """Rename the node of an event, also in a generated operation id, which would otherwise count as recorded."""
+    node = names.get(event.node, event.node)
     op = node + event.op.removeprefix(event.node) if event.op and recorded_id(event) is None else event.op
     return replace(event, node=node, op=op)
 

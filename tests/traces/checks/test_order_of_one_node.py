@@ -349,3 +349,46 @@ def test_vector_clocks_order_files_that_nothing_else_orders(terms: Events, exit_
     records += [{"node": "b", "vc": {"b": 1}}]
     sources = [read_source(source_of(json.dumps(one), f"{at}.jsonl"), "native")[0] for at, one in enumerate(records)]
     assert dscheck.verify(sources, merge=True, checks=["single-leader"]).exit_code() == exit_code
+
+
+def native_files(**of_name: Sequence[dict[str, object]]) -> list[Trace]:
+    """Return files of records. `x_1` is a rotation of `x`."""
+    texts = {name.replace("_", ".jsonl.") if "_" in name else f"{name}.jsonl": one for name, one in of_name.items()}
+    return [read_source(source_of("\n".join(map(json.dumps, one)), name), "native")[0] for name, one in texts.items()]
+
+
+def call(node: str, f: str, value: int, field: str, start: int, end: int) -> list[dict[str, object]]:
+    return [
+        {"node": node, "kind": kind, "f": f, "value": value, field: at} for kind, at in (("invoke", start), ("ok", end))
+    ]
+
+
+def test_sequence_numbers_do_not_order_the_operations_of_different_processes() -> None:
+    write, read = call("a", "write", 1, "seq", 1, 2), call("b", "read", 1, "seq", 1, 2)
+    assert dscheck.verify(native_files(x=[*read, write[1]], y=write[:1]), merge=True).exit_code() == 3
+    later = [write[1], *call("a", "read", 1, "seq", 3, 4)]
+    assert dscheck.verify(native_files(x=later, y=write[:1]), merge=True).exit_code() == 0
+
+
+@pytest.mark.parametrize(("value", "exit_code"), [(1, 1), (2, 0)])
+def test_the_lines_of_rotations_order_equal_timestamps(value: int, exit_code: int) -> None:
+    older = [*call("b", "write", 1, "ts", 10, 10), *call("a", "write", 2, "ts", 10, 11)]
+    assert dscheck.verify(native_files(x_1=older, x=call("a", "read", value, "ts", 11, 11))).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(("entry", "exit_code"), [(1, 0), (2, 1), (3, 0)])
+def test_a_repeated_clock_entry_is_no_restart_if_seq_continues(entry: int, exit_code: int) -> None:
+    records = [{"node": "a", "seq": seq, "vc": {"a": own}, "lc": seq} for seq, own in enumerate((1, 2, entry), 1)]
+    assert dscheck.verify(native_files(x=records[:2], y=records[2:]), merge=True).exit_code() == exit_code
+
+
+@pytest.mark.parametrize("prefix", ["", "s-1  | "])
+@pytest.mark.parametrize(("naming", "epoch", "exit_code"), [(0, 4, 1), (1, 4, 1), (0, 6, 3)])
+def test_a_node_is_carried_across_rotations(
+    tmp_path: Path, prefix: str, naming: int, epoch: int, exit_code: int
+) -> None:
+    paths = [tmp_path / "x.log.1", tmp_path / "x.log"]
+    for at, (path, term) in enumerate(zip(paths, (5, epoch), strict=True)):
+        texts = [f"Sentinel ID is {'c' * 40}"] * (at == naming) + [f"+new-epoch {term}", "+elected-leader master m h 1"]
+        path.write_text("".join(f"{prefix}7:X 25 Dec 2026 22:42:0{at}.491 # {text}\n" for text in texts))
+    assert dscheck.verify(list(map(str, paths))).exit_code() == exit_code

@@ -128,6 +128,7 @@ class MappedReader:
         self._header_record: Mapping[str, Any] | None = None
         self._first_without_node: Place | None = None
         self._carried_among_several: list[Place] = []
+        self._named: dict[str, Any] = {}
         self._is_sorted = False
         self._node_key = "node"
         self._constants: dict[str, Any] = {}
@@ -223,7 +224,7 @@ class MappedReader:
                 if found := parse_date(text, given.zone, given.year) or parse_unix_time(text):
                     times.append((found.time, found.scale))
         is_mapped = bool(self.mapping.rules or self.mapping.pattern or self._options.pattern)
-        edges = replace(self.skipped.edges(), node_key=self._node_key, constants=self._constants)
+        edges = replace(self.skipped.edges(), node_key=self._node_key, constants=self._constants, named=self._named)
         return replace(edges, is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
@@ -352,7 +353,8 @@ class MappedReader:
         if "node" not in self.mapping.fields:
             entries = self._with_detected_nodes(entries)
         elif self.mapping.carry:
-            entries = with_carried_nodes(list(entries), self.skipped, self._notes, self._carried_among_several)
+            by_order = self._carried_among_several
+            entries = with_carried_nodes(list(entries), self.skipped, self._notes, by_order, self._named)
         for entry in entries:
             self._assign_claims()
             if entry.native.get("node") is not None:

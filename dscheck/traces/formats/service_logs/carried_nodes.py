@@ -22,7 +22,7 @@ class Entry(NamedTuple):
 
 
 def with_carried_nodes(
-    entries: Sequence[Entry], skipped: SkippedLines, notes: list[str], by_order: list[Place]
+    entries: Sequence[Entry], skipped: SkippedLines, notes: list[str], by_order: list[Place], in_turn: dict[str, Any]
 ) -> Iterator[Entry]:
     """Give an entry without a node the one that its container or file named last, or else names first.
 
@@ -32,6 +32,7 @@ def with_carried_nodes(
 
     Args:
         by_order: receives the first entry whose node depends on the direction in which the log is read.
+        in_turn: receives the value of `FileEdges.named`.
     """
     named: dict[str, list[Any]] = {}
     for entry in entries:
@@ -45,6 +46,7 @@ def with_carried_nodes(
         for writer, nodes in named.items()
         if len(set(map(str, nodes))) == len(nodes)
     }
+    in_turn.update((writer, named[writer]) for writer in current)
     if shared := next((writer for writer in current if len(named[writer]) > 1), None):
         notes.append(f"{shared} names several nodes. A line without one is assumed to come from the one named last.")
     if nameless := next((writer for writer in current if not named[writer]), None):
