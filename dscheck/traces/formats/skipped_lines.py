@@ -13,7 +13,7 @@ from dscheck.traces.events.event import FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.json_text import CUT_OFF
-from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
 
 # What stands between a name and its value: in JSON, logfmt, the maps of Ruby, Erlang and Elixir, and OTLP's attributes.
@@ -160,6 +160,7 @@ class SkippedLines:
         has_spec: the actions of the log may be compared with a spec, so that each one matters.
         translated: adds to a text the native fields that a mapping would find in it.
         is_mapped_event: whether the user's pattern or rules read a line as an event.
+        is_default_event: whether a line has a role or a whole operation without a mapping.
         unread_text: what was not interpreted, in skipped lines and in those of events.
     """
 
@@ -180,6 +181,7 @@ class SkippedLines:
         self.has_spec = False
         self.translated: Callable[[str], str] = str
         self.is_mapped_event: Callable[[str], bool] = lambda _: False
+        self.is_default_event = self.is_mapped_event
         self.unread_text = UnreadText()
         self._members = UnreadText()
 
@@ -225,16 +227,18 @@ class SkippedLines:
             self.doubt(line, f"says that lines were lost: {shortened(text)}")
         self._previous_text = text
 
-    def watch_for_split(self, line: int, text: str, *, is_continued: bool, writer: Hashable) -> None:
-        """Report an event in a line that a container runtime or a collector has split, wherever the cut is."""
+    def watch_for_split(self, line: int, text: str, *, is_continued: bool, writer: Hashable) -> bool:
+        """Return whether a runtime or a collector has split a line, and report an event in it, wherever the cut is."""
         previous = self._previous_parts.pop(writer, "")
-        joined = previous + text
-        if (is_continued or previous) and (
-            may_hold_event(self.translated(joined)) or _TERM_EVENT.search(joined) or self.is_mapped_event(joined)
-        ):
+        if not is_continued and not previous:
+            return False
+        joined = plain_text(previous + text)
+        is_event = self.is_mapped_event(joined) or self.is_default_event(joined)
+        if is_event or may_hold_event(self.translated(joined)) or _TERM_EVENT.search(joined):
             self.doubt(line, "is only a part of a line, which the container runtime or collector has split")
         elif is_continued:  # one report is enough
-            self._previous_parts[writer] = joined[-_MAX_OVERLAP:]
+            self._previous_parts[writer] = (previous + text)[-_MAX_OVERLAP:]
+        return True
 
     def edges(self) -> FileEdges:
         """Return how the lines that were watched end."""

@@ -32,7 +32,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 from dscheck.traces.formats.service_logs.log_fields import uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, additions_to, fields_beside_line
 from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, may_hold_event, resembles_event
-from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source
+from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source, plain_text
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser, parse_unix_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -60,6 +60,7 @@ _OF_WRAPPER = re.compile(
     r"(?:kubernetes|docker)\..*|_p|logtag|container_(?:id|name)|ecs_(?:cluster|task_arn|task_definition)"
     r"|ec2_instance_id|partial_(?:message|id|ordinal|last)"
 )
+_PART_MARKS = ("partial_message", "partial_last", "_p", "logtag")
 _OF_EVENT = re.compile(r"@?ingestionTime|eventId|@ptr|@log")
 _OF_CELL = re.compile(r"field|value(?:\..*)?")
 _OF_RESPONSE = re.compile(
@@ -194,7 +195,7 @@ def _doubt_ties(
         if counts[times[at]] == 1:
             continue
         tied.append(message)
-        if _may_be_event(message, skipped) or any(map(skipped.is_mapped_event, text.split("\n"))):
+        if _may_be_event(message, skipped) or any(map(skipped.is_mapped_event, plain_text(text).split("\n"))):
             node = named_node(message)
             is_split = node and streams.setdefault((node, times[at]), key) != key
             if is_split or (key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]):
@@ -208,7 +209,7 @@ def _doubt_ties(
 
 
 def _may_be_event(message: LoggedLine, skipped: SkippedLines) -> bool:
-    _, envelope, text = message
+    envelope, text = message[1], plain_text(message[2])
     has_state = not _STATES.isdisjoint(envelope) or _STATE.search(text) is not None
     return has_state or resembles_event(text) or has_event_detail(text) or skipped.names_action(text)
 
@@ -221,7 +222,7 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
         remedy = "export both; in Logs Insights, use `fields @timestamp, @message, @logStream`"
         raise TraceError(place, "the log event lacks its `message` or its `timestamp`", remedy)
     envelope = {name: event[name] for name in _custom_names(tuple(event)) if event[name] is not ABSENT}
-    envelope[TIME] = _time(time, place, is_generic=event.keys() == _GENERIC)
+    envelope[TIME] = _time(time, place, is_generic=event.keys() == _GENERIC, is_query="@timestamp" in event)
     if stream := event.get("logStreamName") or event.get("logStream") or event.get("@logStream"):
         envelope[CONTAINER] = str(stream)
     text = message if isinstance(message, str) else json.dumps(message)
@@ -262,26 +263,28 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
     envelope = envelope | {key: value for key, value in read.items() if envelope.get(key) in (None, "")}
     if repeated := [*repeated_keys(text, wrapper), *contradicted_keys(envelope, read)]:
         skipped.doubt(line, f"gives `{min(repeated)}` two values")
-    if wrapper.keys() & {"partial_message", "_p", "logtag"}:
-        is_docker_part = wrapper.get("partial_message") == "true" and wrapper.get("partial_last") != "true"
-        envelope[IS_PART] = is_docker_part or "P" in (wrapper.get("_p"), wrapper.get("logtag"))
+    if wrapper.keys() & {*_PART_MARKS}:
+        is_partial, is_last, *tags = (str(wrapper.get(key)).lower() for key in _PART_MARKS)
+        is_docker_part = is_last == "false" or (is_partial == "true" and is_last != "true")
+        envelope[IS_PART] = is_docker_part or any("p" in tag.split(":") for tag in tags)  # CRI allows several tags.
     if "stderr" in (wrapper.get("stream"), wrapper.get("source")):
         envelope[CHANNEL] = "stderr"
     return line, envelope, wrapper["log"]
 
 
-def _time(time: Any, place: Place, *, is_generic: bool) -> str:
+def _time(time: Any, place: Place, *, is_generic: bool, is_query: bool) -> str:
     """Return a timestamp of CloudWatch as a date with a zone, and any other as it is written.
 
     Args:
-        is_generic: the record may come from any program, so neither milliseconds nor UTC are implied.
+        is_generic: the record may come from any program, so milliseconds are not implied.
+        is_query: the record comes from Logs Insights, which writes UTC without saying so.
     """
     whole = _NUMBER.fullmatch(text := str(time))
     unit = unix_unit(int(whole[1])) if whole else None
     if unit != "ms" and text and (unit or is_generic):
         return text
-    if isinstance(time, str) and time and not time.isdecimal():  # Logs Insights writes UTC without saying so
-        return re.sub(r"\A(\d{4}\S+) ([\d:.]+)\Z", r"\1T\2+00:00", time)
+    if isinstance(time, str) and time and not time.isdecimal():
+        return re.sub(r"\A(\d{4}\S+) ([\d:.]+)\Z", r"\1T\2+00:00", time) if is_query else time
     return date_of_unix_time(time, "milliseconds", place)
 
 

@@ -196,7 +196,8 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         if omitted:
             envelope[OMITTED] = omitted
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
-        envelope[IS_PART] = is_split or first.get("CONTAINER_PARTIAL_MESSAGE") == "true"
+        is_partial = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("CONTAINER_PARTIAL_LAST") == "false"
+        envelope[IS_PART] = is_split or is_partial
         envelope[CHANNEL] = first.get("PRIORITY" if "CONTAINER_NAME" in first else "_STREAM_ID")
         yield (line, envelope, text), first
 

@@ -11,6 +11,7 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
 from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.whole_operations import is_operation
 from dscheck.traces.formats.readers.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
@@ -29,6 +30,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     VECTOR_CLOCKS,
     add_known_spellings,
     is_from_logger,
+    is_role,
     is_timed_history,
     lift_nested_fields,
     native_record,
@@ -156,6 +158,14 @@ def _is_event(text: str, custom: CustomFields) -> bool:
         return False
 
 
+def _is_default_event(text: str) -> bool:
+    try:
+        native = native_record(parse_line(text))
+    except DamagedLine:
+        return False
+    return is_role(native.get("role")) or is_operation(native)
+
+
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
@@ -167,6 +177,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     custom = CustomFields(reader.mapping, skipped)
     if reader.mapping.rules:
         skipped.is_mapped_event = lambda text: _is_event(text, custom)
+    else:
+        skipped.is_default_event = _is_default_event
     for number, envelope, written in lines(source, skipped):
         needs_record = envelope and has_own_fields(envelope)
         text = NO_MESSAGE if needs_record and not written.strip() else written

@@ -1,7 +1,8 @@
 """The two rules for what a log collector stores beside a message.
 
 A message and its custom fields are one event, which is read from the first line. A custom field that a check reads
-makes the result unknown if it is empty or contradicted, if the message is damaged, or if another line has fields too.
+makes the result unknown if it is empty or contradicted, if the message is damaged or split, or if another line has
+fields too.
 
 Every other member of an export is either metadata that its format documents, or is counted and located in the result.
 """
@@ -18,7 +19,13 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import SYNONYMS
 from dscheck.traces.formats.service_logs.assumed_readings import field_named_like
-from dscheck.traces.formats.service_logs.log_envelopes import FurtherLine, assuming, contradicted_keys, has_own_fields
+from dscheck.traces.formats.service_logs.log_envelopes import (
+    IS_SPLIT,
+    FurtherLine,
+    assuming,
+    contradicted_keys,
+    has_own_fields,
+)
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     NESTED_FIELDS,
@@ -83,7 +90,9 @@ class CustomFields:
         return is_value and is_text and not key.startswith("@") and isinstance(record.get(key), str)
 
     def check_merged(self, number: int, record: LogRecord, envelope: Mapping[str, Any]) -> None:
-        """Report an event field that is empty, or that is lost because the message has another value for its key."""
+        """Report an event field that is empty, beside a part of a line, or hidden by another value in the message."""
+        if record.pop(IS_SPLIT, False):
+            self.report(number, envelope, "its line is split")
         if not self._is_noted and any(self._is_untyped_value(key, record) for key in envelope):
             record.update(assuming(record, _UNTYPED))
             self._is_noted = True

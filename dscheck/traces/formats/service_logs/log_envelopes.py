@@ -29,6 +29,7 @@ LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of t
 LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 
 IS_PART = "@is_part"  # marks an envelope whose writer's next message continues its line
+IS_SPLIT = "@is_split"  # marks the custom fields of any part of a line
 CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may be interleaved
 ASSUMPTIONS = "@assumptions"  # the notes on how the time or the order of an envelope was found
 
@@ -130,7 +131,7 @@ def assuming(envelope: dict[str, Any], note: str) -> dict[str, tuple[str, ...]]:
 def named_node(message: LoggedLine) -> str:
     """Return the node that a collected message names plainly, or an empty string."""
     _, envelope, text = message
-    return str(envelope.get("node") or (named[1] if (named := _NODE.search(text)) else ""))
+    return str(envelope.get("node") or (named[1] if (named := _NODE.search(plain_text(text))) else ""))
 
 
 def _is_own_preamble(line: str, word: str) -> bool:
@@ -141,11 +142,15 @@ def _is_own_preamble(line: str, word: str) -> bool:
 def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a collected message. A container prefix names the writer more exactly than the envelope."""
     writer = (envelope.get(CONTAINER), envelope.pop(CHANNEL, None))
-    skipped.watch_for_split(number, message, is_continued=envelope.pop(IS_PART, False), writer=writer)
+    is_split = skipped.watch_for_split(number, message, is_continued=envelope.pop(IS_PART, False), writer=writer)
     skipped.has_colours |= "\x1b[" in message
     lines = (plain_text(message).rstrip() or NO_MESSAGE).split("\n")
-    if has_own_fields(envelope) and StackTraces().includes(lines[0]):
-        lines.insert(0, NO_MESSAGE)
+    if has_own_fields(envelope):
+        coloured = {key: plain_text(text) for key, text in envelope.items() if isinstance(text, str) and "\x1b" in text}
+        skipped.has_colours |= bool(coloured)
+        envelope.update(coloured | ({IS_SPLIT: True} if is_split else {}))
+        if StackTraces().includes(lines[0]):
+            lines.insert(0, NO_MESSAGE)
     yield _unwrapped(number, envelope, lines[0], skipped)
     for line in lines[1:]:
         custom = {key: value for key, value in envelope.items() if not key.startswith("@")}

@@ -210,3 +210,50 @@ def test_unordered_events_of_a_pattern_prevent_acceptance():
 
 def test_a_long_message_is_read_from_csv():
     assert len(one(table([event(1), event(2, 1, message="." * 131_073)], COLUMNS)).events) == 1
+
+
+def forwarded(**marks):
+    return lines([event(1, message=json.dumps({"log": "role=leader term=1", "source": "stdout"} | marks))])
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        messages(("value=1", SPLIT | {"KIND": "invoke", "F": "write"}), ("2", {})),
+        messages(("value=1", SPLIT), ("2", {"KIND": "invoke", "F": "write"})),
+        messages(("\x1b[1mrole\x1b[0m=leader \x1b[1mterm\x1b[0m=1", SPLIT), ("2", {})),
+        messages(("f=read return=5 call=3 result=1", SPLIT), ("2", {})),
+        messages(("role=Role.LEA", SPLIT), ("DER", {})),
+        messages(("role=leader term=1", {"CONTAINER_PARTIAL_LAST": "false"}), ("2", {})),
+        forwarded(partial_last="false"),
+        forwarded(partial_message=True),
+        forwarded(logtag="P:x"),
+    ],
+    ids=range(9),
+)
+def test_no_event_is_read_from_a_part_of_a_line(text):
+    assert "split" in "".join(one(text, **WITHOUT_SPEC).unparsed)
+
+
+def test_a_split_line_without_an_event_may_have_custom_fields():
+    text = messages(("role=leader", {}), ("GET role=admin", SPLIT | {"IMAGE_NAME": "db"}), ("istrator", {}))
+    assert one(text, **WITHOUT_SPEC).unparsed == ()
+
+
+def test_colours_are_removed_from_custom_fields():
+    trace = one(journal(MESSAGE="x", ROLE="\x1b[1mleader\x1b[0m", TERM="\x1b[1m2\x1b[0m"))
+    assert (trace.events[1].role, trace.events[1].term, trace.unparsed) == ("leader", 2, ())
+
+
+def test_colours_do_not_hide_unordered_events():
+    times = [(0, "true"), (1, "true"), (0, "false")]
+    text = lines(event(at, time, message=f"hold\x1b[0m={value}") for at, (time, value) in enumerate(times))
+    assert "order within" in "".join(one(text).unparsed)
+
+
+@pytest.mark.parametrize(("at", "hour"), [("", 11), ("@", 10)])
+def test_only_logs_insights_implies_utc(at, hour):
+    row = {f"{at}timestamp": f"2025-03-14 {hour}:00:00.000", f"{at}message": "role=leader", "logStreamName": "a"}
+    trace = one(table([row], list(row)), mapping="time_zone = +01:00\n")
+    same = one(lines([event(1, timestamp=1_741_946_400_000)]))
+    assert trace.events[0].time == same.events[0].time
