@@ -143,9 +143,10 @@ def _add_envelope(record: LogRecord, envelope: dict[str, Any], mapping: FieldMap
     record.update((key, value) for key, value in envelope.items() if key.startswith("@"))
     custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
     for key, value in custom.items():
-        if not is_typed and key not in record and not isinstance(record, TextRecord):
-            record.following = {**record.following, key: ""}  # Like a pair, it has no type.
-        (record.add_member if is_typed else record.add_default)(key, value)
+        if key in record and (not is_typed or key in record.following):  # A forwarder repeats each pair as a string.
+            record.add_default(key, value)
+        else:
+            record.add_member(key, value, is_text=not is_typed)
     add_known_spellings(record, mapping.source_keys)
     if mapping.is_partial and lift_nested_fields(record):
         add_known_spellings(record, mapping.source_keys)

@@ -3,17 +3,20 @@
 import re
 from collections.abc import Iterator
 from dataclasses import replace
-from functools import partial
+from functools import lru_cache, partial
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.events.unread_text import UnreadText
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import SYNONYMS, compiled, matched_groups, text_fields
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.readers.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.assumed_readings import IRREGULAR_VALUES, irregular_values, is_open
 from dscheck.traces.formats.service_logs.custom_fields import CONTRADICTED, CustomFields, field_of_key
 from dscheck.traces.formats.service_logs.log_envelopes import (
     NO_MESSAGE,
@@ -34,8 +37,6 @@ NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time
 _NO_TIME = "The pattern reads no time of an operation, and text outside its groups is not searched for one."
 _PART_OF_LINE = "The pattern matches only a part of each line, and text outside its match is not read."
-_BESIDE_LINE = 'Fields beside `log` are read like groups of the pattern, so "1" is assumed to be the number 1.'
-_WITH_COMMA = re.compile(r"-?\d+,0", re.ASCII)
 
 
 def read(
@@ -77,10 +78,10 @@ def _with_aliases(match: re.Match[str]) -> TextRecord:
     return TextRecord({SYNONYMS.get(name, name): text for name, text in groups.items()} | groups)
 
 
-def _trimmed_group(match: re.Match[str], line: str) -> str:
-    """Return a group that would also take the spaces at the end of a line, which was matched without them."""
-    whole = match.re.fullmatch(line)
-    return next((name for name in match.re.groupindex if whole and whole[name] != match[name]), "")
+def _open_fields(keys: tuple[str, ...], mapping: FieldMapping) -> dict[str, str]:
+    """Return the keys of a record from which any text is accepted, and their fields."""
+    fields = {key: SYNONYMS.get(key, key) for key in keys if mapping.is_partial} | dict(mapping.sources)
+    return {key: field for key, field in fields.items() if is_open(field)}
 
 
 def _matches_again(match: re.Match[str], *, searches: bool) -> bool:
@@ -108,11 +109,12 @@ def _records(
     detect = reader.mapping.detect
     has_events = not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
     reads_events = detect is None and (has_events or skipped.has_spec)  # Any group may be a variable of a spec.
-    comma_note = space_note = ""
+    irregular = UnreadText()
     is_specific = not fields.isdisjoint(("role", "hold", "kind"))
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
     matched = expression.search if searches else partial(_full_match, expression)
     skipped.is_mapped_event = lambda text: bool((match := matched(text)) and custom.is_event(_with_aliases(match)))
+    open_fields = lru_cache(partial(_open_fields, mapping=reader.mapping))
     is_plain = lines in (_whole_lines, system_lines)
     for number, prefix, line in lines(source, skipped):
         has_custom = bool(prefix) and has_own_fields(prefix)
@@ -134,20 +136,20 @@ def _records(
             if reads_events and _matches_again(match, searches=searches):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
             groups = matched_groups(match)  # A field of the collector must not replace a part of the line.
-            if not comma_note and ",0" in line and (cell := next(filter(_WITH_COMMA.fullmatch, groups.values()), "")):
-                place = Place(source.name, number)
-                comma_note = f"{shortened(cell)} ({place}) is assumed to be {cell[:-2]}, with a decimal comma."
-            if reads_events and not space_note and match.string != line and (group := _trimmed_group(match, line)):
-                space_note = f"Trailing spaces are dropped, as from `{group}` at {Place(source.name, number)}."
+            if reads_events and match.string != line and (whole := expression.fullmatch(line)):
+                for name in (name for name, part in groups.items() if whole[name] not in (None, part)):
+                    irregular.add(source.name, number, f"{name}={whole[name]}", shortened(groups[name]))
             is_further = isinstance(prefix, FurtherLine)
             envelope = custom.envelope_of(number, _with_aliases(match), prefix) if is_further else prefix
-            if has_custom and lines is _whole_lines and _BESIDE_LINE not in notes:
-                notes.append(_BESIDE_LINE)
             if prefix and (hidden := contradicted_keys(prefix, groups)):
                 skipped.add_members(number, " ".join(f"{key}={prefix[key]}" for key in hidden))
                 custom.report(number, filter(field_of_key, hidden), CONTRADICTED)
             added = {key: value for key, value in envelope.items() if key not in groups}
             record = TextRecord(groups | added)
+            if detect is None:  # Only Docker's envelope has types.
+                untyped = groups if lines is _whole_lines else record
+                for written, reading in irregular_values(record, open_fields(tuple(record)), untyped):
+                    irregular.add(source.name, number, written, reading)
             if has_custom:
                 custom.check_merged(number, record, added)
             if OMITTED in added and skipped.has_spec and reader.mapping.is_partial:  # Any field may be a variable.
@@ -167,4 +169,4 @@ def _records(
                 "pass --skip-unmatched, or set `unmatched = skip` in a mapping file, to skip such lines",
             )
         custom.pass_over_line(number, prefix)
-    notes += filter(None, (_PART_OF_LINE if searches else "", comma_note, space_note))
+    notes += filter(None, (_PART_OF_LINE if searches else "", irregular.sentence(IRREGULAR_VALUES)))

@@ -7,6 +7,7 @@ from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place
+from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, unescaped
@@ -110,8 +111,11 @@ class Ambiguities:
                     self._repeated_keys[key] = None
             if self._is_partial and ("vc" in logged or "vv" in logged):
                 self._repeated_keys |= dict.fromkeys(_repeated_entries(logged))
-            for key in sorted(logged.overruled) if logged.overruled else ():
-                if not self._typed_keys.isdisjoint((key, key.lower())) or key.startswith(SPEC_VALUES):
+            for key, values in logged.overruled.items():
+                is_compared = not self._typed_keys.isdisjoint((key, key.lower()))
+                if is_compared and None not in values and self._is_read(key) and ("kind" in native or "f" in native):
+                    return f"gives `{key}` two values, {' and '.join(shortened(text_of(one)) for one in values)}"
+                if is_compared or key.startswith(SPEC_VALUES):
                     self._repeated_keys[key] = None
             if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
                 return "may be two events, because it gives their kind twice"

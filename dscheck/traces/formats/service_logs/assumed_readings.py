@@ -6,15 +6,16 @@ quotes whatever else there is.
 
 import re
 import unicodedata
-from collections.abc import Hashable, Iterable, Iterator, Mapping
+from collections.abc import Container, Hashable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import PackedEvents, packed
-from dscheck.traces.events.recorded_values import frozen
+from dscheck.traces.events.recorded_values import SCALAR_TYPES, Tuple, Unserializable, frozen, parts_of, text_of
 from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.mapping.expressions import as_text
 from dscheck.traces.formats.service_logs.key_values import unescaped
 from dscheck.traces.formats.service_logs.log_fields import field_of_alias, is_interpreted, normalized
 from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord, nested_object
@@ -36,33 +37,71 @@ _PLAIN = (
     rf"|(?P<word>[\w.:/@#+-]*+)(?<![.:])(?={_END})"
 )
 _NEXT_PAIR = lazy_pattern(r"\s[\w.]++=")
+_COMPARED = ("key", "value", "result")  # the fields in which 1 differs from "1"
 _MAX_SHOWN = 60  # characters
 _MAX_DEPTH = 8
 _NOUNS = {"node": "nodes", "lock": "locks", "key": "keys", "group": "groups", "msg": "message ids"}
 _LETTER_OR_NUMBER = lazy_pattern(r"([^\W\d_])|0*(\d+)(?:[.,]0++(?![.\d]))?")
 
 
-def irregular_values(logged: Mapping[str, Any], fields: Mapping[str, str]) -> Iterator[tuple[str, str]]:
-    """Yield the text and the reading of each pair whose value is neither one plain word nor a string without escapes.
+def is_open(field: str) -> bool:
+    """Return whether a field accepts any text."""
+    return field.partition(".")[0] in (*NAME_FIELDS, *VALUE_FIELDS)
+
+
+def irregular_values(
+    logged: Mapping[str, Any], fields: Mapping[str, str], untyped: Container[str] = ()
+) -> Iterator[tuple[str, str]]:
+    """Yield the text and the reading of each value that changes its type or its text on the way to its field.
+
+    So does a pair whose value is neither one plain word nor a string without escapes.
 
     Args:
         fields: for each key to examine, the field that is read from it.
+        untyped: the keys, other than those of pairs, whose values were logged without a type.
     """
-    if not isinstance(logged, LogRecord) or TEXT not in logged:
+    if not isinstance(logged, LogRecord):
         return
-    text = str(logged[TEXT])
+    text = str(logged.get(TEXT, ""))
     for key, field in fields.items():
-        for pair in _pair_of(key).finditer(text):
+        value = logged.get(key)
+        for pair in _pair_of(key).finditer(text) if text else ():
             if not _is_plain(pair, logged, key, field):
-                value = logged[key]
                 end = _NEXT_PAIR.search(text, pair.start() + len(f"{key}={value}"), pair.start() + _MAX_SHOWN)
                 reading = typed(field, value) if isinstance(value, str) else value
                 yield text[pair.start() : end.start() if end else None], _literal(reading)
                 break
-        else:  # A string in an object such as `extra={"node": "1,0"}` is typed like the value of a pair.
-            is_string = logged.strings and isinstance(value := logged[key], str) and value in logged.strings
-            if is_string and logged.is_untyped(key) and (reading := typed(field, value)) != value:
-                yield f'{key}="{value}"', _literal(reading)
+        else:
+            if isinstance(value, str):
+                is_text = key in logged.following or key in untyped
+                if change := _change(field, value, logged.is_untyped(key), is_text):
+                    yield f"{key}={value}" if is_text else f'{key}="{value}"', change
+
+
+@lru_cache(maxsize=1024)
+def _change(field: str, written: str, is_parsed: bool, is_text: bool) -> str:
+    """Return the reading of a string if it is another value. Text without a type may also be the JSON of its value."""
+    reading = typed(field, written, written_as_text=is_parsed)
+    if field in _COMPARED or field not in NAME_FIELDS:
+        is_kept = reading == written or (is_text and written == written.strip() and not _is_cut(written, reading))
+    else:
+        is_kept = as_text(reading) == written
+    return "" if is_kept else _literal(reading)
+
+
+def _is_cut(written: str, reading: Any) -> bool:
+    """Return whether an integer is read from another text than its digits, such as `1,0`."""
+    return reading.__class__ is int and str(reading) != written
+
+
+def foreign_values(native: Mapping[str, Any]) -> Iterator[tuple[str, str]]:
+    """Yield the text and the reading of each compared value of a type that JSON lacks, such as Python's bytes."""
+    for field in _COMPARED:
+        if (value := native.get(field)).__class__ not in SCALAR_TYPES:
+            for part, _ in parts_of(value):
+                if isinstance(part, Tuple | Unserializable):
+                    yield str(part), text_of(part)[:_MAX_SHOWN]
+                    break
 
 
 @lru_cache(maxsize=256)
@@ -81,7 +120,7 @@ def _is_plain(pair: re.Match[str], logged: LogRecord, key: str, field: str) -> b
         if is_stray_sign or logged.following.get(key):
             return False
     written = pair[pair.lastgroup]  # Unlike a name, a value may be a literal such as `None`.
-    if pair.lastgroup != "word" and field in ("key", "value", "result") and typed(field, written) != written:
+    if pair.lastgroup != "word" and field in _COMPARED and typed(field, written) != written:
         return False  # "1" is read as a number, since some loggers quote every value.
     return field not in NAME_FIELDS or (written == (logged[key] or "") and _is_kept(field, written))
 

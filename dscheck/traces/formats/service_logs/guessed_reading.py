@@ -15,11 +15,11 @@ from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.service_logs.assumed_readings import (
     IRREGULAR_VALUES,
-    NAME_FIELDS,
     RIVAL_FIELDS,
-    VALUE_FIELDS,
     field_named_like,
+    foreign_values,
     irregular_values,
+    is_open,
     rival_fields,
     similar_name_notes,
 )
@@ -91,7 +91,7 @@ class GuessedReading:
         self._mapped_keys = mapping.source_keys
         self._mapped_paths = mapping.source_paths
         self._examples: dict[Hashable, _Shape] = {}
-        self._mapped_open_keys = {key: field for key, field in mapping.sources if _is_open(field)}
+        self._mapped_open_keys = {key: field for key, field in mapping.sources if is_open(field)}
         self._has_state = False  # a role, lock or operation; a mapping for a spec is expected to select its fields
         self._read_paths = mapping.source_paths | _NOT_CONTENT
         self._entered_paths = {path[:at] for path in self._read_paths for at, sign in enumerate(path) if sign == "."}
@@ -100,6 +100,8 @@ class GuessedReading:
 
     def add(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str, place: Place) -> str:
         """Take note of an event, as it was logged and in native fields. Return its text that was not read."""
+        for text, reading in foreign_values(native):
+            self._account.about(IRREGULAR_VALUES).add(place.file, place.line, text, reading)
         if not self._mapping.is_partial:
             self._add_irregular_values(logged, self._in_any_case(self._mapped_open_keys, logged), place)
             self._has_state |= not native.keys().isdisjoint(("role", "term", "hold", "f"))
@@ -147,7 +149,7 @@ class GuessedReading:
         if "role" in native or "term" in native:
             fields |= dict.fromkeys(GROUP_SYNONYMS, "group") | {REPORTED_LEADER: "node"}
         fields |= self._mapped_open_keys
-        return self._in_any_case({key: field for key, field in fields.items() if _is_open(field)}, logged)
+        return self._in_any_case({key: field for key, field in fields.items() if is_open(field)}, logged)
 
     def _in_any_case(self, fields: dict[str, str], logged: Mapping[str, Any]) -> dict[str, str]:
         """Return the fields of the keys that a record has, also under a key such as `Lock`."""
@@ -229,10 +231,6 @@ def _rest(logged: Mapping[str, Any], unread: Mapping[str, Any], read: Container[
         if key in logged and key not in read and not _is_level(key, str(logged[key])):
             parts.append(f"{key}={logged[key]}")
     return " ".join(parts + [f"{key}={value}" for key, value in unread.items()])
-
-
-def _is_open(field: str) -> bool:
-    return field.partition(".")[0] in (*NAME_FIELDS, *VALUE_FIELDS)
 
 
 @lru_cache(maxsize=64)

@@ -167,20 +167,25 @@ def field_of_alias(key: str) -> str:
 def lift_nested_fields(record: LogRecord) -> bool:
     """Copy the fields that some loggers put in a nested object to the top level, and return whether any is new."""
     size = len(record)
+    objects = []
     for key in NESTED_FIELDS:
         if key in record and (nested := nested_object(record[key])):
             record.lifted |= {key}
+            objects.append(nested)
             for name, value in nested.items():
-                if not isinstance(record, TextRecord):
-                    record.add_member(name, value)
-                elif name in record or _fits(name, value):  # Otherwise the object is listed as unread.
-                    text = _as_text(name, value)
-                    (record.add_member if text is value else record.add_default)(name, text)
+                if not isinstance(record, TextRecord) or name in record or _fits(name, value):
+                    _lift(record, name, value)  # Otherwise the object is listed as unread.
                 if record.conflicts and (values := record.conflicts.get(f"{key}.{name}")):
                     record.conflicts[name] = values
             if isinstance(nested, LogRecord):
                 record.conflicts = nested.conflicts | record.conflicts
-                record.overruled |= nested.overruled
+                record.overruled = nested.overruled | record.overruled
+    for outer in objects:  # Objects further inside add no field, but they may contradict one.
+        for key in NESTED_FIELDS:
+            if key in outer and (nested := nested_object(outer[key])):
+                objects.append(nested)
+                for name in filter(record.__contains__, nested):
+                    _lift(record, name, nested[name])
     spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
     for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
         if isinstance(span, dict) and "name" in span:
@@ -188,6 +193,11 @@ def lift_nested_fields(record: LogRecord) -> bool:
                 if name != "name":
                     record.add_context(name, value)
     return len(record) > size
+
+
+def _lift(record: LogRecord, key: str, value: Any) -> None:
+    text = _as_text(key, value) if isinstance(record, TextRecord) else value
+    record.add_member(key, text, is_text=text is not value)
 
 
 def _fits(key: str, value: Any) -> bool:
@@ -207,9 +217,9 @@ def _as_text(key: str, value: Any) -> str | None:
 def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
     """Copy the value of a key such as `Lock` to the native field or mapped key that differs from it only in case."""
     for key, known in other_spellings(tuple(record), mapped_keys):
-        (record.add_default if record.is_untyped(key) else record.add_member)(known, record[key])
+        record.add_member(known, record[key], is_text=key in record.following)
         if key in record.following:
-            record.following = {known: record.following[key], **record.following}
+            record.following = {**record.following, known: record.following.get(known) or record.following[key]}
         if key in record.written:
             record.written = {known: record.written[key], **record.written}
 

@@ -13,6 +13,8 @@ from functools import cache, lru_cache
 from typing import Any
 
 from dscheck.traces.events.event import NOTHING
+from dscheck.traces.events.recorded_values import exact_number, frozen
+from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, pairs_in
 from dscheck.traces.formats.skipped_lines import may_hold_event, resembles_event
@@ -53,6 +55,7 @@ _OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")
 _DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++", re.IGNORECASE)
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
 _PYTHON_COMMENT = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
+_MAY_BE_ROUNDED = lazy_pattern(r"[\d.]{16}|[\d.][eE][+-]?\d{3}")
 _TRACEBACK_START = "Traceback (most recent call last):"
 _EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
 _STACK_LINE = lazy_pattern(
@@ -71,10 +74,10 @@ class LogRecord(dict[str, Any]):
 
     Attributes:
         conflicts: two of the values of each key that has several.
-        overruled: the keys that have a null, or the same text in another type, beside the value that was kept.
-        strings: the values that were strings in an object, before they came under a key that `is_untyped`.
+        overruled: two values of a key that are no conflict, as one is null or they differ only in their types.
         lifted: the keys of the objects whose members were copied to the record.
-        following: for each key of a `key=value` pair, the words that may be the rest of its value.
+        following: for each key of a `key=value` pair, the words that may be the rest of its value. Other keys whose
+            values were logged without a type are here too.
         written: the text of each value of a pair that may have been changed by reading it.
         repeated: the keys of several pairs, even if their values are equal.
         line: the text of the record, unless all of it is an object.
@@ -85,10 +88,9 @@ class LogRecord(dict[str, Any]):
     """
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
-    following: Mapping[str, str] = NOTHING
+    following: dict[str, str] = {}  # noqa: RUF012 - like `conflicts`
     written: Mapping[str, str] = NOTHING
-    overruled: set[str] | frozenset[str] = frozenset()
-    strings: set[str] | frozenset[str] = frozenset()
+    overruled: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - like `conflicts`
     lifted: frozenset[str] = frozenset()
     repeated: Container[str] = ()
     line = ""
@@ -102,7 +104,7 @@ class LogRecord(dict[str, Any]):
         earlier = self.get(key)
         if earlier is None or value is None:
             if key in self and earlier is not value:
-                self.overruled = _including(self.overruled, key)
+                self._overrule(key, earlier, value)
         elif earlier is not value and _comparable(key, earlier) != _comparable(key, value):
             self.conflicts = self.conflicts or {}
             self.conflicts[key] = (earlier, value)
@@ -114,14 +116,22 @@ class LogRecord(dict[str, Any]):
         self[key] = value
         self.add(key, own)
 
-    def add_member(self, key: str, value: Any) -> None:
-        """Like `add_default`, for a value from an object, in which `1` differs from `"1"`."""
-        if not self.is_untyped(key):
-            if key in self and self[key] != value:
-                self.overruled = _including(self.overruled, key)
-        elif isinstance(value, str):
-            self.strings = _including(self.strings, value)
+    def add_member(self, key: str, value: Any, *, is_text: bool = False) -> None:
+        """Like `add_default`, for a value from another part of the line. Unless it `is_text`, `1` is not `"1"`."""
+        own = self.get(key)
+        if own is not None and value is not None:
+            one, other = _meaning(own, is_text=key in self.following), _meaning(value, is_text=is_text)
+            if frozen(one) != frozen(other):
+                self._overrule(key, one, other)
+        elif is_text and own is None and key not in self.following:
+            self.following = self.following or {}
+            self.following[key] = ""
         self.add_default(key, value)
+
+    def _overrule(self, key: str, one: Any, other: Any) -> None:
+        self.overruled = self.overruled or {}
+        if None in self.overruled.get(key, (None,)):
+            self.overruled[key] = (one, other)
 
     def is_untyped(self, key: str) -> bool:
         """Return whether a string under a key is read like the value of a pair."""
@@ -138,11 +148,8 @@ class LogRecord(dict[str, Any]):
             self.add_default(key, value)
 
 
-def _including(texts: set[str] | frozenset[str], text: str) -> set[str]:
-    """Add to a record's own set, which replaces the empty one that all records share."""
-    own = texts if isinstance(texts, set) else set(texts)
-    own.add(text)
-    return own
+def _meaning(value: Any, *, is_text: bool) -> Any:
+    return typed("value", value) if is_text and isinstance(value, str) else value
 
 
 def _comparable(key: str, value: Any) -> str:
@@ -253,13 +260,11 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
         if label and record.keys().isdisjoint((label[1], "value")):
             record.label = label[1]
         record.conflicts = {**before.conflicts, **record.conflicts}
-        record.following, record.repeated, record.written = before.following, before.repeated, before.written
-        record.overruled |= before.overruled
-        if paired := {key.lower() for key in before.following}:
-            record.strings = {item for key, item in record.items() if key.lower() in paired and isinstance(item, str)}
+        record.overruled = before.overruled | record.overruled
         record.prose = (*before.prose, *record.prose)
         for key, value in before.items():
-            record.add_default(key, value)
+            record.add_member(key, value, is_text=key in before.following)
+        record.following, record.repeated, record.written = before.following, before.repeated, before.written
         return record
     if text.count("{") != text.count("}") and _OBJECT_MEMBER.search(text):
         raise DamagedLine
@@ -349,6 +354,14 @@ def nested_object(value: Any) -> dict[str, Any] | None:
     return value if isinstance(value, dict) else None
 
 
+def _keep_all_digits(tree: ast.AST, text: str) -> None:
+    """Read the fractions of a Python literal like those of JSON."""
+    lines = text.encode().splitlines()
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Constant) and isinstance(node.value, float):
+            node.value = exact_number(lines[node.lineno - 1][node.col_offset : node.end_col_offset].decode())
+
+
 def _object(text: str) -> LogRecord | None:
     """Parse a JSON object or the `repr` of a Python dict."""
     if not text.startswith("{'") or len(text) > _MAX_PYTHON_LITERAL:
@@ -366,6 +379,8 @@ def _object(text: str) -> LogRecord | None:
     try:
         with warnings.catch_warnings(action="ignore"):
             tree = ast.parse(text, mode="eval").body
+            if _MAY_BE_ROUNDED.search(text):
+                _keep_all_digits(tree, text)
             value = ast.literal_eval(tree)
     except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
         return None

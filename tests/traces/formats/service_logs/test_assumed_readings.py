@@ -182,13 +182,14 @@ def test_names_are_compared_when_a_mapping_reads_all_text(verified):
 @pytest.mark.parametrize(
     ("lines", "words"),
     [
-        (["1,0 leader 1", "1 leader 1", "2 leader 2"], "'1,0' (a.log:1) is assumed to be 1,"),
+        (["1,0 leader 1", "1 leader 1", "2 leader 2"], "'node=1,0' (a.log:1, read as '1')"),
+        (["a\xa0 leader 1", "a leader 1", "2 leader 2"], "(a.log:1, read as 'a')"),
         (["a leader 1; resigned", "b leader 2."], "text outside its match is not read"),
     ],
 )
 def test_a_pattern_says_what_it_changes_or_omits(tmp_path, lines, words):
     (log := tmp_path / "a.log").write_text("\n".join([*lines, ""]))
-    (trace,) = dscheck.verify(log, pattern=r"(?<node>\S+) (?<role>leader) (?<term>\d+)").traces
+    (trace,) = dscheck.verify(log, pattern=r"(?<node>[^ ]+) (?<role>leader) (?<term>\d+)").traces
     assert words in " ".join(trace.notes).replace(f"{tmp_path}/", "")
 
 
@@ -206,13 +207,10 @@ def test_a_second_match_may_be_a_step_of_the_spec(tmp_path, pattern):
     [
         ('{"log":"done", "stream": "stdout", "node": "b", "kind": "ok", "value": "1"}', "(a.log:4, read as 1)"),
         (r'node=b kind=ok extra="{\"Value\":\"1\"}"', """'Value="1"' (a.log:4, read as 1)"""),
-        (RETURNS_ONE[:-1] + ', "extra": {"fields": {"value": 2}}}', "'fields.value=2' (a.log:4)"),
-        (RETURNS_ONE[:-1] + ', "fields": {"value": "1"}}', "two values to `value`"),
-        ('node=b kind=ok Value=1 {"value": "1"}', "(a.log:4, read as 1)"),
-        ('node=b kind=ok value=1 {"extra": {"value": "1"}}', "(a.log:4, read as 1)"),
-        (RETURNS_ONE[:-1] + ', "Value": "1"}', "two values to `value`"),
-        ("{'node': 'b', 'kind': 'ok', 'value': '1', 'value': 1}", "two values to `value`"),
-        ("node=b kind=ok extra={'value': '1', 'value': 1}", "two values to `value`"),
+        ('{"log":"node=b kind=ok value=1", "stream": "stdout", "kind": "ok", "value": "1"}', ""),
+        (RETURNS_ONE[:-1] + ', "ts": 2, "fields": {"value": 1, "ts": "2"}}', ""),
+        ('node=b kind=ok value=1 {"value": 1}', ""),
+        (RETURNS_ONE.replace('"b"', '"b "'), """'node="b "' (a.log:4, read as 'b')"""),
     ],
 )
 def test_a_member_of_an_object_is_not_retyped_or_dropped_silently(verified, completion, words):
@@ -221,13 +219,73 @@ def test_a_member_of_an_object_is_not_retyped_or_dropped_silently(verified, comp
     assert words in notes
 
 
+@pytest.mark.parametrize(
+    "completion",
+    [
+        RETURNS_ONE[:-1] + ', "extra": {"fields": {"value": 2}}}',
+        RETURNS_ONE[:-1] + ', "fields": {"fields": {"extra": {"fields": {"value": 2}}}}}',
+        RETURNS_ONE[:-1] + ', "fields": {"value": "1"}}',
+        RETURNS_ONE[:-1] + ', "Value": "1"}',
+        'node=b kind=ok value=1 extra={"fields":{"value":2}}',
+        'node=b kind=ok Value=1 {"value": "1"}',
+        'node=b kind=ok value=1 {"value": "1"}',
+        'node=b kind=ok value=1 {"extra": {"value": "1"}}',
+        "{'node': 'b', 'kind': 'ok', 'value': '1', 'value': 1}",
+        "node=b kind=ok extra={'value': '1', 'value': 1}",
+    ],
+)
+def test_two_values_in_any_parts_of_a_line_are_unknown(verified, completion):
+    assert verified(write_and_read("key=7 value=1", completion))[0] == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("written", "read", "expected"),
+    [
+        ("\"b'a'\"", "b'a'", "accepted"),
+        ("1j", "1j", "accepted"),
+        ('["Ellipsis"]', "[...]", "accepted"),
+        ("[1,2]", "(1, 2)", "accepted"),
+        ("0.1", "0.10000000000000000000001", "rejected"),
+    ],
+)
+def test_a_python_literal_does_not_become_another_value_silently(verified, written, read, expected):
+    completion = f"{{'node': 'b', 'kind': 'ok', 'value': {read}}}"
+    outcome, notes = verified(write_and_read(f"key=7 value={written}", completion))
+    assert outcome == expected
+    assert expected == "rejected" or "(a.log:4, read as" in notes
+
+
+DISTINCT = (1, "1", " 1", "1 ", "1.0", "1,0", True, "true", "True", None, "null", "", [1], "[1]", '"1"', "a", "a ")
+TYPED_LAYOUTS = (
+    *LAYOUTS[:3],
+    LAYOUTS[8],
+    lambda record: json.dumps({"log": "done", "stream": "stdout", **record}),
+    lambda record: f"INFO event extra={json.dumps(json.dumps(record))}",
+    lambda record: f"INFO event extra={ {key.title(): value for key, value in record.items()} }",
+    lambda record: f"INFO event x=1 {json.dumps(record)}",
+)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seed", range(16))
+def test_no_layout_with_types_confuses_two_values_silently(verified, seed):
+    rng, layout = random.Random(seed), TYPED_LAYOUTS[seed % len(TYPED_LAYOUTS)]
+    for written, read in [(1, other) for other in DISTINCT[1:6]] + [rng.sample(DISTINCT, 2) for _ in range(10)]:
+        run = violations(written, read)[-1]
+        lines = [(layout if at == 3 else LAYOUTS[0])(record) for at, record in enumerate(run)]
+        outcome, notes = verified(lines)
+        assert outcome != "accepted" or any(words in notes for words in ("a.log:4, read as", "to be equal")), lines
+
+
 def test_a_pattern_says_that_it_drops_spaces_at_the_end_of_a_group(tmp_path):
     (log := tmp_path / "a.log").write_text("a invoke write x\na ok write \nb invoke read\nb ok read x \n")
     (trace,) = dscheck.verify(log, pattern=r"(?<node>\w+) (?<kind>\w+) (?<f>\w+) ?(?<value>.+)?").traces
-    assert "from `value` at a.log:4" in " ".join(trace.notes).replace(f"{tmp_path}/", "")
+    assert "'value=x ' (a.log:4, read as 'x')" in " ".join(trace.notes).replace(f"{tmp_path}/", "")
 
 
 def test_a_pattern_says_how_it_reads_the_fields_of_an_envelope(tmp_path):
-    (log := tmp_path / "a.log").write_text('{"log":"a", "stream": "stdout", "role": "leader", "term": "1"}\n')
+    (log := tmp_path / "a.log").write_text(
+        '{"log":"a", "stream": "stdout", "kind": "invoke", "f": "put", "key": "1"}\n'
+    )
     (trace,) = dscheck.verify(log, pattern=r'\{"log":"(?<node>\w+).*').traces
-    assert "read like groups of the pattern" in " ".join(trace.notes)
+    assert 'key="1"' in " ".join(trace.notes)
