@@ -15,7 +15,7 @@ from dscheck.traces.events.event import REPORTED_LEADER, Event, FileEdges, Place
 from dscheck.traces.events.packed_events import EventList, kinds_of
 from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.clock_parsing import with_names
-from dscheck.traces.formats.fields import EventBuilder
+from dscheck.traces.formats.fields import EventBuilder, typed
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time, newest_first
@@ -44,7 +44,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     uninterpreted_text,
     unread_kind,
 )
-from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, TextRecord
+from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, LogRecord, TextRecord
 from dscheck.traces.formats.service_logs.mixed_layouts import (
     HELD_BACK,
     with_held_back_lines,
@@ -421,7 +421,10 @@ class MappedReader:
                 if entry.logged.get(name, value) != value and not _DECISIVE_FIELDS.isdisjoint(entry.native):
                     self.skipped.doubt(entry.place.line, f"has another `{name}`, so the file may hold several nodes")
             if key != "node":
-                entry.native["node"] = entry.logged.get(key)
+                node, logged = entry.logged.get(key), entry.logged
+                if isinstance(node, str) and isinstance(logged, LogRecord) and not key.startswith("@"):
+                    node = typed("node", node, written_as_text=logged.is_untyped(key))
+                entry.native["node"] = node
             yield entry
 
     def _events(self, entries: Iterable[Entry]) -> Sequence[Event]:

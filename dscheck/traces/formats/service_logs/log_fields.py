@@ -35,6 +35,7 @@ TEXT_KEYS = ("msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
 _ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
 LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
+_NESTED_PATH = lazy_pattern(rf"\A(?:(?:{'|'.join(NESTED_FIELDS)})\.)++")
 _TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")
 _ALIASES = {
     "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
@@ -175,17 +176,19 @@ def lift_nested_fields(record: LogRecord) -> bool:
             for name, value in nested.items():
                 if not isinstance(record, TextRecord) or name in record or _fits(name, value):
                     _lift(record, name, value)  # Otherwise the object is listed as unread.
-                if record.conflicts and (values := record.conflicts.get(f"{key}.{name}")):
-                    record.conflicts[name] = values
-            if isinstance(nested, LogRecord):
-                record.conflicts = nested.conflicts | record.conflicts
-                record.overruled = nested.overruled | record.overruled
     for outer in objects:  # Objects further inside add no field, but they may contradict one.
+        if isinstance(outer, LogRecord):
+            record.conflicts = outer.conflicts | record.conflicts
+            record.overruled = outer.overruled | record.overruled
         for key in NESTED_FIELDS:
             if key in outer and (nested := nested_object(outer[key])):
                 objects.append(nested)
-                for name in filter(record.__contains__, nested):
-                    _lift(record, name, nested[name])
+                for name, value in nested.items():
+                    if (known := str(name).lower() if str(name).lower() in _ANY_CASE else name) in record:
+                        _lift(record, known, value)
+    if objects and record.conflicts:
+        inner = {_NESTED_PATH.sub("", path): values for path, values in record.conflicts.items()}
+        record.conflicts |= {name: values for name, values in inner.items() if name in record}
     spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
     for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
         if isinstance(span, dict) and "name" in span:

@@ -9,6 +9,7 @@ import ast
 import re
 import warnings
 from collections.abc import Container, Mapping, Sequence
+from contextlib import suppress
 from functools import cache, lru_cache
 from typing import Any
 
@@ -354,12 +355,19 @@ def nested_object(value: Any) -> dict[str, Any] | None:
     return value if isinstance(value, dict) else None
 
 
-def _keep_all_digits(tree: ast.AST, text: str) -> None:
-    """Read the fractions of a Python literal like those of JSON."""
-    lines = text.encode().splitlines()
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Constant) and isinstance(node.value, float):
-            node.value = exact_number(lines[node.lineno - 1][node.col_offset : node.end_col_offset].decode())
+class _ExactNumbers(ast.NodeTransformer):
+    """Reads the fractions of a Python literal like those of JSON, without rounding."""
+
+    def __init__(self, text: str) -> None:
+        self._lines = text.encode().splitlines()
+
+    def visit(self, node: ast.AST) -> Any:
+        match node:
+            case ast.Constant(float()) | ast.UnaryOp(operand=ast.Constant(float())):
+                with suppress(ValueError):
+                    text = self._lines[node.lineno - 1][node.col_offset : node.end_col_offset].decode()
+                    return ast.Constant(exact_number(text))
+        return self.generic_visit(node)
 
 
 def _object(text: str) -> LogRecord | None:
@@ -380,7 +388,7 @@ def _object(text: str) -> LogRecord | None:
         with warnings.catch_warnings(action="ignore"):
             tree = ast.parse(text, mode="eval").body
             if _MAY_BE_ROUNDED.search(text):
-                _keep_all_digits(tree, text)
+                tree = _ExactNumbers(text).visit(tree)
             value = ast.literal_eval(tree)
     except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
         return None

@@ -227,6 +227,8 @@ def test_a_member_of_an_object_is_not_retyped_or_dropped_silently(verified, comp
         RETURNS_ONE[:-1] + ', "fields": {"value": "1"}}',
         RETURNS_ONE[:-1] + ', "Value": "1"}',
         'node=b kind=ok value=1 extra={"fields":{"value":2}}',
+        'node=b kind=ok value=1 extra={"fields":{"Value":2}}',
+        RETURNS_ONE[:-1] + ', "extra": {"fields": {"value": 2, "value": 1}}}',
         'node=b kind=ok Value=1 {"value": "1"}',
         'node=b kind=ok value=1 {"value": "1"}',
         'node=b kind=ok value=1 {"extra": {"value": "1"}}',
@@ -246,6 +248,7 @@ def test_two_values_in_any_parts_of_a_line_are_unknown(verified, completion):
         ('["Ellipsis"]', "[...]", "accepted"),
         ("[1,2]", "(1, 2)", "accepted"),
         ("0.1", "0.10000000000000000000001", "rejected"),
+        ("-0.1", "-0.10000000000000000000001", "rejected"),
     ],
 )
 def test_a_python_literal_does_not_become_another_value_silently(verified, written, read, expected):
@@ -253,6 +256,10 @@ def test_a_python_literal_does_not_become_another_value_silently(verified, writt
     outcome, notes = verified(write_and_read(f"key=7 value={written}", completion))
     assert outcome == expected
     assert expected == "rejected" or "(a.log:4, read as" in notes
+
+
+def test_a_node_is_trimmed_under_any_key(verified):
+    assert verified(['node_id="a " role=leader term=2', "node_id=a role=follower term=1"])[0] == "rejected"
 
 
 DISTINCT = (1, "1", " 1", "1 ", "1.0", "1,0", True, "true", "True", None, "null", "", [1], "[1]", '"1"', "a", "a ")
