@@ -181,7 +181,7 @@ class SkippedLines:
         self.has_spec = False
         self.translated: Callable[[str], str] = str
         self.is_mapped_event: Callable[[str], bool] = lambda _: False
-        self.is_default_event = self.is_mapped_event
+        self.is_default_event: Callable[[str], bool] = lambda _: False
         self.unread_text = UnreadText()
         self._members = UnreadText()
 
