@@ -3,8 +3,10 @@
 Implicit sequence numbers and operation ids depend on the order, so they are recomputed.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
+from itertools import tee
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
@@ -31,25 +33,33 @@ def newest_first(events: Sequence[Event]) -> bool:
     No node's timestamps may increase. In addition, either the whole file is non-increasing, or the timestamps
     decrease at every node with several events and there are at least two such nodes.
     """
-    if not marks_of(events, "time").any():
-        return False
+    return bool(marks_of(events, "time").any()) and _run_backwards((event.node, event.time) for event in events)
+
+
+def has_reversed_ties(times: Iterable[tuple[str, int | None]]) -> bool:
+    """Return whether a stable sort of these nodes and times would leave events of one node with the newest first."""
+    first, again = tee(times)
+    return _run_backwards(first) and max(Counter(again).values()) > 1
+
+
+def _run_backwards(times: Iterable[tuple[str, int | None]]) -> bool:
     last: int | None = None
     of_node: dict[str, int] = {}
     several: set[str] = set()
     falling: set[str] = set()
     rises = False
-    for event in events:
-        if event.time is None:
+    for node, time in times:
+        if time is None:
             continue
-        before = of_node.get(event.node)
+        before = of_node.get(node)
         if before is not None:
-            if event.time > before:
+            if time > before:
                 return False
-            several.add(event.node)
-            if event.time < before:
-                falling.add(event.node)
-        rises = rises or (last is not None and event.time > last)
-        last = of_node[event.node] = event.time
+            several.add(node)
+            if time < before:
+                falling.add(node)
+        rises = rises or (last is not None and time > last)
+        last = of_node[node] = time
     return len(falling) > 1 and falling == several if rises else bool(falling)
 
 
@@ -66,13 +76,19 @@ def _first_numbered(events: Sequence[Event], nodes: Collection[str], direction: 
 
 def has_falling_times(trace: Trace) -> bool:
     """Return whether sorting by timestamp would change the order of two events that the trace orders by position."""
-    timed = marks_of(trace.events, "time")
-    times = times_of(trace.events)[timed]
-    if trace.header.order != "per-node":
-        return bool((np.diff(times) < 0).any())
-    nodes = packed(trace.events).nodes()[1][timed]
-    order = np.argsort(nodes, kind="stable")
-    return bool(((np.diff(times[order]) < 0) & (np.diff(nodes[order]) == 0)).any())
+    return -1 in _directions(trace.events, by_node=trace.header.order == "per-node")
+
+
+def _directions(events: Sequence[Event], *, by_node: bool) -> set[int]:
+    """Return the signs of the steps from each timestamp to the next, or to the next of its node."""
+    timed = marks_of(events, "time")
+    times = times_of(events)[timed]
+    steps = np.diff(times)
+    if by_node:
+        nodes = packed(events).nodes()[1][timed]
+        order = np.argsort(nodes, kind="stable")
+        steps = np.diff(times[order])[np.diff(nodes[order]) == 0]
+    return {sign for sign in (-1, 0, 1) if (np.sign(steps) == sign).any()}
 
 
 def with_oldest_first(trace: Trace) -> Trace:
@@ -94,6 +110,10 @@ def against_reversed(traces: Sequence[Trace]) -> Trace | None:
             nodes = packed(trace.events).nodes()[1][~at_nodes(trace.events, _fully_numbered(trace))]
             if len(np.unique(nodes)) < len(nodes):
                 return trace
+    for trace in (trace for trace in forwards if header_value(trace.header, "sort")):
+        if _directions(trace.events, by_node=True) == {0} and not _fully_numbered(trace):  # Sorting decides nothing.
+            lines = (sorted(other.events, key=lambda event: event.place.line) for other in traces)
+            return trace if any(map(newest_first, lines)) else None
     return None
 
 
@@ -126,11 +146,16 @@ def in_order_of_time(
         without = next((event for event in events if event.time is None), None)
         if without is not None:
             raise TraceError(without.place, MISSING_TIMESTAMP)
-        order = np.argsort(times_of(events), kind="stable")
+        times, order, notes = times_of(events), np.arange(len(events)), [SORTED]
+        may_reverse = header.order == "per-node" and not keeps_direction
+        if may_reverse and has_reversed_ties((one.node, one.time) for one in events if one.node not in numbered):
+            order, notes = order[::-1], [SORTED, NEWEST_FIRST]
+        order = order[np.argsort(times[order], kind="stable")]
         numbered.update(in_new_order(numbered, packed(events), order))
         events, builder = builder.in_order(packed(events).reordered(order))
-        unsorted = _first_numbered(events, numbered, -1)
-        return events, builder, (SORTED, _NOT_SORTED.format(unsorted.node, unsorted.place)) if unsorted else (SORTED,)
+        if unsorted := _first_numbered(events, numbered, -1):
+            notes.append(_NOT_SORTED.format(unsorted.node, unsorted.place))
+        return events, builder, tuple(notes)
     is_numbered = bool(numbered) and not any(numbered.values()) and numbered.keys() >= set(nodes_in(events))
     if header.order != "per-node" or is_numbered or keeps_direction or not newest_first(events):
         return events, builder, ()

@@ -16,6 +16,7 @@ from dscheck.record import mutable
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import REPORTED_LEADER, Place
 from dscheck.traces.formats.clock_parsing import clock_in_text
+from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.service_logs.log_fields import Mapped
@@ -35,6 +36,7 @@ NULL: Any = object()  # what a path finds where the record has null
 NAME_FIELDS = frozenset({"node", "peer", "msg", "op", "lock", "f", "action", "role"})
 TIME_FIELDS = ("ts", "call", "return")
 _NAMES_OR_NUMBERS = ("group", "other.step", "other.step_of", f"other.{REPORTED_LEADER}")  # These read `1.0` as 1.
+_ID_FIELDS = ("node", "peer", "msg", "op", "lock", "key", *_NAMES_OR_NUMBERS)
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
 _HEXADECIMAL = re.compile(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
@@ -130,19 +132,19 @@ def as_text(value: Any) -> str:
     return str(value) if value.__class__ is int else value if isinstance(value, str) else _ENCODER.encode(value)
 
 
-def expression(text: str, place: Place, line: MappingLine, *, is_time: bool = False) -> Term:
+def expression(text: str, place: Place, line: MappingLine, name: str = "") -> Term:
     """Parse the right side of a rule, which is one term or several that are joined by `+`.
 
     Args:
-        is_time: the rule gives a timestamp.
+        name: the field of the rule.
 
     Raises:
         TraceError: a path is invalid.
     """
     function = _FUNCTION.fullmatch(text)
-    if is_time and function and function[1] != "own" and " + " not in text:
+    if name in TIME_FIELDS and function and function[1] != "own" and " + " not in text:
         return _applied(_timestamp if function[1] == "date" else _seconds, _path(function[2], place, line))
-    return _joined([_term(word, place, line) for word in _terms_in(text)])
+    return _joined([_term(word, place, line) for word in _terms_in(text)], is_id=name in _ID_FIELDS)
 
 
 def _terms_in(text: str) -> list[str]:
@@ -187,8 +189,8 @@ def _seconds(value: Any, _: str) -> Seconds:
     return Seconds(value)
 
 
-def _joined(terms: list[Term]) -> Term:
-    """Concatenate terms as a string. A single term keeps its type."""
+def _joined(terms: list[Term], *, is_id: bool) -> Term:
+    """Concatenate terms as a string. A single term keeps its type. In an id, an untyped part `1.0` is 1."""
     if len(terms) == 1:
         return terms[0]
 
@@ -200,7 +202,7 @@ def _joined(terms: list[Term]) -> Term:
             if value.__class__ is str:
                 text += value
             elif isinstance(value, Text):
-                text += value
+                text += typed("group", value) if is_id and value.endswith("0") else value
                 kind = JoinedWithNull if kind is JoinedWithNull or value.__class__ is NullText else Joined
             elif value.__class__ is Dropped:
                 return value

@@ -10,7 +10,7 @@ from dataclasses import replace
 from dscheck.spelling import closest
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER
-from dscheck.traces.formats.mapping.expressions import MappingLine
+from dscheck.traces.formats.mapping.expressions import TIME_FIELDS, MappingLine
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.named_mappings import shipped_lines
 from dscheck.traces.formats.mapping.rules import Rule, sides_of
@@ -45,6 +45,9 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
     for line in (rule.lines[0] for rule in rules if rule.lines[0].gives_argument):
         reading = "a result is assumed to repeat a missing argument, since no rule gives `invoke.value`"
         notes = (*notes, f"{mapping.file}:{line.number}: {reading}.")
+    for rule in (rule for rule in mapping.rules if rule.name in TIME_FIELDS and len(rule.paths) > 1):
+        if len(rule.paths) > rule.lines[0].text.count(" + "):  # No term is a separator.
+            notes = (*notes, f"{mapping.file}:{rule.line}: `+` joins texts, and does not add numbers.")
     for rule in (rule for rule in mapping.rules if rule.lines[0].retyped):
         notes = (*notes, f"{mapping.file}:{rule.line}: the string {rule.lines[0].retyped}, and assumed to equal it.")
     for line in (rule.lines[0] for rule in rules if rule.lines[0].incomplete_date):

@@ -17,7 +17,6 @@ from dscheck.traces.formats.header_fields import (
     setting,
 )
 from dscheck.traces.formats.mapping.expressions import (
-    TIME_FIELDS,
     MappingLine,
     expression,
     first_key,
@@ -160,4 +159,4 @@ def _rule(name: str, value: str, place: Place) -> Rule:
     if part and not may_be_a_path(part):
         held = setting(part, value, place)
         return Rule(target, kind, lambda _, __: held, (), lines)
-    return Rule(target, kind, expression(value, place, lines[0], is_time=target in TIME_FIELDS), (), lines)
+    return Rule(target, kind, expression(value, place, lines[0], target), (), lines)

@@ -8,6 +8,7 @@ from typing import Any
 from dscheck.record import record
 from dscheck.traces.errors import shortened
 from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.mapping.expressions import (
     ABSENT,
     NAME_FIELDS,
@@ -29,6 +30,7 @@ _COMPARED_FIELDS = ("key", "value", "result")  # Their type depends on the log a
 _FREE_ENTRIES = ("vars.", "vars_before.", "args.", "other.", "init.")
 _STATE_FIELDS = ("node", "role", "term", "hold")
 _MAX_CACHED = 10_000
+_MAX_SCALAR = 22  # the characters of a 64-bit integer followed by `.0`
 _UNCHANGED: Any = object()  # the result of a translation that keeps the value
 
 
@@ -48,6 +50,7 @@ class Rule:
         source: computes the value before translation.
         table: the translations, tried in order. Each returns a value or ABSENT.
         known: a cache of translated strings; most logs have few distinct ones.
+        respellings: a cache of the spellings in which untyped values are translated.
     """
 
     name: str
@@ -56,6 +59,7 @@ class Rule:
     table: tuple[Callable[[str, Any], Any], ...]
     lines: tuple[MappingLine, ...]
     known: dict[str, Any] = field(default_factory=dict, compare=False, repr=False)
+    respellings: dict[str, str] = field(default_factory=dict, compare=False, repr=False)
 
     @property
     def line(self) -> int:
@@ -101,12 +105,26 @@ class Rule:
         return any(sides_of(line)[0] == "null" for line in self.lines[1:])
 
     @cached_property
-    def _respellings(self) -> dict[str, str]:
-        """Maps `2.0` to a pattern `2` and `True` to `true`, unless a more specific line than `*` matches them."""
-        patterns = [sides_of(line)[0] for line in self.lines[1:]]
-        others = {word.title(): word for word in ("true", "false") if word in patterns}
-        others |= {f"{one}{point}0": one for one in patterns if one.removeprefix("-").isdecimal() for point in ".,"}
-        return {text: one for text, one in others.items() if all(line(text, "") is ABSENT for line in self._specific)}
+    def _wildcards(self) -> list[Callable[[str, Any], Any]]:
+        """The specific translations other than regular expressions, which may depend on padding and quotes."""
+        lines = zip(self.table, self.lines[1:], strict=True)
+        return [one for one, line in lines if one in self._specific and not sides_of(line)[0].startswith("/")]
+
+    def _respelled(self, text: str) -> str:
+        """Return the plain spelling of an untyped value, such as `2` for `2.0`, if a line matches only that."""
+        if (known := self.respellings.get(text)) is not None:
+            return known
+        plain = typed("group", trimmed := text.strip())
+        if plain.lower() in ("true", "false"):
+            plain = plain.lower()
+        lines = self._wildcards if plain == trimmed else self._specific
+        if plain.startswith('"') and isinstance(unquoted := constant(plain), str):
+            plain = unquoted
+        is_meant = plain != text and any(line(plain, "") is not ABSENT for line in lines)
+        known = plain if is_meant and all(line(text, "") is ABSENT for line in self._specific) else text
+        if len(self.respellings) < _MAX_CACHED:
+            self.respellings[text] = known
+        return known
 
     @cached_property
     def _specific(self) -> list[Callable[[str, Any], Any]]:
@@ -145,8 +163,8 @@ class Rule:
 
     def _translated(self, value: Any) -> Any:
         text = value if isinstance(value, str) else as_text(value)
-        if value.__class__ is not str:  # A quoted string has a type.
-            text = self._respellings.get(text, text)
+        if value.__class__ is not str and (len(text) <= _MAX_SCALAR or self._wildcards):  # A `str` has a type.
+            text = self._respelled(text)
         if (result := self.known.get(text, ABSENT)) is ABSENT:
             result = self._first_match(text)
             if len(self.known) < _MAX_CACHED or value is None:

@@ -18,7 +18,14 @@ from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder, typed
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field
-from dscheck.traces.formats.line_order import MISSING_TIMESTAMP, SORTED, in_order_of_time, newest_first
+from dscheck.traces.formats.line_order import (
+    MISSING_TIMESTAMP,
+    NEWEST_FIRST,
+    SORTED,
+    has_reversed_ties,
+    in_order_of_time,
+    newest_first,
+)
 from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.formats.mapping.expressions import as_text
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
@@ -159,7 +166,7 @@ class MappedReader:
             if HELD_BACK in self.mapping.detect:
                 entries = with_held_back_lines(entries, options.times)
             entries = with_one_scale(entries, options.times, self._notes)
-        events = self._events(entries)
+        events = self._events(entries, keeps_direction=format_name == JOURNAL)
         if not events:
             self._report_no_events()
         for problem in mapping_doubts(self.mapping):
@@ -427,7 +434,7 @@ class MappedReader:
                 entry.native["node"] = node
             yield entry
 
-    def _events(self, entries: Iterable[Entry]) -> Sequence[Event]:
+    def _events(self, entries: Iterable[Entry], *, keeps_direction: bool) -> Sequence[Event]:
         """Convert entries to events.
 
         Entries are sorted by time, if at all, before they are numbered and before operations are paired. Entries that
@@ -460,6 +467,12 @@ class MappedReader:
             for begin, end in operations:
                 end.record["value"] = begin.record["value"]
             self._notes.append("No operation has a `result`, so its `value` is also read as its result.")
+        starts = chain((begin.record for begin, _ in operations), (native for native, _ in to_sort))
+        times = ((str(one["node"]), one["ts"]) for one in starts if "seq" not in one)
+        if has_reversed_ties(times) and not keeps_direction and self._header(TraceHeader()).order == "per-node":
+            operations.reverse()
+            to_sort.reverse()
+            self._notes.append(NEWEST_FIRST)
         if operations:
             ordered, notes = in_real_time(operations)
             to_sort = [(end.record, end.place) for end in ordered]
