@@ -10,8 +10,8 @@ import ctypes
 import math
 import operator
 import signal
+import socket
 import threading
-import time
 from _thread import LockType
 from collections import deque
 from collections.abc import Callable, Iterator
@@ -175,7 +175,7 @@ def is_job_thread(table: SocketTable | None = None) -> bool:
 class _Job:
     function: Callable[[], object]
     future: asyncio.Future[Any]
-    is_pure: bool  # whether it is one of our own functions, which needs no thread
+    is_pure: bool  # whether it has no effect and reads no clock, and so needs neither a thread nor choices
     blocked_signals: set[int]  # at its submission; a thread that is started for it inherits them
     place: str  # of its submission
     name: str = ""  # that of the packet which brings it to its pool
@@ -223,7 +223,8 @@ class Jobs:
         if pool.unfinished >= pool.size:
             note_corner("the moment at which a full executor starts a queued job")
         pool.unfinished += 1
-        is_pure = isinstance(function, Redirected) and function is not time.sleep
+        is_internal = isinstance(function, Redirected) and (function is socket.getaddrinfo or executor is UNLIMITED)
+        is_pure = is_internal and pool.initialize is None
         job = _Job(
             partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals, calling_place()
         )
@@ -295,7 +296,7 @@ class Jobs:
         caveats = self._table.log.caveats
         if pool is self._pools[None] and pool.running > _MIN_DEFAULT_WORKERS:
             caveats.add(f"a default executor with fewer than {DEFAULT_WORKERS} threads, as on a machine with few cores")
-        if job.is_pure and pool.initialize is None:
+        if job.is_pure:
             self._execute(pool, job)
             return
         caveats.add("thread switches inside an executor job, except while it sleeps or finds a lock taken")

@@ -509,3 +509,42 @@ def test_one_deviation_gives_a_job_any_idle_thread_or_a_new_one(size, expected):
         world.node("a", main)
 
     assert outcomes(system, bound=1) == {(mark,) for mark in expected}
+
+
+@pytest.mark.parametrize(
+    ("lookups", "delay", "expected"),
+    [
+        (2, 0, {("thread", 0), ("thread", "thread", 0)}),
+        (1, 0.3, {("thread", 0), ("thread", 0.3)}),
+    ],
+)
+def test_a_name_lookup_that_runs_an_initializer_has_the_deviations_of_any_job(lookups, delay, expected):
+    def system(world, seen):
+        starts = []
+
+        def initialize():
+            seen.append("thread")
+            starts.append(time.time())
+
+        async def main(node):
+            loop = asyncio.get_running_loop()
+            loop.set_default_executor(ThreadPoolExecutor(2, initializer=initialize))
+            for _ in range(lookups):
+                await loop.getaddrinfo("a", 1)
+            seen.append(round(time.time() - starts[0], 3))
+
+        world.node("a", main)
+
+    assert outcomes(system, delay=delay, bound=1) == expected
+
+
+def test_the_result_of_a_job_that_is_a_mocked_clock_can_be_delayed(monkeypatch):
+    def system(world, seen):
+        async def main(node):
+            start = await asyncio.get_running_loop().run_in_executor(None, time.perf_counter)
+            seen.append(round(time.perf_counter() - start, 3))
+
+        world.node("a", main)
+
+    monkeypatch.setattr(time, "perf_counter", lambda real=time.perf_counter: real())
+    assert outcomes(system, delay=0.3, bound=1) == {(0,), (0.3,)}
