@@ -476,6 +476,10 @@ def _incomplete_events(events: Sequence[Event], pair: _FieldPair) -> tuple[str, 
 
 
 def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iterator[Omission]:
+    is_unpaired = finding.check == delivery.CHECK and finding.counts.get("sends") and not finding.counts["receipts"]
+    if is_unpaired and kinds_of(trace.events, ("recv",)).any():
+        reason = "No receipt has a message id, so none was compared with a send."
+        yield Omission(MISSING_FIELD, reason, "Record it as `msg_id`, or supply `msg` with --mapping.")
     subject = _SUBJECTS.get(finding.check)
     if subject is None:
         return
@@ -515,6 +519,30 @@ def _is_covered_by_linearizability(trace: Trace, finding: TraceFinding, findings
         return False
     checks_a_lock = any(other.data.get("object") in (LOCK.name, OWNED_LOCK.name) for other in findings)
     return checks_a_lock and not (marks_of(trace.events, "holds") & ~_operation_events(trace.events)).any()
+
+
+def untested_notes(trace: Trace, findings: Sequence[TraceFinding]) -> tuple[str, ...]:
+    """Return a note if none of the checks that accept a trace had two events to compare."""
+    lacks = [_lack_of(trace, finding) for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED]
+    reason = " and ".join(dict.fromkeys(lacks))
+    return (f"No check had two events to compare: {reason}.",) if lacks and all(lacks) else ()
+
+
+def _lack_of(trace: Trace, finding: TraceFinding) -> str:
+    """Return what left an accepting check without two events to compare, or an empty string."""
+    if finding.outcome is not TraceOutcome.ACCEPTED:
+        return ""
+    counts, events = finding.counts, trace.events
+    if finding.check == delivery.CHECK and counts.get("receipts") == 0:
+        return "no message is received"
+    if finding.data.get("object") in (LOCK.name, OWNED_LOCK.name) and counts.get("operations") == 1:
+        return "there is only one lock operation"
+    has_only_counters = finding.check == causality.CHECK and counts.keys() <= {"events", "nodes", "Lamport clocks"}
+    if has_only_counters or (finding.check == clock_bounds.CHECK and trace.header.order != "total"):
+        is_linked = kinds_of(events, ("recv",)) | marks_of(events, "vector") | marks_of(events, "holds")
+        if not is_linked.any() and len(events) == len(nodes_in(events)):
+            return "no node has two events, and no message links two nodes"
+    return ""
 
 
 def _only_own_clocks_checked(trace: Trace, findings: Sequence[TraceFinding]) -> bool:

@@ -44,6 +44,7 @@ from dscheck.traces.formats.rotations import (
     with_nodes_of_other_rotations,
 )
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
+from dscheck.traces.formats.service_logs.draft_readings import DraftReading
 from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
 from dscheck.traces.formats.spans import AboutSpans, in_nanoseconds, trace_of_spans
@@ -265,9 +266,10 @@ def _setting_names(part: Part) -> Collection[str]:
 
 def _combined_notes(traces: Sequence[Trace]) -> tuple[str, ...]:
     """Return the notes of all files, with one count of the skipped lines and one example of unread text."""
-    notes: dict[str, str] = {}
+    notes: dict[object, str] = {}
     for note in chain.from_iterable(trace.notes for trace in traces):
-        notes.setdefault(UNREAD_TEXT if note.startswith(UNREAD_TEXT) else note, note)
+        subject = note.wording if isinstance(note, DraftReading) else note
+        notes.setdefault(UNREAD_TEXT if note.startswith(UNREAD_TEXT) else subject, note)
     return with_total_count(notes.values())
 
 

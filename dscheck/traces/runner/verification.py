@@ -30,6 +30,7 @@ from dscheck.traces.checks.evidence import (
     tied_operation_notes,
     unless_confused,
     unread_state_notes,
+    untested_notes,
 )
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
 from dscheck.traces.errors import TraceError
@@ -343,7 +344,10 @@ class _Verification:
             required = (*required, CONFORMANCE)
         findings = require_evidence(trace, tuple(self._findings(trace, lines, file, spec, model)), required)
         findings += misspelled_key_findings(trace)
-        notes += tuple(unread_state_notes(trace, findings, promotes=spec in (None, model)))
+        notes += (
+            *unread_state_notes(trace, findings, promotes=spec in (None, model)),
+            *untested_notes(trace, findings),
+        )
         result = replace(_result(trace, file, findings), asked=required, notes=(*trace.notes, *notes))
         if _is_uninterpreted(result):
             result = replace(result, advice=trace.advice)

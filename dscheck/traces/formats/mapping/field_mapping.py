@@ -46,6 +46,7 @@ class FieldMapping:
     Attributes:
         fields: the names that have a rule for all kinds of event.
         settings: the name and line of each setting.
+        draft_line: the number of the line that marks it as an unreviewed draft, or 0.
     """
 
     rules: tuple[Rule, ...] = ()
@@ -64,6 +65,7 @@ class FieldMapping:
     fields: frozenset[str] = frozenset()
     times: TimeDefaults = NO_DEFAULTS
     settings: tuple[tuple[str, int], ...] = ()
+    draft_line: int = 0
 
     @property
     def source_keys(self) -> frozenset[str]:

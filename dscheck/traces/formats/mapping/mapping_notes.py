@@ -35,6 +35,9 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
         ]
         return _unused_line_notes(mapping.file, own, names)
     notes = _unused_line_notes(mapping.file, [_telling_lines(rule, rules, names) for rule in rules], names)
+    if mapping.draft_line:
+        guess = f"{mapping.file} is an unreviewed draft, whose rules may misread or miss events and so hide a violation"
+        notes = (f"{guess}. Check them against the log, then delete its line {mapping.draft_line}.", *notes)
     if drops := "; ".join(_describe_drops(rule) for rule in rules if rule.lines[0].dropped):
         remedy = _ON_PURPOSE if any(rule.table and rule.lines[0].dropped for rule in rules) else ""
         notes = (*notes, f"In {mapping.file}, values such as {drops}.{remedy}")

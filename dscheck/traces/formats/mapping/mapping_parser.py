@@ -33,6 +33,8 @@ from dscheck.traces.formats.timestamps import (
     TimeDefaults,
 )
 
+UNREVIEWED = "# unreviewed draft"
+
 _SETTINGS = {
     "format": ("log", "ndjson", "text", "shiviz", "csv"),
     "pattern": (),
@@ -87,6 +89,8 @@ def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEF
     settings: dict[str, Any] = {"file": file, "settings": ()}
     for number, line in enumerate(_dedented(text), 1):
         place = Place(file, number)
+        if line.lstrip().startswith(UNREVIEWED):
+            settings["draft_line"] = number
         if not line.strip() or line.lstrip().startswith("#"):
             continue
         if line[0].isspace():

@@ -40,6 +40,7 @@ from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
 from dscheck.traces.formats.service_logs.assumed_readings import ANNOUNCEMENTS
 from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, Entry, with_carried_nodes
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
+from dscheck.traces.formats.service_logs.draft_readings import DraftReadings
 from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading, skipped_text
 from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
 from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS
@@ -130,6 +131,7 @@ class MappedReader:
         self._has_chatter = has_chatter
         self._is_table = bool(columns)
         self._sample = RecordSample()
+        self._draft = DraftReadings(self.mapping) if self.mapping.draft_line else None
         self._builder = EventBuilder()
         self._notes: list[str] = []
         self._header_record: Mapping[str, Any] | None = None
@@ -206,6 +208,7 @@ class MappedReader:
             *clock_notes,
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
             *mapping_notes(self.mapping, (*self._keys(), *self._groups)),
+            *(self._draft.notes() if self._draft else ()),
         )
         advice = "" if self.mapping.rules else self._advice()
         trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
@@ -445,6 +448,8 @@ class MappedReader:
         to_sort: list[tuple[dict[str, Any], Place]] = []
         operations: list[tuple[Endpoint, Endpoint]] = []
         for place, logged, native in entries:
+            if self._draft:
+                self._draft.add(logged, native, place)
             self._parse_times(native, place)
             if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_operation(native):
                 self._unread_times.add(logged, str(native["node"]), place)

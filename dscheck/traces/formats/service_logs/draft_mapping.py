@@ -1,7 +1,7 @@
 """Generation of a draft mapping file from a sample of a log's records.
 
 The draft is a heuristic proposal for the user to review. It never takes part in a verdict until it is passed back with
-`--mapping`.
+`--mapping`. Its first line marks it as unreviewed, and `draft_readings` shows what it reads while that line is there.
 """
 
 import json
@@ -12,7 +12,7 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS
-from dscheck.traces.formats.mapping.mapping_parser import parse_mapping
+from dscheck.traces.formats.mapping.mapping_parser import UNREVIEWED, parse_mapping
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     LEVEL_KEYS,
@@ -106,7 +106,7 @@ def _relevant_words(message: str) -> list[str]:
 def mapping_advice(sample: RecordSample, *, among_others: bool) -> str:
     """Return a sentence of advice, followed by the lines of a draft mapping file."""
     lines = _Draft(sample, among_others=among_others).lines()
-    return "\n".join([ADVICE, *lines])
+    return "\n".join([ADVICE, f"{UNREVIEWED}: delete this line after checking the rules", *lines])
 
 
 def with_node_from_file(advice: str) -> str:
@@ -116,7 +116,7 @@ def with_node_from_file(advice: str) -> str:
 
 def rule_length(advice: str) -> int:
     """Return the size of a draft without its comments, to choose the most detailed one among several files."""
-    return len(advice.partition("\n#")[0])
+    return sum(len(line) + 1 for line in advice.split("\n") if not line.startswith("#"))
 
 
 def _flattened(record: Mapping[str, Any], prefix: str = "", depth: int = 1) -> Iterator[tuple[str, Any]]:

@@ -83,7 +83,7 @@ def test_draft_for_a_history(write, result, verdict):
 
 
 def test_the_proposed_translation_of_a_kind_works(write):
-    log = write('{"node":"a","kind":"send","msg":"m"}\n{"node":"b","kind":"receive","msg":"m"}\n')
+    log = write('{"node":"a","kind":"send","msg":"m"}\n{"node":"b","kind":"receive","msg":"m","peer":"a"}\n')
     assert dscheck.verify(log, mapping=printed_mapping(dscheck.verify(log))).ok
 
 
