@@ -6,7 +6,8 @@ trace from being accepted: the violation may be in that line.
 
 import re
 from collections.abc import Callable, Container, Hashable, Iterable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
+from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import FileEdges, Place, Trace
@@ -65,10 +66,27 @@ REMEDY = (
 )
 _INCOMPLETE = "The last line is incomplete"
 _MEMBERS = "Unread members of the export are assumed to hide no violation"
+_PARTS = "Parts of split lines are read separately, and assumed to hide no event"
+_IS_PART = "is only a part of a line, which the container runtime or collector has split"
+OUTCOME = "@outcome"  # in an envelope, where the reader leaves the events that it makes of the message
 _MAX_ENDING = 40  # characters
 _MAX_OVERLAP = 1000  # characters of a part of a line that are searched together with the next part
 _PAIRS_AFTER_OBJECT = lazy_pattern(r'\{".* (?:role|hold|kind|action)=\w')  # a line in another layout was appended
 _STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')
+
+
+@dataclass
+class Outcome:
+    """The native fields of the events that the reader made of a message. They do not make two envelopes differ."""
+
+    events: list[dict[str, Any]] = field(default_factory=list, compare=False)
+
+
+def outcome_of(envelope: dict[str, Any]) -> Outcome:
+    """Ask the reader what it makes of a message. The answer is complete when `SkippedLines.settle` is called."""
+    outcome = envelope.get(OUTCOME)
+    envelope[OUTCOME] = outcome = outcome if isinstance(outcome, Outcome) else Outcome()
+    return outcome
 
 
 def resembles_event(text: str) -> bool:
@@ -159,8 +177,8 @@ class SkippedLines:
         has_colours: colour codes were removed from a line.
         has_spec: the actions of the log may be compared with a spec, so that each one matters.
         translated: adds to a text the native fields that a mapping would find in it.
-        is_mapped_event: whether the user's pattern or rules read a line as an event.
-        is_default_event: whether a line has a role or a whole operation without a mapping.
+        is_event: whether the reader would make an event of a line, such as one that is joined from its parts.
+        pending: the checks that wait for the outcome of a message.
         unread_text: what was not interpreted, in skipped lines and in those of events.
     """
 
@@ -176,14 +194,15 @@ class SkippedLines:
         self.first_problem = ""
         self._partial_match = ""
         self._previous_text = ""
-        self._previous_parts: dict[Hashable, str] = {}  # by writer
+        self._previous_parts: dict[Hashable, list[str]] = {}  # by writer
         self.has_colours = False
         self.has_spec = False
         self.translated: Callable[[str], str] = str
-        self.is_mapped_event: Callable[[str], bool] = lambda _: False
-        self.is_default_event: Callable[[str], bool] = lambda _: False
+        self.is_event: Callable[[str], bool] = lambda _: False
         self.unread_text = UnreadText()
+        self.pending: list[Callable[[], None]] = []
         self._members = UnreadText()
+        self._parts = UnreadText()
 
     def add(self, line: int) -> None:
         """Count a line that is not an event."""
@@ -227,18 +246,34 @@ class SkippedLines:
             self.doubt(line, f"says that lines were lost: {shortened(text)}")
         self._previous_text = text
 
-    def watch_for_split(self, line: int, text: str, *, is_continued: bool, writer: Hashable) -> bool:
-        """Return whether a runtime or a collector has split a line, and report an event in it, wherever the cut is."""
-        previous = self._previous_parts.pop(writer, "")
-        if not is_continued and not previous:
+    def watch_for_split(
+        self, line: int, envelope: dict[str, Any], text: str, *, is_continued: bool, writer: Hashable
+    ) -> bool:
+        """Return whether a runtime or a collector has split a line. Report an event in it, and count other parts."""
+        parts = self._previous_parts.pop(writer, [])
+        if not is_continued and not parts:
             return False
-        joined = plain_text(previous + text)
-        is_event = self.is_mapped_event(joined) or self.is_default_event(joined)
-        if is_event or may_hold_event(self.translated(joined)) or _TERM_EVENT.search(joined):
-            self.doubt(line, "is only a part of a line, which the container runtime or collector has split")
-        elif is_continued:  # one report is enough
-            self._previous_parts[writer] = (previous + text)[-_MAX_OVERLAP:]
+        joined = plain_text((parts[-1][-_MAX_OVERLAP:] if is_continued and parts else "".join(parts)) + text)
+        if self.is_event(joined) or may_hold_event(self.translated(joined)) or _TERM_EVENT.search(joined):
+            self.doubt(line, _IS_PART)
+            return True  # one report is enough
+        self._parts.add(self._file, line, text)
+        self.doubt_if_read(line, envelope, _IS_PART)
+        if is_continued:
+            parts.append(text)
+            self._previous_parts[writer] = parts
         return True
+
+    def doubt_if_read(self, line: int, envelope: dict[str, Any], problem: str) -> None:
+        """Like `doubt`, if the reader makes an event of the message in an envelope."""
+        outcome = outcome_of(envelope)
+        self.pending.append(lambda: self.doubt(line, problem) if outcome.events else None)
+
+    def settle(self) -> None:
+        """Run the pending checks, after the last record has been read."""
+        for check in self.pending:
+            check()
+        self.pending.clear()
 
     def edges(self) -> FileEdges:
         """Return how the lines that were watched end."""
@@ -289,6 +324,7 @@ class SkippedLines:
         if self._count:
             notes.append(_count_note(self._count, str(Place(self._file, self._first_line))))
         notes += filter(None, (self._truncation_note, self._exception_note, self._members.sentence(_MEMBERS)))
+        notes += filter(None, (self._parts.sentence(_PARTS),))
         if self.has_colours and _COLOURS not in notes and marks_of(trace.events, "function").any():
             notes.append(_COLOURS)
         if self._partial_match:

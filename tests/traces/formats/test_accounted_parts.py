@@ -123,7 +123,7 @@ def test_unordered_cloudwatch_events_with_clocks(verify):
 
 def test_unordered_cloudwatch_events_of_any_kind(verify):
     text = lines(logged("a", 2, "term=2"), *ELECTED, logged("a", 2, "term=3"))
-    assert "order within a millisecond" in said(verify(text))
+    assert verify(text).outcome == "unknown"
 
 
 def test_query_of_one_millisecond(verify):

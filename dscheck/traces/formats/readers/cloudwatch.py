@@ -11,8 +11,8 @@ import json
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from functools import lru_cache
-from typing import Any
+from functools import lru_cache, partial
+from typing import Any, NamedTuple
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
@@ -31,7 +31,13 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 )
 from dscheck.traces.formats.service_logs.log_fields import uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, additions_to, fields_beside_line
-from dscheck.traces.formats.skipped_lines import SkippedLines, has_event_detail, may_hold_event, resembles_event
+from dscheck.traces.formats.skipped_lines import (
+    SkippedLines,
+    has_event_detail,
+    may_hold_event,
+    outcome_of,
+    resembles_event,
+)
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source, plain_text
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser, parse_unix_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -80,6 +86,13 @@ _DOCKER_PART = range(16_384, 16_391)  # bytes; Docker cuts a line after 16 KiB, 
 _Events = Iterable[tuple[int, dict[str, Any]]]
 
 
+class _Listing(NamedTuple):
+    """What an export shows about the order of a message, apart from its time."""
+
+    ranks: dict[int, int]  # its position in each batch that has a copy
+    ingested: int  # 0 if it is unknown
+
+
 def looks_like(head: str, _: str) -> str | None:
     """Return the evidence that a file was exported from CloudWatch Logs, or None."""
     is_json = _JSON_START.match(head) and _JSON.search(head) and all(key.search(head) for key in _REQUIRED)
@@ -94,7 +107,7 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     batches = _json_batches(source, skipped) if is_json else [_csv_events(source, skipped)]
     limit = csv.field_size_limit(MAX_LINE_BYTES)  # This setting is shared by the whole process.
     try:
-        ordered, origins = _distinct_messages(batches, source.name, skipped)
+        ordered, listings, origins = _distinct_messages(batches, source.name, skipped)
     finally:
         csv.field_size_limit(limit)
     is_query = True in origins
@@ -107,48 +120,38 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
+        listings = [_Listing({batch: -at for batch, at in ranks.items()}, when) for ranks, when in listings[::-1]]
         times.reverse()
     if is_query:
         is_unordered = not falls and (times != sorted(times) or len(set(times)) == 1)
     else:
         is_unordered = falls or _streams_fall(ordered, times)
     is_unordered |= len(origins) > 1  # A query and another export may run in opposite directions.
-    _doubt_ties(ordered, times, source.name, skipped, is_unordered=is_unordered)
+    _watch_ties(ordered, listings, times, source.name, skipped, is_unordered=is_unordered)
     for at in sorted(range(len(ordered)), key=times.__getitem__):
         yield from message_lines(*ordered[at], skipped)
 
 
 def _distinct_messages(
     batches: Iterable[_Events], file: str, skipped: SkippedLines
-) -> tuple[list[LoggedLine], set[bool]]:
-    """Return the first copy of each message, and whether they come from a query.
-
-    Report events of one stream and millisecond that a later batch lists, or CloudWatch ingested, in another order.
-    """
-    messages: dict[object, tuple[int, LoggedLine]] = {}  # with the position of the first copy
-    last: dict[object, tuple[int, int, int]] = {}  # by stream and time: the batch, the position and the ingestion time
+) -> tuple[list[LoggedLine], list[_Listing], set[bool]]:
+    """Return the first copy of each message, how it is listed, and whether the messages come from a query."""
+    messages: dict[object, tuple[LoggedLine, _Listing]] = {}
     origins = set()
     for batch, events in enumerate(batches):
-        listed = set()
-        for line, event in events:
+        for rank, (line, event) in enumerate(events):
             origins.add(is_query := "@timestamp" in event)
             own_id = event.get("eventId") or (event.get("id") if "logStream" in event else None)
             identity = event.get("@ptr") or (None if is_query else own_id)  # A query may extract the service's own ids.
             message = _, envelope, text = _message(event, Place(file, line), skipped)
             moment = envelope.get(CONTAINER), envelope[TIME]
             key = (str(identity), moment, text) if identity else len(messages)
-            at, (_, first, _) = messages.setdefault(key, (len(messages), message))
-            is_new = first is envelope
-            if not is_new and any(first.setdefault(name, value) != value for name, value in envelope.items()):
+            ingested = int(number[1]) if (number := _NUMBER.fullmatch(str(event.get("ingestionTime")))) else 0
+            (_, first, _), listing = messages.setdefault(key, (message, _Listing({}, ingested)))
+            listing.ranks.setdefault(batch, rank)
+            if first is not envelope and any(first.setdefault(name, one) != one for name, one in envelope.items()):
                 skipped.doubt(line, "repeats an event, but with other values")
-            if at not in listed and _may_be_event(message, skipped):
-                listed.add(at)
-                ingested = int(number[1]) if (number := _NUMBER.fullmatch(str(event.get("ingestionTime")))) else 0
-                last_batch, last_at, last_ingested = last.get(moment, (batch, at, 0))
-                if (last_batch == batch and at < last_at) or (is_new and 0 < ingested < last_ingested):
-                    skipped.doubt(line, _UNORDERED)
-                last[moment] = batch, at, ingested
-    return [message for _, message in messages.values()], origins
+    return [message for message, _ in messages.values()], [listing for _, listing in messages.values()], origins
 
 
 def _streams_fall(messages: list[LoggedLine], times: list[Any]) -> bool:
@@ -172,40 +175,62 @@ def _comparable(dates: list[str], defaults: TimeDefaults, file: str, skipped: Sk
     return dates
 
 
-def _doubt_ties(
-    messages: list[LoggedLine], times: list[Any], file: str, skipped: SkippedLines, *, is_unordered: bool
+def _watch_ties(
+    messages: list[LoggedLine],
+    listings: list[_Listing],
+    times: list[Any],
+    file: str,
+    skipped: SkippedLines,
+    *,
+    is_unordered: bool,
 ) -> None:
-    """Report two events of one stream and millisecond, unless they are in one stretch of rising timestamps.
+    """Count the messages that share a millisecond, and check their order once it is known which are events.
 
-    Events of one node in two streams have no known order either.
-    Every other tie gets a note, since exports may have been joined, repeated or sorted without leaving a sign.
+    Every tie is noted, since exports may have been joined, repeated or sorted without leaving a sign.
 
     Args:
-        is_unordered: not even such a stretch shows their order.
+        is_unordered: not even a stretch of rising timestamps shows their order.
     """
-    last: dict[object, tuple[int, LoggedLine]] = {}  # by stream and time, with the number of its stretch
     counts = Counter(times)
-    streams: dict[object, object] = {}  # by node and time
     stretch = 0
-    tied = []
-    for at, message in enumerate(messages):
-        line, envelope, text = message
-        stretch += is_unordered or (at > 0 and times[at] < times[at - 1])
-        key = envelope.get(CONTAINER), times[at]
-        if counts[times[at]] == 1:
-            continue
-        tied.append(message)
-        if _may_be_event(message, skipped) or any(map(skipped.is_mapped_event, plain_text(text).split("\n"))):
-            node = named_node(message)
-            is_split = node and streams.setdefault((node, times[at]), key) != key
-            if is_split or (key in last and last[key][0] != stretch and last[key][1][1:] != message[1:]):
-                skipped.doubt(line, _UNORDERED)
-            last[key] = stretch, message
+    ties: dict[object, list[tuple[LoggedLine, _Listing, int]]] = {}
+    for at, time in enumerate(times):
+        stretch += is_unordered or (at > 0 and time < times[at - 1])
+        if counts[time] > 1:
+            ties.setdefault(time, []).append((messages[at], listings[at], stretch))
+    tied = [message for tie in ties.values() for message, _, _ in tie]
+    where = tied and f"{len(tied):,} messages, as at {Place(file, tied[0][0])}"
+    note = f"The order within a millisecond is assumed, and that no event is a copy, for {where}."
     for _, envelope, _ in tied:
-        note = (
-            f"The order within a millisecond is assumed, and that no event is a copy, as at {Place(file, tied[0][0])}."
-        )
         envelope.update(assuming(envelope, note))
+        outcome_of(envelope)
+    skipped.pending += [partial(_doubt_tie, tie, skipped) for tie in ties.values()]
+
+
+def _doubt_tie(tie: list[tuple[LoggedLine, _Listing, int]], skipped: SkippedLines) -> None:
+    """Report events of one millisecond whose order is unknown.
+
+    Those of one stream must be in one stretch of rising timestamps, and in the same order in every batch and at their
+    ingestion. Those of one node must be in one stream.
+    """
+    last: dict[object, tuple[LoggedLine, int, _Listing]] = {}  # by stream; the listing has the latest of each part
+    streams: dict[str, object] = {}  # by node
+    for message, (ranks, ingested), stretch in tie:
+        line, envelope, _ = message
+        events, stream = outcome_of(envelope).events, envelope.get(CONTAINER)
+        if not events and not _may_be_event(message, skipped):
+            continue
+        nodes = {named_node(message), *(str(event.get("node", "")) for event in events)} - {""}
+        previous, its_stretch, seen = last.get(stream, (message, stretch, _Listing({}, 0)))
+        if (
+            any(streams.setdefault(node, stream) != stream for node in sorted(nodes))
+            or (its_stretch != stretch and previous[1:] != message[1:])
+            or any(rank < seen.ranks.get(batch, rank) for batch, rank in ranks.items())
+            or 0 < ingested < seen.ingested
+        ):
+            skipped.doubt(line, _UNORDERED)
+        seen.ranks.update(ranks)
+        last[stream] = message, stretch, _Listing(seen.ranks, ingested or seen.ingested)
 
 
 def _may_be_event(message: LoggedLine, skipped: SkippedLines) -> bool:
@@ -227,7 +252,7 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
         envelope[CONTAINER] = str(stream)
     text = message if isinstance(message, str) else json.dumps(message)
     if unread := _unread_names(tuple(event)):
-        pass_over({name: event[name] for name in unread}, None, place.line, text, skipped)
+        pass_over({name: event[name] for name in unread}, None, (place.line, envelope, text), skipped)
     line, envelope, text = _without_wrapper(place.line, envelope, text, skipped)
     if len(text.encode(errors="replace")) in _DOCKER_PART and not text.endswith("\n"):
         envelope.setdefault(IS_PART, True)
@@ -259,7 +284,7 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
         own = uninterpreted_text(unread, ("kubernetes", "docker"))
         if may_hold_event(skipped.translated(own)) and not may_hold_event(skipped.translated(wrapper["log"])):
             return line, envelope, text
-    pass_over(unread, _OF_WRAPPER, line, wrapper["log"], skipped)
+    pass_over(unread, _OF_WRAPPER, (line, envelope, wrapper["log"]), skipped)
     envelope = envelope | {key: value for key, value in read.items() if envelope.get(key) in (None, "")}
     if repeated := [*repeated_keys(text, wrapper), *contradicted_keys(envelope, read)]:
         skipped.doubt(line, f"gives `{min(repeated)}` two values")
@@ -317,7 +342,7 @@ def _json_batches(source: Source, skipped: SkippedLines) -> Iterator[_Events]:
             _check_query(response, len(events), skipped)
             pages.add(line, response, [event for _, event in events])
         if not is_event:
-            pass_over(response, _OF_RESPONSE, line, "", skipped)
+            pass_over(response, _OF_RESPONSE, (line, {}, ""), skipped)
     pages.end()
 
 
@@ -378,7 +403,7 @@ def _listed_events(cursor: JsonCursor, skipped: SkippedLines) -> _Events:
                 skipped.doubt(line, f"has several values of {shortened(twice[0])}")
             for cell in element:
                 if len(cell) > 2 or "value" not in cell:
-                    pass_over(cell, _OF_CELL, line, "", skipped)
+                    pass_over(cell, _OF_CELL, (line, {}, ""), skipped)
             yield line, event
         elif isinstance(element, dict):
             yield line, element
@@ -399,7 +424,7 @@ def _csv_events(source: Source, skipped: SkippedLines) -> _Events:
             event = dict(zip(names, row, strict=True))
             for at, name in repeated:
                 if not name:
-                    pass_over({"": row[at]}, None, rows.line_num, "", skipped)
+                    pass_over({"": row[at]}, None, (rows.line_num, {}, ""), skipped)
                 elif row[at] != event[name]:
                     message = f"two columns have the same name, but different values: {name}"
                     raise TraceError(Place(source.name, rows.line_num), message, "remove one of them")

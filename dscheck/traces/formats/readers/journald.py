@@ -173,12 +173,13 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
             continue
         custom: dict[str, list[str | None]] = {}
         text = "\n".join(filter(None, messages))
+        envelope: dict[str, Any] = {}
         custom_names, reserved_names = _undocumented_names(tuple(fields))
         if reserved_names:
             members = {name: " ".join(value or "(omitted)" for value in fields[name]) for name in reserved_names}
             if "SYSLOG_RAW" in members:  # the message with its header and what the journal removed
                 members["SYSLOG_RAW"] = members["SYSLOG_RAW"].replace(text, "", 1)
-            pass_over(members, None, line, text, skipped)
+            pass_over(members, None, (line, envelope, text), skipped)
         for name in custom_names:
             custom.setdefault(name.lower(), []).extend(fields[name])
         if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
@@ -192,7 +193,7 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         is_joined = any(name.startswith("__") and first.get(name) != value for name, value in last.items())
         if is_joined or (last and _origin(first | last, source.name, line) != origin):
             skipped.doubt(line, "has several writers or times, as if two entries were joined")
-        envelope = {name: values[0] for name, values in custom.items() if values} | origin
+        envelope |= {name: values[0] for name, values in custom.items() if values} | origin
         if omitted:
             envelope[OMITTED] = omitted
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")

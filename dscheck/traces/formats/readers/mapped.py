@@ -39,6 +39,7 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
 from dscheck.traces.formats.service_logs.assumed_readings import ANNOUNCEMENTS
 from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, Entry, with_carried_nodes
+from dscheck.traces.formats.service_logs.custom_fields import is_checked_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.draft_readings import DraftReadings
 from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading, skipped_text
@@ -65,6 +66,8 @@ from dscheck.traces.formats.service_logs.node_writers import NodeWriters
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events, whole_id
 from dscheck.traces.formats.service_logs.unread_times import UnreadTimes
 from dscheck.traces.formats.skipped_lines import (
+    OUTCOME,
+    Outcome,
     SkippedLines,
     has_event_detail,
     may_hold_event,
@@ -169,6 +172,7 @@ class MappedReader:
                 entries = with_held_back_lines(entries, options.times)
             entries = with_one_scale(entries, options.times, self._notes)
         events = self._events(entries, keeps_direction=format_name == JOURNAL)
+        self.skipped.settle()
         if not events:
             self._report_no_events()
         for problem in mapping_doubts(self.mapping):
@@ -275,6 +279,7 @@ class MappedReader:
         translates_values = any(rule.table and rule.name in ("key", "value", "result") for rule in mapping.rules)
         file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
+            outcome = logged.pop(OUTCOME) if isinstance(logged.get(OUTCOME), Outcome) else None
             if isinstance(logged.get(ASSUMPTIONS), tuple):  # A logged value is never a tuple.
                 self._notes += [note for note in logged.pop(ASSUMPTIONS) if note not in self._notes]
             if not logged.keys().isdisjoint(JOURNAL_MARKS) and not self._read_keys.isdisjoint(omitted_fields(logged)):
@@ -319,6 +324,8 @@ class MappedReader:
             is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
             if is_parsed and (problem := self._spellings.record_problem(logged, native, place)):
                 self.skipped.doubt(line, problem)
+            if outcome and is_checked_event(native, has_spec=self.skipped.has_spec, is_mapped=bool(mapping.rules)):
+                outcome.events.append(native)
             yield entry
 
     def _screen(self, entry: Entry) -> bool:

@@ -11,12 +11,11 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
 from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.mapping.whole_operations import is_operation
 from dscheck.traces.formats.readers.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.custom_fields import CustomFields
+from dscheck.traces.formats.service_logs.custom_fields import CustomFields, is_checked_event
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import (
     NO_MESSAGE,
@@ -30,13 +29,19 @@ from dscheck.traces.formats.service_logs.log_fields import (
     VECTOR_CLOCKS,
     add_known_spellings,
     is_from_logger,
-    is_role,
     is_timed_history,
     lift_nested_fields,
     native_record,
     prefer_date_to_duration,
 )
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, LogRecord, StackTraces, TextRecord, parse_line
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    LogRecord,
+    StackTraces,
+    TextRecord,
+    parse_line,
+    split_prefix,
+)
 from dscheck.traces.formats.skipped_lines import (
     ASSIGNED,
     STEP_KEY,
@@ -152,19 +157,16 @@ def _add_envelope(record: LogRecord, envelope: dict[str, Any], mapping: FieldMap
         add_known_spellings(record, mapping.source_keys)
 
 
-def _is_event(text: str, custom: CustomFields) -> bool:
+def _is_event(text: str, mapping: FieldMapping, custom: CustomFields) -> bool:
+    """Return whether a line that no file holds in one piece would be an event."""
     try:
-        return custom.is_event(parse_line(text))
+        record = parse_line(split_prefix(text)[1])
     except DamagedLine:
         return False
-
-
-def _is_default_event(text: str) -> bool:
-    try:
-        native = native_record(parse_line(text))
-    except DamagedLine:
-        return False
-    return is_role(native.get("role")) or is_operation(native)
+    _add_envelope(record, {}, mapping, is_typed=True)
+    if mapping.rules:
+        return custom.is_event(record)
+    return is_checked_event(native_record(record), has_spec=False, is_mapped=False)
 
 
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
@@ -176,10 +178,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     clocks = VECTOR_CLOCKS if reader.mapping.is_partial else ()
     damaged: tuple[int, str] | None = None
     custom = CustomFields(reader.mapping, skipped)
-    if reader.mapping.rules:
-        skipped.is_mapped_event = lambda text: _is_event(text, custom)
-    else:
-        skipped.is_default_event = _is_default_event
+    skipped.is_event = lambda text: _is_event(text, reader.mapping, custom)
     for number, envelope, written in lines(source, skipped):
         needs_record = envelope and has_own_fields(envelope)
         text = NO_MESSAGE if needs_record and not written.strip() else written

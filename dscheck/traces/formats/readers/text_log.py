@@ -113,7 +113,7 @@ def _records(
     is_specific = not fields.isdisjoint(("role", "hold", "kind"))
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
     matched = expression.search if searches else partial(_full_match, expression)
-    skipped.is_mapped_event = lambda text: bool((match := matched(text)) and custom.is_event(_with_aliases(match)))
+    skipped.is_event = lambda text: bool((match := matched(text)) and custom.is_event(_with_aliases(match)))
     open_fields = lru_cache(partial(_open_fields, mapping=reader.mapping))
     is_plain = lines in (_whole_lines, system_lines)
     for number, prefix, line in lines(source, skipped):

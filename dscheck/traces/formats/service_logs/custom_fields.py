@@ -22,6 +22,7 @@ from dscheck.traces.formats.service_logs.assumed_readings import field_named_lik
 from dscheck.traces.formats.service_logs.log_envelopes import (
     IS_SPLIT,
     FurtherLine,
+    LoggedLine,
     assuming,
     contradicted_keys,
     has_own_fields,
@@ -29,6 +30,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     NESTED_FIELDS,
+    is_role,
     native_record,
     uninterpreted_text,
 )
@@ -49,6 +51,15 @@ def field_of_key(key: str) -> str:
     name = key.lower().lstrip("@_")
     field = (name if name in _OTHER_KEYS else field_named_like(name)).partition(".")[0]
     return "" if field in _OF_WRITER else field
+
+
+def is_checked_event(native: Mapping[str, Any], *, has_spec: bool, is_mapped: bool) -> bool:
+    """Return whether a check may depend on the native fields of a record. Logs also mention the roles of users."""
+    fields, other = EVENT_FIELDS & native.keys(), native.get("other", {})
+    if has_spec:
+        return bool(fields or other)
+    fields -= _OF_SPEC
+    return REPORTED_LEADER in other or (is_mapped or is_role(native["role"]) if fields == {"role"} else bool(fields))
 
 
 class CustomFields:
@@ -133,14 +144,15 @@ class CustomFields:
 
 
 def pass_over(
-    members: Mapping[str, Any], metadata: re.Pattern[str] | None, line: int, message: str, skipped: SkippedLines
+    members: Mapping[str, Any], metadata: re.Pattern[str] | None, beside: LoggedLine, skipped: SkippedLines
 ) -> None:
     """Count the members of an export that were not consumed, and report those that may record or change an event.
 
     Args:
         metadata: matches the dotted path of each value that the format documents.
-        message: the message beside the members, which they may repeat.
+        beside: the message beside the members, which they may repeat.
     """
+    line, envelope, message = beside
     rest = {
         name: value
         for name, value in members.items()
@@ -149,11 +161,15 @@ def pass_over(
     if not rest:
         return
     skipped.add_members(line, uninterpreted_text(rest))
-    if is_event := may_hold_event(skipped.translated(message)):
-        rest = {name: value for name, value in rest.items() if not _repeats(value, message.lower())}
-    text = uninterpreted_text(rest)
-    if may_hold_event(skipped.translated(text)) or (is_event and any(map(field_of_key, rest))):
-        skipped.doubt(line, f"has fields outside its messages that were not understood: {shortened(text)}")
+    is_event = may_hold_event(skipped.translated(message))
+    new = {name: value for name, value in rest.items() if not _repeats(value, message.lower())}
+    text = uninterpreted_text(new if is_event else rest)
+    problem = f"has fields outside its messages that were not understood: {shortened(text)}"
+    has_field = any(map(field_of_key, new))
+    if may_hold_event(skipped.translated(text)) or (is_event and has_field):
+        skipped.doubt(line, problem)
+    elif has_field:
+        skipped.doubt_if_read(line, envelope, problem)
 
 
 def _repeats(value: Any, message: str) -> bool:

@@ -71,7 +71,7 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
     if TIME in prefix:
         is_error = line.removesuffix(text).endswith(_ERRORS) or _DOCKER_ERRORS in line
         stream = (envelope.get(CONTAINER), prefix.get(CONTAINER), is_error)
-        skipped.watch_for_split(number, text, is_continued=_is_part(line, text), writer=stream)
+        skipped.watch_for_split(number, envelope, text, is_continued=_is_part(line, text), writer=stream)
         if line.startswith("{"):
             members = object_or_none(line) or {}
             if repeated := [*repeated_keys(line, members), *contradicted_keys(envelope, prefix)]:
@@ -142,7 +142,8 @@ def _is_own_preamble(line: str, word: str) -> bool:
 def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a collected message. A container prefix names the writer more exactly than the envelope."""
     writer = (envelope.get(CONTAINER), envelope.pop(CHANNEL, None))
-    is_split = skipped.watch_for_split(number, message, is_continued=envelope.pop(IS_PART, False), writer=writer)
+    is_continued = envelope.pop(IS_PART, False)
+    is_split = skipped.watch_for_split(number, envelope, message, is_continued=is_continued, writer=writer)
     skipped.has_colours |= "\x1b[" in message
     lines = (plain_text(message).rstrip() or NO_MESSAGE).split("\n")
     if has_own_fields(envelope):

@@ -257,3 +257,56 @@ def test_only_logs_insights_implies_utc(at, hour):
     trace = one(table([row], list(row)), mapping="time_zone = +01:00\n")
     same = one(lines([event(1, timestamp=1_741_946_400_000)]))
     assert trace.events[0].time == same.events[0].time
+
+
+def unordered(first, second):
+    listed = [(0, first), (1, "node=z role=follower"), (0, second)]
+    return lines(event(at, time, message=message) for at, (time, message) in enumerate(listed))
+
+
+def in_streams(*texts):
+    return lines(event(at, message=text, logStreamName=f"s{at}") for at, text in enumerate(texts))
+
+
+WON = {"pattern": r"(?<node>\w+) won (?<term>\d+)"}
+HELD = {"pattern": r"(?<node>\w+) (?<hold>true|false)"}
+
+
+@pytest.mark.parametrize(
+    ("text", "options", "words"),
+    [
+        (unordered("node=a term=3", "node=a term=2"), {}, "order within"),
+        (unordered("node=a State=Primary", "node=a LC=2"), {}, "order within"),
+        (in_streams("a true", "a false"), HELD, "order within"),
+        (lines({"events": [event(at, message=f"a won {at}") for at in ats]} for ats in ([2], [3, 2])), WON, "within"),
+        (lines(event(at, message=f"a won {at}", ingestionTime=START - at) for at in (2, 3)), WON, "order within"),
+        (messages(("node=a LC=1", SPLIT), ("2", {})), {}, "split"),
+        (messages(("node=a lc=1", {}), ("node=a L", SPLIT), ("C=2", {})), {}, "split"),
+        (messages(("node=a role=follower", {}), ("hold=", SPLIT), ("1 node=a", {})), {}, "split"),
+        (journal(MESSAGE="x", ROLE="leader", _TERM="1"), {}, "outside its messages"),
+        (lines([event(1, message="a won 2", **{"@term": 1})]), WON, "outside its messages"),
+    ],
+    ids=range(10),
+)
+def test_a_doubt_follows_what_the_reader_made_of_the_line(text, options, words):
+    trace = one(text, "journald" if "__CURSOR" in text else "cloudwatch", **options, **WITHOUT_SPEC)
+    assert words in "".join(trace.unparsed)
+
+
+def test_waived_doubts_are_counted_and_located():
+    notes = " ".join(one(messages(("role=leader", {}), ("GET /ind", SPLIT), ("ex", {})), **WITHOUT_SPEC).notes)
+    assert "hide no event in 2 lines, such as 'GET /ind' (log:2)" in notes
+    trace = one(unordered("up", "down"), **WITHOUT_SPEC)
+    assert (trace.unparsed, "for 2 messages, as at log:1" in " ".join(trace.notes)) == ((), True)
+
+
+@pytest.mark.second_tier
+def test_a_split_line_is_doubted_or_counted_wherever_it_is_cut():
+    generator = random.Random(1)
+    events = ["LC=12", "New_Role=Primary", "Term=12", 'extra={"lc":12}', "raft.term=12", "Seq=12", "Lock=ab"]
+    for _ in range(300):
+        pair = generator.choice([*events, "user=12", "done"])
+        whole = f"node=a {'x=y ' * generator.choice([0, 400])}{pair}"
+        cut = generator.randrange(len(whole) - len(pair), len(whole))
+        trace = one(messages(("node=a role=follower", {}), (whole[:cut], SPLIT), (whole[cut:], {})), **WITHOUT_SPEC)
+        assert trace.unparsed or (pair not in events and "no event in 2 lines" in " ".join(trace.notes)), (pair, cut)
