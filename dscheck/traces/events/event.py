@@ -264,6 +264,7 @@ class Trace:
         unparsed: one sentence for each group of skipped lines that may be events. Such a trace is never accepted.
         advice: a draft mapping file, shown when the checks cannot interpret the trace.
         time_bases: the time base of each node. A node without an entry has `TimeBase()`.
+        time_readings: for each spelling of timestamps that is not plain, how an example was read.
         has_header: a header of the native format declares it to be one execution.
         is_guessed: the fields of a service log were recognized by their names, so the report names the nodes found.
         unread_time: quotes what looks like a time of an operation, was not read, and contradicts the order of lines.
@@ -290,6 +291,7 @@ class Trace:
     unparsed: tuple[str, ...] = ()
     advice: str = ""
     time_bases: Mapping[str, TimeBase] = field(default_factory=dict, compare=False)
+    time_readings: Mapping[object, str] = field(default_factory=dict, compare=False, repr=False)
     has_header: bool = field(default=False, compare=False)
     is_guessed: bool = field(default=False, compare=False)
     unread_time: str = field(default="", compare=False)

@@ -5,7 +5,7 @@ have one, and concatenated otherwise; neither implies an order between nodes. Th
 agree.
 """
 
-from collections import Counter
+from collections import ChainMap, Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -127,6 +127,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "has_header": (any if rotated else all)(trace.has_header for trace in traces),
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
+        "time_readings": dict(ChainMap(*(dict(trace.time_readings) for trace in traces))),
         "unread_text": UnreadText(trace.unread_text for trace in traces),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
         "overlap": max("" if trace.edges.remarks else trace.overlap for trace in traces),

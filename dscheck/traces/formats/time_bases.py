@@ -45,6 +45,7 @@ _ROUNDED = "Timestamps are rounded down to whole {}, the unit of the header, whi
 _ONE_START = "The files are assumed to begin on the same day, or in the same year if they name the day."
 _MAX_TIME = (1 << 63) - 1
 _MAX_NODES = 6  # in a note
+_MAX_READINGS = 12
 
 # The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
 _ZONE_DIFFERENCES = range(30 * MINUTE, 26 * 60 * MINUTE + 1, 15 * MINUTE)
@@ -221,6 +222,14 @@ def time_bases_of(trace: Trace) -> Mapping[str, TimeBase]:
     """Return the time base of every node that has timestamps, also where the reader recorded none."""
     implied = timing_of(trace.events, TimestampParser(), trace.header.unit).bases
     return {**implied, **trace.time_bases}
+
+
+def reading_notes(trace: Trace) -> tuple[str, ...]:
+    """Return a note for each spelling of timestamps that is not plain, which shows how an example was read."""
+    notes = [f"The timestamp {reading}" for reading in trace.time_readings.values()]
+    if len(notes) > _MAX_READINGS + 1:
+        notes[_MAX_READINGS:] = [f"{len(notes) - _MAX_READINGS} more spellings of timestamps have their usual reading."]
+    return tuple(notes)
 
 
 def time_range(trace: Trace) -> tuple[int, int] | None:

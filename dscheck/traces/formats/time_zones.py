@@ -36,14 +36,6 @@ ZONE_COMMENT_PATTERN = (
 )
 
 
-@lru_cache(maxsize=256)
-def may_contradict(comment: str, zone: str) -> bool:
-    """Return whether the comment after a zone may give another offset. A name only describes an offset before it."""
-    name = comment.strip(" []")
-    is_description = name[0] not in "+-" and (_OFFSET.fullmatch(zone) or (zone == "Z" and comment[0] == "["))
-    return not is_description and zone_named(name) != zone_named(zone)
-
-
 def may_abbreviate(written: str, name: str, local: datetime) -> bool:
     """Return whether an ambiguous abbreviation such as `CST` can stand for the zone `name` at a local time."""
     zone = zone_named(name)

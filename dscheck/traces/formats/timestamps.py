@@ -2,6 +2,7 @@
 
 A timestamp keeps its resolution and its scale, which says what it can be compared with. What a date omits is supplied
 by the user or else by a placeholder: UTC, a leap year, the first day. The scale then names the omission.
+Plain ISO 8601 has one reading. Of every other spelling, an example is kept, so that a result can show how it was read.
 """
 
 import re
@@ -15,13 +16,7 @@ from dscheck.record import record
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.time_zones import (
-    ZONE_COMMENT_PATTERN,
-    ZONE_PATTERN,
-    may_abbreviate,
-    may_contradict,
-    zone_named,
-)
+from dscheck.traces.formats.time_zones import ZONE_COMMENT_PATTERN, ZONE_PATTERN, may_abbreviate, zone_named
 
 TimeUnit = Literal["ns", "us", "ms", "s"]
 TIME_UNITS: tuple[TimeUnit, ...] = ("ns", "us", "ms", "s")
@@ -31,6 +26,7 @@ LOCAL = "local time"
 NO_YEAR = " without a year"
 NO_DATE = " without a date"
 SECONDS = "seconds since an unknown moment"
+_REPEATED = f"{LOCAL} at a change of summer time"
 
 SECOND = 10**9
 DAY = 24 * 60 * 60 * SECOND
@@ -58,7 +54,12 @@ _DATE_PATTERNS = (
     _TIME,
     rf"(?=\d\d?:\d\d[AP]M){_MINUTES}",  # zerolog's console
 )
-_FORMS = (*_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
+_PLAIN = (
+    rf"{_YEAR}-(?P<month>\d\d)-(?P<day>\d\d)[T ](?P<hour>[01]\d|2[0-3]):(?P<minute>[0-5]\d):(?P<second>[0-5]\d)"
+    rf"{_FRACTION}(?: ?(?P<zone>Z|UTC|[+-]\d\d(?::?\d\d)?))?"
+)
+_FORMS = (_PLAIN, *_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
+_VALUES = re.compile(r"[\d .,]+|[A-Z][a-z]{2}|\A[A-Z]")  # numbers, months, weekdays and the level of klog
 # Finds a date in a line. It includes the dates whose order of day and month is open, so that no date is cut off.
 DATE_PATTERN = re.sub(
     r"\(\?P<\w+>", "(?:", "|".join((*_DATE_PATTERNS, f"[IWEF]{_KLOG}", rf"\d\d?[./-]\d\d?[./-]\d{{2,4}},? {_TIME}"))
@@ -114,14 +115,28 @@ class Timestamp(NamedTuple):
         resolution: the value of its last digit, in nanoseconds.
         scale: see `TimeBase.scale`.
         period: the nanoseconds after which the format repeats itself; 0 if it never does.
-        open_parts: the parts that have a second reading, as keys of `_USUAL_READINGS`.
+        spelling: equal for timestamps that are read by the same rules; empty if there is only one reading.
     """
 
     time: int
     resolution: int
     scale: str
     period: int = 0
-    open_parts: tuple[str, ...] = ()
+    spelling: tuple[object, ...] = ()
+
+    def described(self) -> str:
+        """Return the time and its scale, without the placeholders for what the timestamp omits."""
+        seconds, nanoseconds = divmod(self.time, SECOND)
+        if self.scale == SECONDS:
+            return f"{Decimal(self.time) / SECOND:f} seconds"
+        if NO_YEAR in self.scale:
+            start = (datetime(_LEAP_YEAR, 1, 1) - _EPOCH) // timedelta(seconds=1)
+            seconds = start + (seconds - start) % (YEAR // SECOND)
+        moment = _EPOCH + timedelta(seconds=seconds)
+        day = f"{_MONTH_NAMES[moment.month - 1]} {moment.day}" if NO_YEAR in self.scale else str(moment.date())
+        fraction = f".{nanoseconds:09}".rstrip("0").rstrip(".")
+        scale = self.scale.replace(_REPEATED, f"{UTC}, before a change of summer time")
+        return f"{'' if self.period == DAY else f'{day} '}{moment.time()}{fraction} {scale}"
 
 
 def with_plain_spaces(text: str) -> str:
@@ -151,7 +166,7 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
         return None
     parts = found.groupdict()
     hour = int(parts["hour"])
-    if (half := parts["half"]) and hour <= _NOON:
+    if (half := parts.get("half")) and hour <= _NOON:
         hour = hour % _NOON + (_NOON if half[0] in "Pp" else 0)
     if zone is None and form is _FORMS[-1] and text[0].isalpha() and parts["zone"] == "Z":
         # klog names no zone. A mapping writes a date in UTC like this, to compare it with those of klog.
@@ -162,28 +177,24 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     seconds, scale = _start_of_minute(day, hour * 60 + int(parts["minute"]), parts["zone"], zone)
     if period == DAY or (period and year is None):
         scale += NO_DATE if period == DAY else NO_YEAR
-    open_parts = _open_parts(parts, may_end_with_id=form is _FORMS[1] and text.startswith(_MONTH_NAMES))
+    spelling = () if form is _PLAIN else (form, scale, *_spelling(text, parts))
     if parts["second"] is None:
-        return Timestamp(seconds * SECOND, 60 * SECOND, scale, period, open_parts)
+        return Timestamp(seconds * SECOND, 60 * SECOND, scale, period, spelling)
     fraction = parts["fraction"] or ""
     resolution = 10 ** (9 - len(fraction))
     in_minute = int(parts["second"]) * SECOND + int(fraction or 0) * resolution
     if in_minute > 60 * SECOND:  # It would overlap the next minute. Exactly 60 is in order, and comes from rounding.
         scale += " in a leap second"
-    return Timestamp(seconds * SECOND + in_minute, resolution, scale, period, open_parts)
+    return Timestamp(seconds * SECOND + in_minute, resolution, scale, period, spelling)
 
 
-def _open_parts(parts: dict[str, Any], *, may_end_with_id: bool) -> tuple[str, ...]:
-    """Return the parts of a date that have a second reading."""
-    found = ["hour"] if parts["hour"] == "24" else []
-    if may_end_with_id and parts["year"]:
-        found.append("year")
-    if zone := parts["zone"]:
-        if zone.strip("()") in ("BST", "CDT", "PST"):
-            found.append("abbreviation")
-        if parts["comment"] and may_contradict(parts["comment"], zone):
-            found.append("zone")
-    return tuple(found)
+def _spelling(text: str, parts: dict[str, Any]) -> tuple[object, ...]:
+    """Return all of a date but its day and time, and whether the hour or minute is out of range.
+
+    The year is included, because it may be a process id.
+    """
+    overflows = int(parts["hour"]) > (_NOON if parts["half"] else 23) or parts["minute"] > "59"
+    return _VALUES.sub("", text), parts["zone"], parts["comment"], parts.get("year"), overflows
 
 
 @lru_cache(maxsize=256)
@@ -211,7 +222,7 @@ def _start_of_minute(
     if zone is None or offset is None:
         return seconds, f"{LOCAL} ({name})" if name else LOCAL
     is_repeated = offset != zone.utcoffset(local.replace(fold=1))
-    return seconds - int(offset.total_seconds()), f"{LOCAL} at a change of summer time" if is_repeated else UTC
+    return seconds - int(offset.total_seconds()), _REPEATED if is_repeated else UTC
 
 
 def may_include_leap_day(first: int, last: int) -> bool:
@@ -237,19 +248,13 @@ _NUMBER = re.compile(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.AS
 _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadsheet"
 _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
 _USUAL_READINGS = {
-    "hour": "is assumed to be on the next day",  # Java's `kk` and JavaScript's Intl write 24 for 0
-    "year": "is assumed to end with its year",  # and not with a process id
-    # Bangladesh, Cuba and the Philippines use these too.
-    "abbreviation": "is assumed to have the usual offset of its abbreviation, unless --time-zone uses that name",
-    "zone": "is assumed to be in the first of its zones",
-    "order": "is assumed to order day and month like the dates before it",
-    "dots": "is assumed to have the day first",
     "exponent": "is assumed not to be rounded",
     "period": "is assumed to be before that midnight or New Year, and not to follow a pause",
 }
 _MONTHS = 12
 _ROUNDED_FROM = 10**11  # spreadsheets round larger numbers and write them with an exponent
 _MAX_DIGITS = 40
+_MAX_QUOTED = 100  # characters; the zone is at the end
 _MAX_SECONDS = SECOND * 10
 
 
@@ -327,14 +332,16 @@ class TimestampParser:
         self._first_unread = ""
         self._first_open: dict[str, str] = {}  # by the keys of `_USUAL_READINGS`
         self._mixes_resolutions = False
-        self._has_whole_seconds = False
+        self._has_seconds = False
+        self._examples: dict[object, tuple[str, Place, Timestamp]] = {}  # by spelling
+        self._finest_numbers: dict[str, tuple[int, str, Place]] = {}  # by node, with their resolution
 
     @property
     def are_whole(self) -> bool:
         """Whether the timestamps seen so far are integers."""
         return self._style == "integers"
 
-    def whole(self, value: Any, node: object = None) -> int:
+    def whole(self, value: Any, node: object = None, place: Place | None = None) -> int:
         """Return an integer unchanged if the log began with one, and any other timestamp in nanoseconds.
 
         Raises:
@@ -343,7 +350,30 @@ class TimestampParser:
         if value.__class__ is int and self._style == "integers":
             return int(value)
         parsed = self._parsed(value)
-        return parsed if isinstance(parsed, int) else self._counted(parsed, node)
+        if isinstance(parsed, int):
+            return parsed
+        self._keep_example(parsed, value, place)
+        if place is not None and isinstance(value, float | Seconds):
+            finest = self._finest_numbers.get(str(node))
+            if finest is None or parsed.resolution < finest[0]:
+                self._finest_numbers[str(node)] = (parsed.resolution, str(value), place)
+        return self._counted(parsed, node)
+
+    def _keep_example(self, parsed: Timestamp, value: Any, place: Place | None) -> None:
+        if parsed.spelling and place is not None and parsed.spelling not in self._examples:
+            self._examples[parsed.spelling] = (str(value).strip(), place, parsed)
+
+    def readings(self) -> dict[object, str]:
+        """Return for each spelling a sentence that quotes its first timestamp and says what it was read as."""
+        readings = {
+            spelling: f"{shortened(text, _MAX_QUOTED)} ({place}) is read as {parsed.described()}."
+            for spelling, (text, place, parsed) in self._examples.items()
+        }
+        for resolution, text, place in self._finest_numbers.values():
+            if resolution > NANOSECONDS["us"]:
+                period = f"a period of {Decimal(resolution) / SECOND:f} seconds"
+                readings.setdefault(resolution, f"{text} ({place}) stands for {period}: numbers lose trailing zeros.")
+        return readings
 
     def _counted(self, parsed: Timestamp, node: object) -> int:
         """Add the spelling of a timestamp to those of its node, and return its time."""
@@ -360,7 +390,7 @@ class TimestampParser:
             TraceError: it is invalid or ambiguous.
         """
         try:
-            return self.whole(value, node)
+            return self.whole(value, node, place)
         except TimestampError as error:
             what, remedy = error.args
             raise TraceError(place, f"`{name}` holds {shortened(str(value))}, {what}", remedy) from None
@@ -371,15 +401,16 @@ class TimestampParser:
         A date whose order of day and month is open can still be compared with others of the same day.
         """
         try:
-            return self.whole(value, node)
+            return self.whole(value, node, place)
         except TimestampError as error:
             local = _LOCAL_DATE.fullmatch(str(value).strip())
             if local is not None and (self._style is None or (self._open_day and self._style == "dates")):
                 self._open_day = self._open_day or local[0].removesuffix(local[5])
                 time = local[5].lstrip(", ")
-                if local[0].removesuffix(local[5]) == self._open_day and (found := self._time_of_day(time, local[0])):
+                if local[0].removesuffix(local[5]) == self._open_day and (found := self._time_of_day(time)):
                     self._must_be("dates", is_unix_time=False)
                     scale = f"{found.scale.removesuffix(NO_DATE)} on {self._open_day}"
+                    self._keep_example(found._replace(scale=scale), value, place)
                     return self._counted(found._replace(scale=scale, period=0), node)
             what, remedy = error.args
             self._first_unread = self._first_unread or (
@@ -388,20 +419,17 @@ class TimestampParser:
             )
             return None
 
-    def _time_of_day(self, time: str, text: str) -> Timestamp | None:
+    def _time_of_day(self, time: str) -> Timestamp | None:
         """Parse what follows the day in a date."""
         with suppress(ValueError):
-            if (found := parse_date(time, self.defaults.zone)) is not None:
-                self._note_open_parts(found, text)
-                return found
+            return parse_date(time, self.defaults.zone)
         return None
 
     def notes(self) -> tuple[str, ...]:
         """Return notes on the assumptions made."""
         notes = [self._first_unread] if self._first_unread else []
-        if self._style == "seconds" and self.defaults.unit is None:
-            others = ", and so are the integers among them" if self._has_whole_seconds else ""
-            notes.append(f"Timestamps with a decimal point are read as seconds{others}.")
+        if self._style == "seconds" and self._has_seconds and self.defaults.unit is None:
+            notes.append("Timestamps with a decimal point are read as seconds.")
         if self._style == "dates" and self._mixes_resolutions:
             notes.append("A node writes dates with and without a fraction, so a missing fraction is assumed to be 0.")
         if self._style == "dates" and self.defaults.zone:
@@ -446,8 +474,11 @@ class TimestampParser:
             raise TimestampError(f"too large for the unit {unit or 's'}", "use one format for all timestamps")
         is_unix_time = time // SECOND in UNIX_SECONDS
         self._must_be("seconds", is_unix_time=is_unix_time)
-        self._has_whole_seconds |= number[2] is None and unit is None and not is_unix_time and whole != 0
-        return Timestamp(time, max(1, size // 10 ** len((number[3] or "")[:9])), UTC if is_unix_time else SECONDS)
+        self._has_seconds |= size == SECOND
+        scale = UTC if is_unix_time else SECONDS
+        is_plain = self._style == "seconds" and (unit or not whole or (size == SECOND and number[2]))
+        spelling = () if is_plain else (number[2], size, scale)
+        return Timestamp(time, max(1, size // 10 ** len((number[3] or "")[:9])), scale, spelling=spelling)
 
     def _is_integer(self, number: re.Match[str]) -> bool:
         """Return whether a number is left as it is. pandas writes the integer 1500 as `1500.0`."""
@@ -466,8 +497,11 @@ class TimestampParser:
         self._style = self._style or written
 
     def _date(self, text: str) -> Timestamp:
+        order: tuple[object, ...] = ()
         if (local := _LOCAL_DATE.fullmatch(text)) is not None:
             text = self._with_day_first(local)
+            one, other = sorted((int(local[1]), int(local[3])))
+            order = (local[2], self._day_first, one < other <= _MONTHS)
         found = None
         with suppress(ValueError):
             found = parse_date(text, self.defaults.zone, self._year)
@@ -476,12 +510,7 @@ class TimestampParser:
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
-        self._note_open_parts(found, text)
-        return found
-
-    def _note_open_parts(self, found: Timestamp, text: str) -> None:
-        for part in found.open_parts:
-            self._first_open.setdefault(part, text)
+        return found._replace(spelling=found.spelling + order) if order else found
 
     def _unwrapped(self, found: Timestamp, text: str) -> Timestamp:
         """Move a date without a day or a year to the period in which it is closest to the previous such date."""
@@ -513,13 +542,9 @@ class TimestampParser:
         one, sign, other, year, time = local.groups()
         day_first = self._day_first
         if sign == ".":
-            if int(one) != int(other) and int(one) <= _MONTHS:
-                self._first_open.setdefault("dots", local[0])
             day_first = True
         elif max(int(one), int(other)) > _MONTHS:
             day_first = int(one) > _MONTHS
-        elif day_first is not None and int(one) != int(other):
-            self._first_open.setdefault("order", local[0])
         if day_first is None or self._day_first not in (None, day_first) or len(year) != len("2024"):
             raise TimestampError("in which the order of day and month is ambiguous", f"write it as {_SHOWN}")
         self._day_first = day_first

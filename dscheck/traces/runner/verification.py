@@ -44,6 +44,7 @@ from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.guessed_reading import node_notes
 from dscheck.traces.formats.sources import STANDARD_INPUT
+from dscheck.traces.formats.time_bases import reading_notes
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.input_files import is_directory, trace_files
 from dscheck.traces.long_runs import progress_to
@@ -349,6 +350,8 @@ class _Verification:
             *untested_notes(trace, findings),
         )
         result = replace(_result(trace, file, findings), asked=required, notes=(*trace.notes, *notes))
+        if result.outcome is TraceOutcome.ACCEPTED or any(finding.data.get("by_timestamps") for finding in findings):
+            result = replace(result, notes=(*result.notes, *reading_notes(trace)))
         if _is_uninterpreted(result):
             result = replace(result, advice=trace.advice)
         if not self._interrupted:

@@ -96,6 +96,7 @@ class MappingLine:
         invalid_json: for a rule, a string that its path enters, and that only begins like JSON or a Python dict.
         times: for a rule, the zone and the year that `date` adds where it returns a number.
         incomplete_date: the first date that they leave open.
+        date_readings: how the first complete date of each spelling that is not plain was read.
         nodes: for a rule, `header.nodes`, by which `own` finds an entry of a list.
         lacks_node: for a rule, `own` was applied before the node was known.
         several: for a rule, the first value whose lines have different translations.
@@ -114,6 +115,7 @@ class MappingLine:
     invalid_json: str = field(default="", compare=False)
     times: TimeDefaults = field(default=NO_DEFAULTS, compare=False)
     incomplete_date: str = field(default="", compare=False)
+    date_readings: dict[object, str] = field(default_factory=dict, compare=False)
     nodes: tuple[str, ...] = field(default=(), compare=False)
     lacks_node: bool = field(default=False, compare=False)
     several: str = field(default="", compare=False)
@@ -247,6 +249,9 @@ def _date(line: MappingLine, value: Any, _: str) -> int:
     found = required_date(value, line.times.zone, line.times.year)
     if found.scale != UTC or found.period:
         line.incomplete_date = line.incomplete_date or value
+    elif found.spelling and found.spelling not in line.date_readings:
+        with suppress(OverflowError):  # An offset leads before the year 1.
+            line.date_readings[found.spelling] = f"{value!r} is read as {found.described()}"
     return found.time
 
 

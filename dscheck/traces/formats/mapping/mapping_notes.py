@@ -56,6 +56,8 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
     for line in (rule.lines[0] for rule in rules if rule.lines[0].incomplete_date):
         reading = "A date without a zone is assumed to be in UTC, and one without a year in a fixed year"
         notes = (*notes, f"{mapping.file}:{line.number}: {shortened(line.incomplete_date)} is incomplete. {reading}.")
+    for line in (rule.lines[0] for rule in rules):
+        notes = (*notes, *(f"{mapping.file}:{line.number}: {reading}." for reading in line.date_readings.values()))
     # Null is a value of a variable. For an operation, it differs from absence only if another value then applies.
     values = [rule for rule in mapping.rules if rule.name == "value"]
     values = values if mapping.is_partial and "value" not in mapping.fields else values[1:]

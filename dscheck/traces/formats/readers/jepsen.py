@@ -349,7 +349,8 @@ class _History:
         header = header_of(events, "total", self._options)
         if (unit := self._options.times.unit) is not None and not self._times.spellings:  # all times are integers
             header = replace(header, unit=unit)
-        return Trace(self._file, name, why, header, timing.events, notes, time_bases=timing.bases)
+        trace = Trace(self._file, name, why, header, timing.events, notes, time_bases=timing.bases)
+        return replace(trace, time_readings=self._times.readings())
 
     def _timing(self, events: Sequence[Event]) -> Timing:
         """Interpret dates and fractions. Integers among them bypass the parser, so they have a scale of their own."""

@@ -221,6 +221,7 @@ class MappedReader:
             is_guessed=self._has_chatter and self.mapping.is_partial,
             spellings=self._spellings.first,
             claims=() if self._claims.records_elections else tuple(claims[:1]),
+            time_readings=self._times.readings(),
             unread_time=self._unread_times.first_fall(),
             edges=replace(self._edges(), numbered=self._builder.numbered_nodes),
             unread_text=self.skipped.unread_text if self._has_chatter else UnreadText(),

@@ -161,6 +161,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             )
             edges = FileEdges(numbered=reader.builder.numbered_nodes)
             trace = replace(trace, has_header=reader.header is not None, edges=edges, declared_nodes=declared)
+            trace = replace(trace, time_readings=reader.builder.times.readings())
             traces.append(reader.skipped.attach_to(with_unread_zeros(trace, reader.zeros)))
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")

@@ -34,6 +34,7 @@ CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may b
 ASSUMPTIONS = "@assumptions"  # the notes on how the time or the order of an envelope was found
 
 _SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to have been collected within 14 minutes."
+_LONG_DELAY = "Lines that seem to be collected 15 minutes late or more are assumed not to be in another zone or month."
 _END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and the `short` formats of journalctl put before a message. Without a process
@@ -179,6 +180,8 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
             if own.scale != collected.scale:
                 delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
                 envelope = envelope | assuming(envelope, _SHORT_DELAY)
+            if own.spelling and delay >= _ZONE_STEP:  # The time is rewritten, so no note shows how it was read.
+                envelope = envelope | assuming(envelope, _LONG_DELAY)
             if delay >= own.resolution:
                 if own.resolution > collected.resolution:
                     envelope = envelope | assuming(envelope, _END_OF_PERIOD)

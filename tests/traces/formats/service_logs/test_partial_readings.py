@@ -91,12 +91,14 @@ def test_moscow_had_another_offset_in_2013(verified):
     assert verified(sections("2013-03-14 {} {}", *times)).outcome == "rejected"
 
 
-@pytest.mark.parametrize(("zone", "is_noted"), [("PST", True), ("BST", True), ("-0800 PST", False), ("CET", False)])
-def test_a_note_names_an_abbreviation_with_a_rare_second_meaning(verified, zone, is_noted):
+@pytest.mark.parametrize(
+    ("zone", "hour"), [("PST", "15 02"), ("BST", "14 17"), ("-0800 PST", "15 02"), ("CET", "14 17")]
+)
+def test_a_note_shows_the_offset_of_an_abbreviation(verified, zone, hour):
     times = (("10:00:01", "UTC"), ("10:00:05", "UTC"), ("18:00:02", zone), ("18:00:03", zone))
     result = verified(sections("2025-03-14 {} {}", *times)).traces[0]
     assert result.outcome == "accepted"
-    assert any("usual offset" in note for note in result.notes) == is_noted
+    assert any(f"is read as 2025-03-{hour}:00:02 UTC" in note for note in result.notes)
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,9 @@
 """Timestamps that only seem to order events, and separate files that name one thing in different fields."""
 
 import json
+import random
+import re
+from datetime import datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -61,7 +64,9 @@ def test_converted_file_states_what_its_timestamps_omit(written):
 
 @pytest.mark.parametrize("time", ["10:00:00 pm PST", "10:00:00 p.m.  (PST)", "22:00 PST"])
 def test_abbreviation_with_a_second_meaning_is_named(written, time):
-    assert "usual offset" in notes_of(dscheck.verify(written([{"node": "a", "lc": 1, "ts": DAY + time}])))
+    assert "read as 2024-03-06 06:00:00 UTC" in notes_of(
+        dscheck.verify(written([{"node": "a", "lc": 1, "ts": DAY + time}]))
+    )
 
 
 def role(node, name, term, time):
@@ -116,15 +121,16 @@ def test_key_with_only_siblings_is_shared(written):
 
 
 @pytest.mark.parametrize(
-    ("zone", "is_noted"),
+    ("zone", "time"),
     [
-        *((zone, True) for zone in ("UTC +530", "EST +10", "CET +200 m=+0.5", "+00:00 +0530", "Europe/Berlin +05")),
-        *((zone, False) for zone in ("UTC +05", "CST +0800", "+0530 +0530", "+0500 +05", "+0200 CEST m=+0.5")),
+        *(("UTC +530", "10:00"), ("EST +10", "15:00"), ("CET +200 m=+0.5", "09:00"), ("+00:00 +0530", "10:00")),
+        *(("Europe/Berlin +05", "09:00"), ("UTC +05", "05:00"), ("CST +0800", "02:00"), ("+0000 IST", "10:00")),
     ],
 )
-def test_offset_that_is_not_used_is_named(written, zone, is_noted):
+def test_offset_that_is_used_is_shown(written, zone, time):
     report = dscheck.verify(written([{"node": "a", "lc": 1, "ts": f"{DAY}10:00:00 {zone}"}]))
-    assert (report.ok, "first of its zones" in notes_of(report)) == (True, is_noted)
+    assert report.ok
+    assert f"{zone}' (a.log:1) is read as {DAY}{time}:00 UTC." in notes_of(report)
 
 
 @pytest.mark.parametrize("term", ["1_000", "1'000"])
@@ -150,10 +156,10 @@ def test_unix_times_keep_their_unit_after_a_small_number(written, others):
     ("texts", "note"),
     [
         ([held("a", 10**9, 15 * 10**8) + held("b", 2 * 10**9, 3 * 10**9)], "are read as nanoseconds"),
-        ([held("a", 0.5, 1.5) + held("b", 10**9, 13 * 10**8)], "so are the integers"),
+        ([held("a", 0.5, 1.5) + held("b", 10**9, 13 * 10**8)], "'1000000000' (a.log:3) is read as 1000000000 seconds"),
         (
             [section("a", "03/04/2025 10:00:01 UTC +530", "03/04/2025 10:00:05Z") + section("b", *OPEN_DAY)],
-            "the first of its zones",
+            "is read as 10:00:01 UTC on 03/04/2025",
         ),
         (
             [
@@ -189,14 +195,19 @@ def test_ambiguous_day_after_an_integer_is_not_read(written):
 @pytest.mark.parametrize(
     ("time", "note"),
     [
-        ("[2024-03-05 15:30:01 UTC +530]", "first of its zones"),
-        ("Tue Mar 5 15:30:01 UTC +530 2024", "first of its zones"),
-        ("2024-03-05 15:30:01 UTC IST m=+0.5", "first of its zones"),
-        ("2024-03-05 15:30:01 Europe/London IST", "first of its zones"),
-        ("2024-03-05 15:30:01 EST[Australia/Sydney]", "first of its zones"),
-        ("20240305T153001 PST", "usual offset"),
+        ("[2024-03-05 15:30:01 UTC +530]", "as 2024-03-05 15:30:01 UTC"),
+        ("Tue Mar 5 15:30:01 UTC +530 2024", "as 2024-03-05 15:30:01 UTC"),
+        ("2024-03-05 15:30:01 UTC IST m=+0.5", "as 2024-03-05 15:30:01 UTC"),
+        ("2024-03-05 15:30:01 Europe/London IST", "as 2024-03-05 15:30:01 UTC"),
+        ("2024-03-05 15:30:01 EST[Australia/Sydney]", "as 2024-03-05 20:30:01 UTC"),
+        ("20240305T153001 PST", "as 2024-03-05 23:30:01 UTC"),
         ("1.70963e+09", "not to be rounded"),
-        ("03.04.2025 10:00:01Z", "day first"),
+        ("03.04.2025 10:00:01Z", "as 2025-04-03 10:00:01 UTC"),
+        ("2024-03-05 10:75:01Z", "as 2024-03-05 11:15:01 UTC"),
+        ("2024-10-27 02:10:00 Europe/Berlin", "as 2024-10-27 00:10:00 UTC, before a change"),
+        ("I1231 23:59:58.000001", "as Dec 31 23:59:58.000001 local time without a year"),
+        (1700000002.100, "1700000002.1 (a.log:1) stands for a period of 0.1 seconds"),
+        (1709632801000.5, "as 2024-03-05 10:00:01.0005 UTC"),
     ],
 )
 def test_second_reading_is_named_in_every_format(written, time, note):
@@ -237,3 +248,41 @@ def test_jepsen_times_keep_their_scale(written, times, expected):
 def test_compact_date_keeps_its_zone(written):
     records = held("a", "20240305 10:00:01Z", "20240305 10:00:05Z") + held("b", f"{DAY}12:00:02", f"{DAY}12:00:03")
     assert dscheck.verify(written(records)).outcome == "unknown"
+
+
+LAYOUTS = ("%Y-%m-%d %H:%M:%S{}", "%d.%m.%Y %H:%M:%S{}", "%d/%b/%Y:%H:%M:%S{}", "%a %b %d %H:%M:%S{} %Y")
+ZONES = ("Z", " +0200", " -05:00", " PST", " BST", " UTC +530", " EST +10", " GMT+3", " +0000 IST", " Asia/Tokyo")
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_every_timestamp_is_plain_or_shifted_like_an_example(written, seed):
+    rng = random.Random(seed)
+    clocks = [datetime(2024, 3, 5) + timedelta(seconds=rng.randrange(10**7)) for _ in range(12)]
+    layouts, zones = rng.sample(LAYOUTS, 2), rng.sample(ZONES, 3)
+    texts = [clock.strftime(rng.choice(layouts)).format(rng.choice(zones)) for clock in clocks]
+    (file,) = written([{"node": f"n{at}", "lc": 1, "ts": text} for at, text in enumerate(texts)])
+    examples = re.findall(r"\(a\.log:(\d+)\) is read as (.{19}) UTC", notes_of(dscheck.verify(file)))
+    shown = {datetime.fromisoformat(time) - clocks[int(line) - 1] for line, time in examples}
+    for event, clock, text in zip(dscheck.read_trace(file).events, clocks, texts, strict=True):
+        shift = datetime(1970, 1, 1) + timedelta(seconds=event.time // 10**9) - clock
+        assert shift in shown or re.fullmatch(r"[\d-]{10} [\d:]{8}(Z| [+-][\d:]+)", text)
+
+
+def test_plain_dates_and_repeated_spellings_add_no_note(written):
+    plain = section("a", f"{DAY}10:00:01Z", "2024-03-05T11:00:02+01:00")
+    files = written(
+        plain, *(section(node, f"{DAY}1{at}:00:05 CET", f"{DAY}1{at}:00:06 CET") for at, node in enumerate("bc", 1))
+    )
+    assert re.findall(r"\((\S+)\) is read as", notes_of(dscheck.verify(files, merge=True))) == ["b.log:1"]
+
+
+def test_date_that_a_mapping_turns_into_a_number_is_shown(written):
+    files = written([{"node": "a", "t": DAY + time} for time in ("10:00:05Z", "15:30:01 UTC +530")])
+    assert f"is read as {DAY}15:30:01 UTC" in notes_of(dscheck.verify(files, mapping="node = node\nlc = date(t)\n"))
+
+
+def test_long_correction_of_a_collector_is_named(written):
+    collected = "2024-03-05T10:00:0{}.000000000Z stdout F 2024-03-05 {}:0{}.000000000{}".format
+    first = section("a", *(collected(second, "10:00", second, "Z") for second in (1, 5)))
+    other = section("b", *(collected(second, "04:30", second, " UTC -530") for second in (2, 3)))
+    assert "not to be in another zone" in notes_of(dscheck.verify(written(first + other)))
