@@ -59,7 +59,7 @@ class State(NamedTuple):
     packets: tuple
     cuts: tuple  # by node, the end of its isolation
     budget: tuple  # in the order of `COUNTED`
-    last: int | None  # the node that ran last
+    last: int | None  # the node that last ran or got a job's packet
     log: tuple
     result: Packet | None = None  # of the job that is about to end
 
