@@ -37,6 +37,8 @@ NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time
 _NO_TIME = "The pattern reads no time of an operation, and text outside its groups is not searched for one."
 _PART_OF_LINE = "The pattern matches only a part of each line, and text outside its match is not read."
+_OUTSIDE_GROUPS = "Text outside the groups of the pattern is assumed to hide no violation"
+_WORD = re.compile(r"\\[A-Za-z]|(\w+)")  # An escape such as `\s` is no part of the next word.
 
 
 def read(
@@ -93,6 +95,16 @@ def _matches_again(match: re.Match[str], *, searches: bool) -> bool:
     return "\r" in line and any(_full_match(match.re, part) for part in line.strip().split("\r")[1:])
 
 
+def _outside_groups(match: re.Match[str]) -> str:
+    """Return the text that a match has in no named group, which includes the earlier matches of a repeated one."""
+    parts, end = [], 0
+    for start, stop in sorted(map(match.span, match.re.groupindex)):
+        if start > end:
+            parts.append(match.string[end:start])
+        end = max(end, stop)
+    return " ".join(filter(None, map(str.strip, (*parts, match.string[end:]))))
+
+
 def _describes_part_of_line(expression: re.Pattern[str], head: str) -> bool:
     """Return whether the expression matches none of the first lines in full, but a part of one."""
     lines = [line[:_SEARCH_LENGTH] for line in head.split("\n")]
@@ -109,7 +121,8 @@ def _records(
     detect = reader.mapping.detect
     has_events = not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
     reads_events = detect is None and (has_events or skipped.has_spec)  # Any group may be a variable of a spec.
-    irregular = UnreadText()
+    irregular, outside = UnreadText(), UnreadText()
+    literals = {"", *_WORD.findall(expression.pattern)}
     is_specific = not fields.isdisjoint(("role", "hold", "kind"))
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
     matched = expression.search if searches else partial(_full_match, expression)
@@ -135,6 +148,8 @@ def _records(
         elif match := matched(line):
             if reads_events and _matches_again(match, searches=searches):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
+            if reads_events and not searches and not literals.issuperset(_WORD.findall(rest := _outside_groups(match))):
+                outside.add(source.name, number, rest)
             groups = matched_groups(match)  # A field of the collector must not replace a part of the line.
             if reads_events and match.string != line and (whole := expression.fullmatch(line)):
                 for name in (name for name, part in groups.items() if whole[name] not in (None, part)):
@@ -169,4 +184,5 @@ def _records(
                 "pass --skip-unmatched, or set `unmatched = skip` in a mapping file, to skip such lines",
             )
         custom.pass_over_line(number, prefix)
-    notes += filter(None, (_PART_OF_LINE if searches else "", irregular.sentence(IRREGULAR_VALUES)))
+    unread = _PART_OF_LINE if searches else outside.sentence(_OUTSIDE_GROUPS)
+    notes += filter(None, (unread, irregular.sentence(IRREGULAR_VALUES)))

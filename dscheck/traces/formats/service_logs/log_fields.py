@@ -326,7 +326,9 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         if written is None:  # A native field is then absent, but a value of the spec is `none`.
             if key.startswith(SPEC_VALUES):
                 entries[key] = None
-            elif not (key in FIELDS or key in native_keys or "f" in record or kind in OPERATION_KINDS):
+            elif key == "group":
+                native[key] = None
+            elif not (key in FIELDS or key in native_keys or record.get("f") or kind in OPERATION_KINDS):
                 other[key] = None
             continue
         untyped = (is_text or aliases.get(key, key) in pairs) and isinstance(written, str)

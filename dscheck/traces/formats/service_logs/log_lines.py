@@ -143,8 +143,10 @@ class LogRecord(dict[str, Any]):
 
         The innermost value is the current one. An inner `node` may be a peer, though, so it stays a conflict.
         """
-        if key not in self or (self[key] is None and not _DATA_KEY.fullmatch(key)):  # Null may be a result.
+        if key not in self:
             self[key] = value
+        elif self[key] is None and not _DATA_KEY.fullmatch(key):  # Null may be a result.
+            self.add(key, value)
         elif key.lower().startswith("node"):
             self.add_default(key, value)
 

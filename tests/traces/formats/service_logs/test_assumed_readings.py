@@ -296,3 +296,44 @@ def test_a_pattern_says_how_it_reads_the_fields_of_an_envelope(tmp_path):
     )
     (trace,) = dscheck.verify(log, pattern=r'\{"log":"(?<node>\w+).*').traces
     assert 'key="1"' in " ".join(trace.notes)
+
+
+@pytest.mark.parametrize(
+    ("pattern", "line", "quoted"),
+    [
+        (r".*?(?<node>\w+) (?<role>leader) (?<term>\d+).*", "c leader 3 b leader 1", "'b leader 1' (a.log:2)"),
+        (r".*(?<node>\w) (?<role>leader) (?<term>\d+)", "b leader 1 c leader 3", "'b leader 1' (a.log:2)"),
+        (r"(?:(?<node>\w+) (?<role>\w+) (?<term>\d+) ?)+", "b leader 1 c leader 3", "'b leader 1' (a.log:2)"),
+        (r"(?<node>\w+) (?:is\snow )?(?<role>\w+) (?<term>\d+)", "c is now leader 3", ""),
+    ],
+)
+def test_a_pattern_quotes_the_text_outside_its_groups(tmp_path, pattern, line, quoted):
+    (log := tmp_path / "a.log").write_text(f"a leader 1\n{line}\n")
+    (trace,) = dscheck.verify(log, pattern=pattern).traces
+    notes = " ".join(trace.notes).replace(f"{tmp_path}/", "")
+    assert quoted in notes
+    assert ("outside the groups" in notes) == bool(quoted)
+
+
+@pytest.mark.parametrize(
+    ("variable", "line", "is_accepted"),
+    [
+        ("group", "node=a action=take group=None", False),
+        ("owner", "node=a action=take f=None owner=None", False),
+        ("owner", "node=a action=take owner=None owner=a", True),
+        ("owner", "job{owner=a}: node=a action=take owner=None", True),
+    ],
+)
+def test_no_null_of_a_variable_is_dropped_silently(tmp_path, variable, line, is_accepted):
+    (log := tmp_path / "a.log").write_text(f"INFO {line}\n")
+    (spec := tmp_path / "a.dsc").write_text(
+        f"protocol P\nprocess Node[2]:\n    var {variable}: Node? = none\n    action take:\n        {variable} = self\n"
+    )
+    (trace,) = dscheck.verify(log, spec=spec).traces
+    assert (trace.outcome == "accepted") == is_accepted
+    assert (f"two values to `{variable}`" in " ".join(trace.notes)) == is_accepted
+
+
+def test_a_null_result_beside_a_value_is_noted_in_any_spelling(verified):
+    lines = ["node=a kind=invoke f=write value=1", "node=a kind=ok", "node=b kind=invoke f=read"]
+    assert "two values to `result`" in verified([*lines, "node=b kind=ok value=1 _result=None"])[1]
