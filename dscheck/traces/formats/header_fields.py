@@ -6,7 +6,7 @@ the path of a spec is relative to the mapping file.
 """
 
 import os.path
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from math import inf
 from pathlib import Path, PurePath
@@ -18,6 +18,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ORDERS, OrderKind, Place, TraceHeader
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.wording import listed
 
 # Every JSON text starts like this. Mapped values are mostly words and dates, for which the decoder's error is slow.
 _JSON_START = lazy_pattern(r'\s*+(?:["\[{]|(?:true|false|null|[\d.eE+-]++)\s*+\Z)')
@@ -152,6 +153,13 @@ def header_with_field(header: TraceHeader, name: str, value: Any) -> TraceHeader
 def header_with_order(header: TraceHeader, order: OrderKind) -> TraceHeader:
     """Return a copy of the header that declares the order of its events. `sort` would take that declaration back."""
     return replace(header, order=order, other={name: value for name, value in header.other.items() if name != "sort"})
+
+
+def omitted_node_notes(declared: tuple[str, ...], nodes: Iterable[str]) -> tuple[str, ...]:
+    """Return a note on the nodes of a log that its header omits, if that declares any."""
+    omitted = sorted(set(nodes).difference(declared)) if declared else []
+    taken = "which is taken for another node" if len(omitted) == 1 else "which are taken for other nodes"
+    return (f"The header does not name {listed(omitted, 8)}, {taken}.",) if omitted else ()
 
 
 def expected(name: str, value: Any) -> str | None:

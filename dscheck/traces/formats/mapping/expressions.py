@@ -47,7 +47,7 @@ _SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
 _PLUS = re.compile(r'"(?:[^"\\]|\\.)*"|( \+ )')
 _QUOTED_VALUE = re.compile(r'(.*)(->)(\s*"[^"]*")')
 _GROUP = re.compile(r"\\([1-9])(?!\d)|\\g<([1-9])>")
-_MAX_EXAMPLES = 3
+MAX_VALUES = 10_000  # that a line remembers
 Term = Callable[[Mapping[str, Any], str], Any]
 
 
@@ -89,6 +89,7 @@ class MappingLine:
         path: the first key of its path, or empty.
         fits: it has matched at least one record.
         dropped: for a rule, the first distinct values of which it could make nothing.
+        caught: for a translation that matches any word, the first distinct values that no earlier line matched.
         drop_count: the number of records with such a value.
         first_drop: the location of the first.
         drops_null: for a rule, it has found a null, which it treats as absent.
@@ -99,6 +100,7 @@ class MappingLine:
         date_readings: how the first complete date of each spelling that is not plain was read.
         nodes: for a rule, `header.nodes`, by which `own` finds an entry of a list.
         lacks_node: for a rule, `own` was applied before the node was known.
+        denial: for `keep`, the first value that counts as true although it may mean the opposite.
         several: for a rule, the first value whose lines have different translations.
         gives_argument: for a rule such as `ok.value`, it has also supplied the argument of a whole operation.
     """
@@ -107,7 +109,8 @@ class MappingLine:
     text: str
     path: str = ""
     fits: bool = field(default=False, compare=False)
-    dropped: list[str] = field(default_factory=list, compare=False)
+    dropped: dict[str, None] = field(default_factory=dict, compare=False)
+    caught: dict[str, None] = field(default_factory=dict, compare=False)
     drop_count: int = field(default=0, compare=False)
     first_drop: Place | None = field(default=None, compare=False)
     drops_null: bool = field(default=False, compare=False)
@@ -118,6 +121,7 @@ class MappingLine:
     date_readings: dict[object, str] = field(default_factory=dict, compare=False)
     nodes: tuple[str, ...] = field(default=(), compare=False)
     lacks_node: bool = field(default=False, compare=False)
+    denial: str | None = field(default=None, compare=False)
     several: str = field(default="", compare=False)
     gives_argument: bool = field(default=False, compare=False)
 
@@ -125,8 +129,8 @@ class MappingLine:
         """Account for a value that the rule in this line drops."""
         self.drop_count += 1
         self.first_drop = self.first_drop or place
-        if len(self.dropped) < _MAX_EXAMPLES and value not in self.dropped:
-            self.dropped.append(str(value))
+        if len(self.dropped) < MAX_VALUES:
+            self.dropped[str(value)] = None
 
 
 def as_text(value: Any) -> str:

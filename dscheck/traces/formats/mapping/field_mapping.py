@@ -36,6 +36,7 @@ from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
+_DENIALS = frozenset({"", "no", "n", "f", "off", "none", "nil"})
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
 
 
@@ -136,6 +137,8 @@ class FieldMapping:
                     rule.lines[0].drop(value, place)
             elif isinstance(value, str):  # tables and text have no other Booleans
                 text = value.strip().lower()
+                if text in _DENIALS and place is not None and rule.lines[0].denial is None:
+                    rule.lines[0].denial = value.strip()
                 return text != "false" and not (isinstance(value, Text) and rule.table and constant(text) == 0)
             elif value is not ABSENT and value is not None:
                 return value != 0 if rule.table else value is not False
@@ -233,6 +236,8 @@ class FieldMapping:
         found: dict[str, Any] = {}
         for rule in self.header_rules:
             value = self._outcome(rule, of or {}, "", None)
+            if value.__class__ is Dropped and rule.table and not rule.lines[0].dropped:
+                rule.lines[0].drop(value, Place(self.file, rule.line))
             if value is ABSENT or value.__class__ is Dropped or (rule.name in found and _has_null(rule, value)):
                 continue
             if value is None and rule.table and (rule.name in found or rule.drops_on_purpose):

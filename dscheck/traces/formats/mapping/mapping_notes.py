@@ -9,15 +9,16 @@ from dataclasses import replace
 
 from dscheck.spelling import closest
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER
-from dscheck.traces.formats.mapping.expressions import TIME_FIELDS, MappingLine
+from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER, Place
+from dscheck.traces.formats.mapping.expressions import MAX_VALUES, TIME_FIELDS, MappingLine, pattern_and_value
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.named_mappings import shipped_lines
 from dscheck.traces.formats.mapping.rules import Rule, sides_of
 from dscheck.traces.formats.service_logs.log_lines import TEXT
-from dscheck.wording import counted
+from dscheck.wording import counted, listed
 
 _MAX_NOTES = 12
+_MAX_EXAMPLES = 8
 _EXAMPLE_LENGTH = 40
 _NEVER_NULL = tuple(f"other.{name}" for name in ("step", "message", "observes", REPORTED_LEADER))
 _ON_PURPOSE = " If that is intended, end the rule with `* -> null`."
@@ -33,11 +34,12 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
             tuple(replace(line, fits=line.fits or line.text in shipped_lines()) for line in rule.lines)
             for rule in rules
         ]
-        return _unused_line_notes(mapping.file, own, names)
+        return (*_unused_line_notes(mapping.file, own, names), *_reading_notes(mapping))
     notes = _unused_line_notes(mapping.file, [_telling_lines(rule, rules, names) for rule in rules], names)
     if mapping.draft_line:
         guess = f"{mapping.file} is an unreviewed draft, whose rules may misread or miss events and so hide a violation"
         notes = (f"{guess}. Check them against the log, then delete its line {mapping.draft_line}.", *notes)
+    notes = (*notes, *_reading_notes(mapping))
     if drops := "; ".join(_describe_drops(rule) for rule in rules if rule.lines[0].dropped):
         remedy = _ON_PURPOSE if any(rule.table and rule.lines[0].dropped for rule in rules) else ""
         notes = (*notes, f"In {mapping.file}, values such as {drops}.{remedy}")
@@ -72,6 +74,42 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
     return notes
 
 
+def _reading_notes(mapping: FieldMapping) -> Iterator[str]:
+    """Yield the values that fell to a catch-all, and the lines that may have been meant otherwise."""
+    for rule in (*mapping.rules, *mapping.keep, *mapping.header_rules):
+        for at, result in rule.catch_alls.items():
+            line = rule.lines[at]
+            # Other values are dropped on purpose.
+            values = _near_misses(rule, line.caught) if result is None else line.caught
+            if values and at > 1:
+                reading = f"these values of `{rule.name}` match only {shortened(line.text)}"
+                yield f"{mapping.file}:{line.number}: {reading}: {_examples(rule, values)}."
+        if (denial := rule.lines[0].denial) is not None:
+            shown = shortened(denial) if denial else "an empty value"
+            yield f"{mapping.file}:{rule.line}: {shown} counts as true for `keep`."
+    for rule in (*mapping.rules, *mapping.keep):
+        setting = next((number for _, number in mapping.settings if number > rule.line), None)
+        if setting and (below := [line.number for line in rule.lines if line.number > setting]):
+            yield f"{mapping.file}:{below[0]} translates `{rule.name}` (line {rule.line}), not the setting above it."
+
+
+def _near_misses(rule: Rule, values: Iterable[str]) -> list[str]:
+    """Return the values that a line other than a catch-all would match but for their case, padding or quotes."""
+    lines = (line for at, line in enumerate(rule.lines) if at and at not in rule.catch_alls)
+    matchers = []
+    for pattern, _, is_regular in (pattern_and_value(line.text, Place("", line.number)) for line in lines):
+        lenient = re.compile(pattern.pattern, pattern.flags | re.IGNORECASE)
+        matchers.append(lenient.search if is_regular else lenient.fullmatch)
+    return [value for value in values if any(matches(value.strip().strip("\"'")) for matches in matchers)]
+
+
+def _examples(rule: Rule, values: Collection[str]) -> str:
+    """List values of a rule, beginning with those that one of its lines may have been meant for."""
+    ordered = dict.fromkeys((*_near_misses(rule, values), *values))
+    shown = (shortened(value, _EXAMPLE_LENGTH) if value else "an empty value" for value in ordered)
+    return listed(shown, _MAX_EXAMPLES) + (" at least" if len(values) >= MAX_VALUES else "")
+
+
 def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) -> tuple[MappingLine, ...]:
     """Return the lines of a rule, without those that are unused for a reason other than a mistake in them."""
     first, *translations = rule.lines
@@ -89,7 +127,7 @@ def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) ->
 
 def _describe_drops(rule: Rule) -> str:
     line = rule.lines[0]
-    examples = ", ".join(shortened(value, _EXAMPLE_LENGTH) for value in line.dropped)
+    examples = _examples(rule, line.dropped)
     problem = "match no translation of" if rule.table else "do not suffice for"
     return f"{examples} {problem} `{rule.name}` ({counted(line.drop_count, 'record')}, first at {line.first_drop})"
 
@@ -129,7 +167,7 @@ def _unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], name
             continue
         for translation in translations:
             if not translation.fits:
-                hint = f"; no translation matches {shortened(first.dropped[0])}" if first.dropped else ""
+                hint = f"; no translation matches {shortened(next(iter(first.dropped)))}" if first.dropped else ""
                 notes[translation.number] = (
                     f"{file}:{translation.number}: no record matches `{shortened(translation.text)[1:-1]}`{hint}."
                 )

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Mapping
 from dataclasses import field
 from functools import cached_property
+from itertools import takewhile
 from typing import Any
 
 from dscheck.record import record
@@ -11,6 +12,7 @@ from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.mapping.expressions import (
     ABSENT,
+    MAX_VALUES,
     NAME_FIELDS,
     NULL,
     Dropped,
@@ -31,6 +33,7 @@ _FREE_ENTRIES = ("vars.", "vars_before.", "args.", "other.", "init.")
 _STATE_FIELDS = ("node", "role", "term", "hold")
 _MAX_CACHED = 10_000
 _MAX_SCALAR = 22  # the characters of a 64-bit integer followed by `.0`
+_ANY_WORD = "zqj"  # No pattern names it, so only a catch-all matches it.
 _UNCHANGED: Any = object()  # the result of a translation that keeps the value
 
 
@@ -111,7 +114,11 @@ class Rule:
         return [one for one, line in lines if one in self._specific and not sides_of(line)[0].startswith("/")]
 
     def _respelled(self, text: str) -> str:
-        """Return the plain spelling of an untyped value, such as `2` for `2.0`, if a line matches only that."""
+        """Return the plain spelling of an untyped value, such as `2` for `2.0`, if a line matches only that.
+
+        The value keeps its spelling if any line matches it and not the plain one. It also does if an earlier line
+        matches it, unless it is a number that the field reads alike in both spellings.
+        """
         if (known := self.respellings.get(text)) is not None:
             return known
         plain = typed("group", trimmed := text.strip())
@@ -120,8 +127,14 @@ class Rule:
         lines = self._wildcards if plain == trimmed else self._specific
         if plain.startswith('"') and isinstance(unquoted := constant(plain), str):
             plain = unquoted
-        is_meant = plain != text and any(line(plain, "") is not ABSENT for line in lines)
-        known = plain if is_meant and all(line(text, "") is ABSENT for line in self._specific) else text
+        known = text
+        if plain != text:
+            earlier = takewhile(lambda line: line(text, "") is ABSENT, self.table)
+            is_meant = any(line in lines and line(plain, "") is not ABSENT for line in earlier)
+            if plain.isdecimal() and trimmed.endswith(".0") and not self.holds_any_value:
+                is_meant |= typed(self.name, trimmed) == typed(self.name, plain)
+            if is_meant and all(line(text, "") is ABSENT or line(plain, "") is not ABSENT for line in self.table):
+                known = plain
         if len(self.respellings) < _MAX_CACHED:
             self.respellings[text] = known
         return known
@@ -129,6 +142,14 @@ class Rule:
     @cached_property
     def _specific(self) -> list[Callable[[str, Any], Any]]:
         return [translated for translated in self.table if translated("", "") is ABSENT]
+
+    @cached_property
+    def catch_alls(self) -> dict[int, Any]:
+        """The translations that match any word, by index in `lines`, with their results for one such word."""
+        results = ((at, translated(_ANY_WORD, _ANY_WORD)) for at, translated in enumerate(self.table, 1))
+        # A number or a time that passes through is not a spelling of a word, and `kind` and `hold` are validated.
+        has_words = self._holds_strings and not self.holds_any_value
+        return {at: one for at, one in results if one is not ABSENT and (has_words or _ANY_WORD not in as_text(one))}
 
     def value(self, of: Mapping[str, Any], node: str) -> Any:
         """Return the value of the rule for a record, or ABSENT."""
@@ -180,6 +201,8 @@ class Rule:
         for at, translated in enumerate(self.table, 1):
             if (result := translated(text, _UNCHANGED)) is not ABSENT:
                 self.lines[at].fits = True
+                if at in self.catch_alls and len(self.lines[at].caught) < MAX_VALUES:
+                    self.lines[at].caught[str(text)] = None
                 return result
         return Dropped(text)
 

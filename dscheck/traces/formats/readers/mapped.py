@@ -17,7 +17,7 @@ from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder, typed
 from dscheck.traces.formats.file_names import node_of_file
-from dscheck.traces.formats.header_fields import header_with_field
+from dscheck.traces.formats.header_fields import header_with_field, omitted_node_notes
 from dscheck.traces.formats.line_order import (
     MISSING_TIMESTAMP,
     NEWEST_FIRST,
@@ -195,6 +195,7 @@ class MappedReader:
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
         inferred = replace(header_of(events, declared.order, options), unit=timing.unit)
         header = self._header(inferred)
+        header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *inferred.nodes))))
         if self.mapping.sort or self._is_sorted:
             header = header_with_field(header, "sort", "time")
         for path in self.mapping.source_paths:
@@ -210,6 +211,7 @@ class MappedReader:
             *self._spellings.notes,
             *order_notes,
             *clock_notes,
+            *omitted_node_notes(declared.nodes, header.nodes),
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
             *mapping_notes(self.mapping, (*self._keys(), *self._groups)),
             *(self._draft.notes() if self._draft else ()),

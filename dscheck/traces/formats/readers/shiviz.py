@@ -21,6 +21,7 @@ from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
+from dscheck.traces.formats.header_fields import omitted_node_notes
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
 from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
@@ -150,8 +151,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             header = reader.header or replace(header_of(named, "per-node", options), unit=timing.unit)
             header = mapping.header(header, order=options.order)
             header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(named)))))
-            if declared and (omitted := sorted(set(nodes_in(named)).difference(declared))):
-                assumed = (*assumed, f"The header does not name {omitted[0]}, which is taken for another node.")
+            assumed = (*assumed, *omitted_node_notes(declared, header.nodes))
             if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
                 header = replace(header, gaps=True)
                 assumed = (*assumed, _FIRST_EVENTS_MISSING)
