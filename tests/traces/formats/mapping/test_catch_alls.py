@@ -16,6 +16,7 @@ def log_of(values):
     return as_log({"n": "a", "r": value} for value in values)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["role", "action", "keep", "group", "vars.x"])
 @pytest.mark.parametrize("last", ["* -> x", "/.*/ -> x", r"/^\w+$/ -> x", ""])
 def test_every_value_without_a_line_of_its_own_is_listed(name, last):
