@@ -67,6 +67,7 @@ _OF_WRAPPER = re.compile(
     r"|ec2_instance_id|partial_(?:message|id|ordinal|last)"
 )
 _PART_MARKS = ("partial_message", "partial_last", "_p", "logtag")
+_WRAPPER_MARKS = ("stream", "source", *_PART_MARKS)
 _OF_EVENT = re.compile(r"@?ingestionTime|eventId|@ptr|@log")
 _OF_CELL = re.compile(r"field|value(?:\..*)?")
 _OF_RESPONSE = re.compile(
@@ -81,7 +82,11 @@ _EVENT_LISTS = ("events", "logEvents", "results")
 _FULL_PAGE_EVENTS = 10_000
 _FULL_PAGE_BYTES = 900_000
 _EVENT_OVERHEAD = 26  # bytes
-_DOCKER_PART = range(16_384, 16_391)  # bytes; Docker cuts a line after 16 KiB, and a cut character may be replaced
+# In bytes. Docker cuts a line after 16 KiB, and a cut character may be replaced. Its driver cuts between characters, so
+# that an event has at most 256 KiB.
+_DOCKER_PARTS = frozenset({*range(16_384, 16_391), *range(262_115, 262_119)})
+_TRUNCATED = "[Truncated...]"  # what the CloudWatch agent and Fluent Bit put in place of the end of a long message
+_IS_TRUNCATED = "has a message that the collector has truncated"
 
 _Events = Iterable[tuple[int, dict[str, Any]]]
 
@@ -254,7 +259,13 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
     if unread := _unread_names(tuple(event)):
         pass_over({name: event[name] for name in unread}, None, (place.line, envelope, text), skipped)
     line, envelope, text = _without_wrapper(place.line, envelope, text, skipped)
-    if len(text.encode(errors="replace")) in _DOCKER_PART and not text.endswith("\n"):
+    if text.rstrip().endswith(_TRUNCATED):
+        skipped.add_members(line, _TRUNCATED)
+        if may_hold_event(skipped.translated(plain_text(text))):
+            skipped.doubt(line, _IS_TRUNCATED)
+        else:
+            skipped.doubt_if_read(line, envelope, _IS_TRUNCATED)
+    elif len(text.encode(errors="replace")) in _DOCKER_PARTS and not text.endswith("\n"):
         envelope.setdefault(IS_PART, True)
     return line, envelope, text
 
@@ -276,7 +287,7 @@ def _unread_names(names: tuple[str, ...]) -> tuple[str, ...]:
 def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: SkippedLines) -> LoggedLine:
     """Remove the object in which Fluent Bit forwards the line of a container, and account for its other members."""
     wrapper = object_or_none(text) if '"log"' in text else None
-    if wrapper is None or not isinstance(wrapper.get("log"), str) or not wrapper.keys() & {"stream", "source"}:
+    if wrapper is None or not isinstance(wrapper.get("log"), str) or wrapper.keys().isdisjoint(_WRAPPER_MARKS):
         return line, envelope, text
     added, read = additions_to(wrapper), fields_beside_line(wrapper)
     unread = {key: value for key, value in added.items() if key not in read}

@@ -16,10 +16,10 @@ from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.formats.service_logs.custom_fields import field_of_key, pass_over
 from dscheck.traces.formats.service_logs.log_envelopes import (
-    ASSUMPTIONS,
     CHANNEL,
     IS_PART,
     LoggedLine,
+    assuming,
     date_of_unix_time,
     message_lines,
     named_node,
@@ -51,6 +51,7 @@ _DOCUMENTED = lazy_pattern(
 _RESERVED = ("_", "@", "SYSLOG_", "CODE_", "CONTAINER_")  # No custom field starts like this.
 _CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
 _JOINED = "The cursors of different writers are out of order, so it is assumed that these writers share no node."
+_UNENDED = "Messages without a line end, whose `_LINE_BREAK` is `eof` or `nul`, are assumed to be complete."
 _RECORD_SEPARATOR = "\x1e"
 _SHOWN_CURSOR = "-- cursor: "  # starts the line that `--show-cursor` appends
 _SIZE_BYTES = 8
@@ -80,13 +81,15 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     if direction.is_reversed:
         notes = (NEWEST_FIRST, _JOINED) if False in direction.cursor_falls else (NEWEST_FIRST,)
         for (line, envelope, text), _ in reversed(held):
-            yield from message_lines(line, envelope | {ASSUMPTIONS: notes}, text, skipped)
+            for note in notes:
+                envelope.update(assuming(envelope, note))
+            yield from message_lines(line, envelope, text, skipped)
         return
     direction = _Direction()
     for message, entry in chain(held, messages):
         direction.add(message, entry)
         if True in direction.cursor_falls:
-            message[1][ASSUMPTIONS] = (_JOINED,)
+            message[1].update(assuming(message[1], _JOINED))
         yield from message_lines(*message, skipped)
     if direction.misplaced:
         skipped.doubt(direction.misplaced, "precedes an earlier line in the journal, as if two exports were joined")
@@ -196,6 +199,8 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         envelope |= {name: values[0] for name, values in custom.items() if values} | origin
         if omitted:
             envelope[OMITTED] = omitted
+        if first.get("_LINE_BREAK") in ("eof", "nul"):
+            envelope |= assuming(envelope, _UNENDED)
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
         is_partial = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("CONTAINER_PARTIAL_LAST") == "false"
         envelope[IS_PART] = is_split or is_partial

@@ -310,3 +310,32 @@ def test_a_split_line_is_doubted_or_counted_wherever_it_is_cut():
         cut = generator.randrange(len(whole) - len(pair), len(whole))
         trace = one(messages(("node=a role=follower", {}), (whole[:cut], SPLIT), (whole[cut:], {})), **WITHOUT_SPEC)
         assert trace.unparsed or (pair not in events and "no event in 2 lines" in " ".join(trace.notes)), (pair, cut)
+
+
+@pytest.mark.parametrize(
+    ("texts", "words"),
+    [
+        (["kind=invoke f=write key=x value=ab[Truncated...]"], "truncated"),
+        (["LC=3 body=ab[Truncated...]"], "truncated"),
+        (["role=follower", '{"log":"role=leader term=2 ab[Truncated...]'], "truncated"),
+        ([" role=leader term=1".rjust(262_118), "2"], "split"),
+        (["role=follower", '{"log":"role=lea","_p":"P"}', '{"log":"der term=2","_p":"F"}'], "split"),
+    ],
+    ids=["value", "clock", "wrapper", "longest", "no stream"],
+)
+def test_a_cut_cloudwatch_event_prevents_acceptance(texts, words):
+    text = lines(event(at, at, message=message) for at, message in enumerate(texts))
+    assert words in "".join(one(text, "cloudwatch", **WITHOUT_SPEC).unparsed)
+
+
+def test_a_truncated_message_without_an_event_is_counted():
+    texts = ["GET /ind[Truncated...]", "role=leader term=2"]
+    trace = one(lines(event(at, at, message=text) for at, text in enumerate(texts)), **WITHOUT_SPEC)
+    assert (trace.unparsed, "such as '[Truncated...]' (log:1)" in " ".join(trace.notes)) == ((), True)
+
+
+@pytest.mark.parametrize(("ending", "step"), [("eof", 1), ("nul", -1)])
+def test_a_journal_line_without_a_line_end_is_noted(ending, step):
+    entries = [entry("A", 1, 0), entry("A", 2, 1, _LINE_BREAK=ending)]
+    trace = one(lines(entries[::step]), **WITHOUT_SPEC)
+    assert (trace.unparsed, "`_LINE_BREAK`" in " ".join(trace.notes)) == ((), True)
