@@ -132,10 +132,8 @@ def _sorted_by_time(trace: Trace) -> Trace:
     of_history = kinds_of(trace.events, _OF_HISTORIES)
     times = times_of(trace.events)[of_history]
     in_order = times[:-1] <= times[1:] if _lines_are_recorded(trace) else times[:-1] < times[1:]
-    if (
-        in_order.all() and trace.files and not _lines_are_recorded(trace)
-    ):  # Nothing but the timestamps relates the files.
-        return _noted(trace, OPERATIONS_SORTED)
+    if in_order.all() and trace.files and not _lines_are_recorded(trace):
+        return _noted(trace, OPERATIONS_SORTED)  # Nothing but the timestamps relates the files.
     if in_order.all() or _first_fall(trace, of_history) is not None:
         return trace
     columns = columns_of(trace)

@@ -216,6 +216,21 @@ class TimeBase:
 
 
 @record
+class Naming:
+    """How a file or container names its nodes, for `carry`.
+
+    Attributes:
+        nodes: those that its lines name in turn.
+        unnamed: its first event that names none.
+        begins_unnamed: that event comes before any name.
+    """
+
+    nodes: tuple[str, ...]
+    unnamed: Place | None
+    begins_unnamed: bool
+
+
+@record
 class FileEdges:
     """How a file begins and ends, which matters only next to other files.
 
@@ -226,7 +241,7 @@ class FileEdges:
         messages: for `messages = in-order`, the number of events with each kind and message.
         node_key: the source of the node in a service log.
         constants: if that is the file name, the keys that could name a node but have only one value.
-        named: for `carry`, the nodes that each file or container names in turn, unless it alternates between them.
+        named: for `carry`, how each file or container names its nodes.
         is_one_log: the events are the lines of a log's rotations, unsorted and all read in one direction.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for each node of several joined rotations, what these record about the order of its events.
@@ -241,7 +256,7 @@ class FileEdges:
     messages: Counter[tuple[str, str]] = field(default_factory=Counter)
     node_key: str = ""
     constants: Mapping[str, Any] = field(default_factory=dict)
-    named: Mapping[str, Sequence[Any]] = field(default_factory=dict)
+    named: Mapping[str, Naming] = field(default_factory=dict)
     is_one_log: bool = False
     numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)

@@ -17,8 +17,8 @@ from dscheck.host.terminal import shell_command
 from dscheck.record import record
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import ORDERS, Event, FileEdges, Place, Trace, TraceHeader
-from dscheck.traces.events.packed_events import at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
+from dscheck.traces.events.event import ORDERS, FileEdges, Place, Trace, TraceHeader
+from dscheck.traces.events.packed_events import PackedEvents, at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.clock_parsing import with_names
@@ -35,9 +35,10 @@ from dscheck.traces.formats.mapping.counted_messages import with_recounted_messa
 from dscheck.traces.formats.numbering import in_new_order
 from dscheck.traces.formats.order_evidence import UNORDERED, notes_on, worded
 from dscheck.traces.formats.reading import NO_OPTIONS
-from dscheck.traces.formats.restarts import resolve_restarts
+from dscheck.traces.formats.restarts import CLOCKS_RESTART, resolve_restarts
 from dscheck.traces.formats.rotations import (
     boundary_problems,
+    carry_problems,
     joined_edges,
     naming_problems,
     with_common_node_key,
@@ -115,7 +116,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         else:
             differences += (f"{forwards.name} {problem}.",)
     traces = list(with_common_node_key(list(with_nodes_of_other_rotations(traces)))) if rotated else traces
-    for place, problem in naming_problems(traces) if rotated else ():
+    for place, problem in chain(naming_problems(traces), carry_problems(traces)) if rotated else ():
         doubts.doubt_at(place, problem)
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     formats = tuple(dict.fromkeys(trace.format for trace in traces))
@@ -182,6 +183,8 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     events, assumed, new = _events(traces, several, wrapping, header, rotated=rotated)
     remarks |= new.remarks
     notes = tuple(dict.fromkeys((*(note for note in notes if note not in outdated), *notes_on(remarks), *assumed)))
+    if CLOCKS_RESTART in notes:  # Also if that was found within a part, since the others count its events.
+        events.forget_clocks()
     unread["overlap"] = unread["overlap"] or worded(UNORDERED, remarks)
     numbered = unread["edges"].numbered | new.numbered
     unread["edges"] = replace(
@@ -288,7 +291,7 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
 
 def _events(
     traces: list[Trace], several: Collection[str], wrapping: Collection[str], header: TraceHeader, *, rotated: bool
-) -> tuple[Sequence[Event], tuple[str, ...], FileEdges]:
+) -> tuple[PackedEvents, tuple[str, ...], FileEdges]:
     """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
 
     Returns:

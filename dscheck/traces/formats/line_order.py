@@ -6,7 +6,7 @@ Implicit sequence numbers and operation ids depend on the order, so they are rec
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
-from itertools import tee
+from itertools import compress, tee
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
@@ -103,18 +103,25 @@ def with_oldest_first(trace: Trace) -> Trace:
 
 
 def against_reversed(traces: Sequence[Trace]) -> Trace | None:
-    """Return a file whose lines order the events of a node from first to last, if another is read in reverse."""
-    forwards = [trace for trace in traces if not _is_reversed(trace)]
+    """Return a file that is read from its first line, if another is read in reverse and `seq` does not settle it."""
+    is_reversed = list(map(_is_reversed, traces))
+    forwards = [trace for trace, backwards in zip(traces, is_reversed, strict=True) if not backwards]
+    is_guessed = any(map(_is_ordered_by_lines, compress(traces, is_reversed)))
     for trace in forwards if len(forwards) < len(traces) else ():
-        if not header_value(trace.header, "sort"):
-            nodes = packed(trace.events).nodes()[1][~at_nodes(trace.events, _fully_numbered(trace))]
-            if len(np.unique(nodes)) < len(nodes):
-                return trace
+        refutes_guess = is_guessed and _first_numbered(trace.events, _fully_numbered(trace), 1) is not None
+        if not header_value(trace.header, "sort") and (refutes_guess or _is_ordered_by_lines(trace)):
+            return trace
     for trace in (trace for trace in forwards if header_value(trace.header, "sort")):
         if _directions(trace.events, by_node=True) == {0} and not _fully_numbered(trace):  # Sorting decides nothing.
             lines = (sorted(other.events, key=lambda event: event.place.line) for other in traces)
             return trace if any(map(newest_first, lines)) else None
     return None
+
+
+def _is_ordered_by_lines(trace: Trace) -> bool:
+    """Return whether a node has several events, not all with `seq`."""
+    nodes = packed(trace.events).nodes()[1][~at_nodes(trace.events, _fully_numbered(trace))]
+    return len(np.unique(nodes)) < len(nodes)
 
 
 def _is_reversed(trace: Trace) -> bool:

@@ -16,7 +16,7 @@ from dscheck.traces.formats.order_choice import chosen_order, has_duplicates, ru
 from dscheck.traces.formats.order_evidence import BY_CLOCKS, BY_TIME, INTERRUPTED, UNFORCED, UNORDERED, Evidence, audit
 
 _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflow
-_CLOCKS_RESTART = "Vector clocks restart in another file and are ignored; messages determine the order."
+CLOCKS_RESTART = "Vector clocks restart in another file and are ignored; messages determine the order."
 
 
 def resolve_restarts(
@@ -30,7 +30,7 @@ def resolve_restarts(
     rotated: bool,
     gaps: bool,
 ) -> tuple[tuple[str, ...], FileEdges]:
-    """Number the events of some nodes in their order, and drop vector clocks that restart.
+    """Number the events of some nodes in their order, and detect vector clocks that restart.
 
     Args:
         events: the concatenated parts, each a file or joined rotations.
@@ -43,7 +43,7 @@ def resolve_restarts(
         gaps: events may be missing.
 
     Returns:
-        A note if clocks were dropped, and the entries of `numbered`, `as_read` and `remarks` for these nodes.
+        A note if all clocks must be dropped, and the entries of `numbered`, `as_read` and `remarks` for these nodes.
     """
     names, node = events.nodes()
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
@@ -84,9 +84,7 @@ def resolve_restarts(
         if rotated:
             ranks = np.argsort(np.argsort(seq[own], kind="stable"))
             as_read[name] = ranks, numbers, is_recorded, begins_file, begins_log
-    if clocks_restart:
-        events.forget_clocks()
-    return (_CLOCKS_RESTART,) * clocks_restart, FileEdges(numbered=numbered, as_read=as_read, remarks=remarks)
+    return (CLOCKS_RESTART,) * clocks_restart, FileEdges(numbered=numbered, as_read=as_read, remarks=remarks)
 
 
 def _are_ordered_by(entries: Numbers, evidence: Evidence) -> bool:

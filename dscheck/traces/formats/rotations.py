@@ -5,12 +5,13 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import combinations, pairwise
+from itertools import combinations, groupby, pairwise
 
 from dscheck.traces.events.event import Event, FileEdges, Place, Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.json_text import object_or_none
+from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.formats.service_logs.log_lines import FILE, LEVEL, leading_time, split_prefix
 from dscheck.traces.formats.skipped_lines import may_hold_event, repeats_previous_line
 
@@ -57,14 +58,46 @@ def with_common_node_key(traces: Sequence[Trace]) -> Iterator[Trace]:
 
 def with_nodes_of_other_rotations(traces: Sequence[Trace]) -> Iterator[Trace]:
     """Apply `carry` to a file or container that names its node only in other rotations, as at its start."""
-    current = {writer: nodes[0] for trace in traces[::-1] for writer, nodes in trace.edges.named.items() if nodes}
+    current = {writer: nodes[0] for trace in traces[::-1] for writer, nodes in _names(trace).items()}
+    alternating = _alternating(traces)
     for trace in traces:
-        current |= {writer: nodes[-1] for writer, nodes in trace.edges.named.items() if nodes}
+        current |= {writer: nodes[-1] for writer, nodes in _names(trace).items()}
         renamed = trace
-        for writer in [writer for writer, nodes in trace.edges.named.items() if not nodes and writer in current]:
-            if writer in (present := nodes_in(renamed.events)) and str(current[writer]) not in present:
-                renamed = _renamed(renamed, {writer: str(current[writer])}, writer)
+        nameless = [writer for writer, naming in trace.edges.named.items() if not naming.nodes]
+        for writer in [writer for writer in nameless if writer in current and writer not in alternating]:
+            if writer in (present := nodes_in(renamed.events)) and current[writer] not in present:
+                renamed = _renamed(renamed, {writer: current[writer]}, writer)
         yield renamed
+
+
+def carry_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
+    """Yield the events to which `carry` would give another node, or none, if the rotations were one file."""
+    alternating = _alternating(traces)
+    last: dict[str, str] = {}
+    for trace in traces:
+        names = _names(trace)
+        for writer, naming in trace.edges.named.items():
+            may_be_first = writer in names and (naming.begins_unnamed or NEWEST_FIRST in trace.notes)
+            if naming.unnamed and writer in alternating:
+                yield naming.unnamed, f"has no node, and the rotations of {writer} alternate between several"
+            elif naming.unnamed and may_be_first and last.get(writer) not in (None, names[writer][0]):
+                yield naming.unnamed, f"has no node, and may come from {last[writer]} or from {names[writer][0]}"
+        last |= {writer: nodes[-1] for writer, nodes in names.items()}
+
+
+def _alternating(traces: Sequence[Trace]) -> set[str]:
+    """Return the files and containers that name a node again after another."""
+    named: dict[str, list[str]] = {}
+    for trace in traces:
+        for writer, nodes in _names(trace).items():
+            named.setdefault(writer, []).extend(nodes)
+    return {writer for writer, nodes in named.items() if len(set(nodes)) < len(list(groupby(nodes)))}
+
+
+def _names(trace: Trace) -> dict[str, tuple[str, ...]]:
+    """Return the nodes of each file or container that names some, oldest first."""
+    step = -1 if NEWEST_FIRST in trace.notes else 1
+    return {writer: naming.nodes[::step] for writer, naming in trace.edges.named.items() if naming.nodes}
 
 
 def _renamed(trace: Trace, names: Mapping[str, str], replaced: str) -> Trace:

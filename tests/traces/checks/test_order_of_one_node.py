@@ -392,3 +392,43 @@ def test_a_node_is_carried_across_rotations(
         texts = [f"Sentinel ID is {'c' * 40}"] * (at == naming) + [f"+new-epoch {term}", "+elected-leader master m h 1"]
         path.write_text("".join(f"{prefix}7:X 25 Dec 2026 22:42:0{at}.491 # {text}\n" for text in texts))
     assert dscheck.verify(list(map(str, paths))).exit_code() == exit_code
+
+
+def test_clocks_that_restart_in_a_rotated_log_are_ignored_in_the_other_logs_too() -> None:
+    def section(node: str, field: str, *clocks: dict[str, int]) -> list[dict[str, object]]:
+        steps = ({"kind": field, "msg": "m"}, {"lock": "L", "hold": True}, {"lock": "L", "hold": False})
+        return [{"node": node, **step, "vc": clock} for step, clock in zip(steps, clocks, strict=True)]
+
+    older = section("a", "send", {"a": 1}, {"a": 2}, {"a": 3})
+    other = section("b", "recv", {"a": 1, "b": 1}, {"a": 3, "b": 2}, {"a": 3, "b": 3})
+    sources = native_files(x_1=older, x=[{"node": "a", "vc": {"a": own}} for own in (1, 2, 3)], y=other)
+    assert dscheck.verify(sources, checks=["mutual-exclusion"]).exit_code() == 1
+
+
+@pytest.mark.parametrize(
+    ("layout", "exit_code"),
+    [("1@1:1 2@2:2 / -@9:4 -@8:3", 3), ("1@1:1 2@1:2 / -@9:4 -@8:3", 3), ("1@1:1 2@2:2 / 4@9:4 3@8:3", 0)],
+)
+def test_a_numbered_rotation_shows_that_the_oldest_line_is_first(layout: str, exit_code: int) -> None:
+    assert dscheck.verify(laid_out(layout)).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(
+    ("layout", "exit_code"),
+    [
+        ("a5@1 / -4@2 c6@3", 3),
+        ("a5@1 / c6@2 -7@3", 0),
+        ("c1@1 a5@2 / -6@3 a7@4", 0),
+        ("b1@1 / a2@2 b3@3 a9@4 / -4@5", 3),
+        ("a1@1 c2@2 / a3@3 -4@4", 3),
+        ("a1@1 c2@2 / a3@3", 0),
+        ("a6@3 a5@2 b1@1 / -4@5", 1),
+    ],
+)
+def test_a_carried_node_agrees_with_the_other_rotations(tmp_path: Path, layout: str, exit_code: int) -> None:
+    """Each event is its node (or `-`), its term and its timestamp."""
+    for age, text in enumerate(reversed(layout.split("/"))):
+        records = [{"id": one[0].strip("-"), "term": int(one[1]), "ts": int(one[3])} for one in text.split()]
+        (tmp_path / f"x.jsonl.{age + 1}").write_text("".join(json.dumps(one) + "\n" for one in records))
+    mapping = 'node = id\ncarry = node\nrole = "leader"\nterm = term\nts = ts\n'
+    assert dscheck.verify(list(map(str, tmp_path.iterdir())), mapping=mapping).exit_code() == exit_code

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from dscheck.traces.events.event import Place
+from dscheck.traces.events.event import Naming, Place
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE
 from dscheck.traces.formats.skipped_lines import SkippedLines
@@ -22,7 +22,7 @@ class Entry(NamedTuple):
 
 
 def with_carried_nodes(
-    entries: Sequence[Entry], skipped: SkippedLines, notes: list[str], by_order: list[Place], in_turn: dict[str, Any]
+    entries: Sequence[Entry], skipped: SkippedLines, notes: list[str], by_order: list[Place], in_turn: dict[str, Naming]
 ) -> Iterator[Entry]:
     """Give an entry without a node the one that its container or file named last, or else names first.
 
@@ -35,18 +35,22 @@ def with_carried_nodes(
         in_turn: receives the value of `FileEdges.named`.
     """
     named: dict[str, list[Any]] = {}
+    unnamed: dict[str, tuple[Place, bool]] = {}
     for entry in entries:
         if entry.native.get("node") == "":
             del entry.native["node"]
         nodes = named.setdefault(_writer(entry), [])
-        if "node" in entry.native and nodes[-1:] != [entry.native["node"]]:
+        if "node" not in entry.native:
+            unnamed.setdefault(_writer(entry), (entry.place, not nodes))
+        elif nodes[-1:] != [entry.native["node"]]:
             nodes.append(entry.native["node"])
     current = {
         writer: nodes[0] if nodes else writer
         for writer, nodes in named.items()
         if len(set(map(str, nodes))) == len(nodes)
     }
-    in_turn.update((writer, named[writer]) for writer in current)
+    for writer, nodes in named.items():
+        in_turn[writer] = Naming(tuple(map(str, nodes)), *unnamed.get(writer, (None, False)))
     if shared := next((writer for writer in current if len(named[writer]) > 1), None):
         notes.append(f"{shared} names several nodes. A line without one is assumed to come from the one named last.")
     if nameless := next((writer for writer in current if not named[writer]), None):
