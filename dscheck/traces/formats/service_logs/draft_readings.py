@@ -44,7 +44,7 @@ class DraftReadings:
         text = _quoted(logged)
         names = [str(native.get(name)) for name in _NAMES]
         words = tuple("0" if word in names else word for word in _WORD.findall(_NUMBERED.sub("0", text)))
-        wording = (uses, words, *(str(native.get(name)) for name in _CHOICES))
+        wording = (uses, words, tuple(str(native.get(name)) for name in _CHOICES))
         if wording in self._notes:
             return
         if len(self._notes) >= _MAX_WORDINGS and uses <= self._illustrated:
