@@ -247,6 +247,8 @@ class Runner:
         """Execute the schedule of a run with one more deviation, which that run has shown to be possible."""
         schedule = replace(parent.schedule, deviations=(*parent.schedule.deviations, deviation))
         run = self.run(schedule, earlier=parent)
+        if run.schedule.shared_origin != schedule.shared_origin:  # With other clocks it may have other choices.
+            return run
         return run if run.schedule.deviations == schedule.deviations else _not_repeatable(parent, run)
 
     def confirm(self, run: Run) -> Run:

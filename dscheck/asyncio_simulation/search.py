@@ -22,13 +22,23 @@ _MAX_SHRINK_RUNS = 1_000
 
 
 def further_runs(runner: Runner, default: Run, bound: int, samples: int) -> Iterator[Run]:
-    """Yield the bounded search and the samples in turn, so that a long search does not hold up the samples."""
+    """Yield the bounded search and the samples in turn, so that a long search does not hold up the samples.
+
+    If only a later run turns out to need a shared origin, the bounded search is repeated with one, because the nodes
+    may then have other choices.
+    """
+    shares_origin = default.schedule.shared_origin
     searches = [_bounded_runs(runner, default, bound), _sampled_runs(runner, default, samples)]
     while searches:
         search = searches.pop(0)
         if (run := next(search, None)) is not None:
             searches.append(search)
             yield run
+            if run.schedule.shared_origin and not shares_origin:
+                shares_origin = True
+                shared = runner.run_with_shared_origin(default)
+                yield shared
+                searches.append(_bounded_runs(runner, shared, bound))
 
 
 def _bounded_runs(runner: Runner, default: Run, bound: int) -> Iterator[Run]:

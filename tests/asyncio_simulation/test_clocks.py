@@ -422,3 +422,36 @@ def test_datetime_is_never_ahead_of_a_later_reading_of_the_wall_clock():
             assert moment.microsecond == time.time_ns() // 1000 % 1_000_000
 
     assert assert_explored(lambda world: world.node("a", main), samples=0).runs == 1
+
+
+def late_reader(*, races_if_close):
+    """Return a scenario in which the origins decide whether two jobs race, and only a deviation reads the clock."""
+
+    def scenario(world):
+        stamps, events = [], []
+
+        async def first(node):
+            events.append("a")
+            stamps.append(time.monotonic())
+
+        async def second(node):
+            events.append("b")
+            await asyncio.sleep(1)
+            if (abs(time.monotonic() - stamps[0]) < 5) == races_if_close:
+                await asyncio.gather(*(asyncio.to_thread(events.append, name) for name in "xy"))
+
+        world.node("a", first)
+        world.node("b", second)
+        world.at_end(lambda: events == list("abxy")[: len(events)] or time.monotonic() < 60)
+        world.at_end(lambda: not (races_if_close and events == list("abyx")))
+
+    return scenario
+
+
+def test_all_schedules_share_the_origin_if_a_condition_reads_the_clock_in_only_some():
+    with pytest.raises(SimulationFailure, match="deliver b>b#2"):
+        assert_explored(late_reader(races_if_close=True), samples=0)
+
+
+def test_a_deviation_may_become_impossible_when_the_origin_is_shared():
+    assert "one origin for all hosts" in str(assert_explored(late_reader(races_if_close=False), samples=0))
