@@ -72,7 +72,8 @@ class NullText(Text):
 class Joined(Text):
     """A concatenation that includes a `Text`."""
 
-    __slots__ = ()
+    __slots__ = ("parts",)
+    parts: list[str]
 
 
 class JoinedWithNull(Joined):
@@ -94,6 +95,7 @@ class MappingLine:
         first_drop: the location of the first.
         drops_null: for a rule, it has found a null, which it treats as absent.
         retyped: for a rule, the first string that became a number, a Boolean or null although that may change it.
+        with_comma: for a rule, the first text such as `2,0` whose translation differs from that of `2`.
         invalid_json: for a rule, a string that its path enters, and that only begins like JSON or a Python dict.
         times: for a rule, the zone and the year that `date` adds where it returns a number.
         incomplete_date: the first date that they leave open.
@@ -115,6 +117,7 @@ class MappingLine:
     first_drop: Place | None = field(default=None, compare=False)
     drops_null: bool = field(default=False, compare=False)
     retyped: str = field(default="", compare=False)
+    with_comma: str = field(default="", compare=False)
     invalid_json: str = field(default="", compare=False)
     times: TimeDefaults = field(default=NO_DEFAULTS, compare=False)
     incomplete_date: str = field(default="", compare=False)
@@ -201,22 +204,26 @@ def _joined(terms: list[Term], *, is_id: bool) -> Term:
         return terms[0]
 
     def joined(of: Mapping[str, Any], node: str) -> Any:
-        text = ""
-        kind: type[str] = str
+        parts = []
+        kind: type[Joined] | None = None
         for term in terms:
             value = term(of, node)
             if value.__class__ is str:
-                text += value
+                parts.append(value)
             elif isinstance(value, Text):
-                text += typed("group", value) if is_id and value.endswith("0") else value
+                parts.append(typed("group", value) if is_id and value.endswith("0") else value)
                 kind = JoinedWithNull if kind is JoinedWithNull or value.__class__ is NullText else Joined
             elif value.__class__ is Dropped:
                 return value
             elif value is ABSENT or value is NULL:
                 return _other_part(terms, of, node)
             else:
-                text += as_text(value)
-        return kind(text)
+                parts.append(as_text(value))
+        if kind is None:
+            return "".join(parts)
+        whole = kind("".join(parts))
+        whole.parts = parts
+        return whole
 
     return joined
 

@@ -36,7 +36,7 @@ from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
-_DENIALS = frozenset({"", "no", "n", "f", "off", "none", "nil"})
+_DENIALS = frozenset({"", "no", "n", "f", "off", "none", "nil", "null", "na", "n/a", "nan"})
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
 
 
@@ -139,7 +139,8 @@ class FieldMapping:
                 text = value.strip().lower()
                 if text in _DENIALS and place is not None and rule.lines[0].denial is None:
                     rule.lines[0].denial = value.strip()
-                return text != "false" and not (isinstance(value, Text) and rule.table and constant(text) == 0)
+                read = constant(typed("group", text)) if isinstance(value, Text) else text
+                return "false" not in (text, read) and not (rule.table and read == 0)
             elif value is not ABSENT and value is not None:
                 return value != 0 if rule.table else value is not False
         return None

@@ -84,6 +84,8 @@ def _reading_notes(mapping: FieldMapping) -> Iterator[str]:
             if values and at > 1:
                 reading = f"these values of `{rule.name}` match only {shortened(line.text)}"
                 yield f"{mapping.file}:{line.number}: {reading}: {_examples(rule, values)}."
+        if text := rule.lines[0].with_comma:
+            yield f"{mapping.file}:{rule.line}: {shortened(text)} is translated as written, not as a whole number."
         if (denial := rule.lines[0].denial) is not None:
             shown = shortened(denial) if denial else "an empty value"
             yield f"{mapping.file}:{rule.line}: {shown} counts as true for `keep`."

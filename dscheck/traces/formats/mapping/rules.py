@@ -1,6 +1,6 @@
 """One rule of a mapping file: its source, its translations, and the conversion of its value to the type of a field."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
 from functools import cached_property
 from itertools import takewhile
@@ -15,6 +15,7 @@ from dscheck.traces.formats.mapping.expressions import (
     MAX_VALUES,
     NAME_FIELDS,
     NULL,
+    TIME_FIELDS,
     Dropped,
     Joined,
     MappingLine,
@@ -41,6 +42,11 @@ def sides_of(line: MappingLine) -> tuple[str, str]:
     """Return the pattern and the value of a translation, as they are written."""
     pattern, _, value = split_at_arrow(line.text)
     return pattern.strip(), value.strip()
+
+
+def _plain(text: str) -> str:
+    """Return `2` for `2.0` and `true` for `TRUE`, and any other text unchanged."""
+    return text.lower() if text.lower() in ("true", "false") else str(typed("group", text))
 
 
 @record
@@ -113,31 +119,39 @@ class Rule:
         lines = zip(self.table, self.lines[1:], strict=True)
         return [one for one, line in lines if one in self._specific and not sides_of(line)[0].startswith("/")]
 
-    def _respelled(self, text: str) -> str:
-        """Return the plain spelling of an untyped value, such as `2` for `2.0`, if a line matches only that.
+    def _respelled(self, text: str, parts: Sequence[str]) -> str:
+        """Return the spelling in which an untyped value, which consists of these parts, is translated.
 
-        The value keeps its spelling if any line matches it and not the plain one. It also does if an earlier line
-        matches it, unless it is a number that the field reads alike in both spellings.
+        A whole number such as `2.0` is `2`, unless a line needs its point, or a value or time takes it over whole.
+        Another plain spelling is chosen if an earlier line matches only that, and no line matches only the written one.
         """
-        if (known := self.respellings.get(text)) is not None:
-            return known
-        plain = typed("group", trimmed := text.strip())
-        if plain.lower() in ("true", "false"):
-            plain = plain.lower()
-        lines = self._wildcards if plain == trimmed else self._specific
+        trimmed = [Text(part.strip()) if isinstance(part, Text) else part for part in parts]
+        plains = [_plain(part) if isinstance(part, Text) else part for part in trimmed]
+        plain = "".join(plains)
+        lines = self._wildcards if plains == trimmed else self._specific
         if plain.startswith('"') and isinstance(unquoted := constant(plain), str):
             plain = unquoted
-        known = text
-        if plain != text:
-            earlier = takewhile(lambda line: line(text, "") is ABSENT, self.table)
-            is_meant = any(line in lines and line(plain, "") is not ABSENT for line in earlier)
-            if plain.isdecimal() and trimmed.endswith(".0") and not self.holds_any_value:
-                is_meant |= typed(self.name, trimmed) == typed(self.name, plain)
-            if is_meant and all(line(text, "") is ABSENT or line(plain, "") is not ABSENT for line in self.table):
-                known = plain
-        if len(self.respellings) < _MAX_CACHED:
-            self.respellings[text] = known
-        return known
+        if plain == text:
+            return text
+        numbers = {part for part, read in zip(trimmed, plains, strict=True) if len(part) > len(read)}
+        pointless = "".join(f"{part[:-2]}0" if part in numbers else part for part in trimmed)
+        has_comma = any("," in number for number in numbers)  # It may also separate two numbers.
+        only_written = [line for line in self.table if line(text, "") is not ABSENT and line(plain, "") is ABSENT]
+        if any(not numbers or line(pointless, "") is ABSENT for line in only_written):
+            return text
+        earlier = takewhile(lambda line: line(text, "") is ABSENT, self.table)
+        is_meant = any(line in lines and line(plain, "") is not ABSENT for line in earlier)
+        result = self._result_of(text)
+        keeps_text = self.name in TIME_FIELDS or (self.holds_any_value and self.name != "key")
+        is_number = bool(numbers) and not (keeps_text and any(number in result for number in numbers))
+        if is_number and has_comma and not is_meant and result not in (text, self._result_of(plain)):
+            self.lines[0].with_comma = self.lines[0].with_comma or str(text)
+        return plain if is_meant or (is_number and not has_comma) else text
+
+    def _result_of(self, text: str) -> str:
+        """Return the translation of a text as text, or an empty string, without accounting for it."""
+        results = (translated(text, text) for translated in self.table)
+        return as_text(next((one for one in results if one is not ABSENT), ""))
 
     @cached_property
     def _specific(self) -> list[Callable[[str, Any], Any]]:
@@ -184,8 +198,13 @@ class Rule:
 
     def _translated(self, value: Any) -> Any:
         text = value if isinstance(value, str) else as_text(value)
-        if value.__class__ is not str and (len(text) <= _MAX_SCALAR or self._wildcards):  # A `str` has a type.
-            text = self._respelled(text)
+        is_joined = isinstance(value, Joined)
+        if value.__class__ is not str and (is_joined or self._wildcards or len(text.strip()) <= _MAX_SCALAR):
+            if (spelling := self.respellings.get(text)) is None:  # A `str` has a type, and so one spelling.
+                spelling = self._respelled(text, value.parts if is_joined else [Text(text)])
+                if len(self.respellings) < _MAX_CACHED:
+                    self.respellings[text] = spelling
+            text = spelling
         if (result := self.known.get(text, ABSENT)) is ABSENT:
             result = self._first_match(text)
             if len(self.known) < _MAX_CACHED or value is None:

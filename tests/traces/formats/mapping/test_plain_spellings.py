@@ -1,0 +1,58 @@
+"""A translation treats `1.0` like `1` and `True` like `true`, also within a concatenation."""
+
+import pytest
+
+from tests.support.log_reading import one
+from tests.traces.formats.mapping.test_one_meaning import notes
+
+GROUPS = "pattern = (?<n>[^;]*);(?<r>.*)\nnode = n\n"
+
+
+def event(cell, rule):
+    return one(f"a;{cell}\n", mapping=f"{GROUPS}{rule}").events[0]
+
+
+@pytest.mark.parametrize(
+    ("cell", "source", "lines", "role"),
+    [
+        ("1.0", "r", "/0/ -> follower\n  1 -> leader", "leader"),
+        ("1.0", "r", "1 -> leader\n  /[^1]/ -> follower", "leader"),
+        (" " * 30 + "1.0", "r", "/^1$/ -> leader\n  /1/ -> follower", "leader"),
+        ("1.0", 'n + ":" + r', "*:1 -> leader\n  *:* -> follower", "leader"),
+        ("1.0", 'n + ":" + r', "/0$/ -> follower\n  /1$/ -> leader", "leader"),
+        ("True", 'n + ":" + r', "*:true -> leader\n  *:* -> follower", "leader"),
+        ("1.0", 'n + ":" + r', "*:1 -> leader\n  *:1.0 -> learner", "learner"),
+        ("v 1.0", 'n + ":" + r', "*1 -> leader\n  * -> follower", "follower"),
+        ("1.0", "r", "/1\\W/ -> leader\n  * -> null", "leader"),
+    ],
+)
+def test_only_a_line_that_needs_the_point_tells_a_number_from_its_plain_spelling(cell, source, lines, role):
+    assert event(cell, f"role = {source}\n  {lines}").role == role
+
+
+@pytest.mark.parametrize(
+    ("name", "cell", "line", "read"),
+    [
+        ("value", "2.0", r"/(\d+)$/ -> \1", 2),
+        ("value", "2.0", r'/(.*)/ -> "\1"', "2.0"),
+        ("key", "2.0", r"/(.*)/ -> s\1", "s2"),
+        ("group", "-1.0", r"/(.*)/ -> s\1", "s-1"),
+    ],
+)
+def test_a_group_takes_no_zero_from_a_whole_number(name, cell, line, read):
+    assert getattr(event(cell, f"{name} = r\n  {line}"), name) == read
+
+
+@pytest.mark.parametrize(("line", "is_noted"), [(r"/(\d+)$/ -> \1", True), (r"/(\d+),/ -> \1", False)])
+def test_a_comma_that_may_be_a_decimal_point_gets_a_note(line, is_noted):
+    assert ("'2,0' is translated as written" in notes("a;2,0\n", f"{GROUPS}term = r\n  {line}")) == is_noted
+
+
+@pytest.mark.parametrize("flag", ["0,0", '"false"'])
+def test_keep_skips_other_spellings_of_false(flag):
+    assert len(one(f"a;1\na;{flag}\n", mapping=f"{GROUPS}role = n\nkeep = r\n  * -> =").events) == 1
+
+
+@pytest.mark.parametrize("flag", ["NULL", "NA"])
+def test_a_kept_flag_that_may_be_missing_gets_a_note(flag):
+    assert f"'{flag}' counts as true" in notes(f"a;{flag}\n", f"{GROUPS}role = n\nkeep = r")
