@@ -66,7 +66,6 @@ class Ambiguities:
     def __init__(self, mapping: FieldMapping, spellings: Spellings, *, has_spec: bool) -> None:
         self._step_fields = ("lc", *VECTOR_CLOCKS, *(["action"] if has_spec else []))
         self._prefixes = (SPEC_VALUES if has_spec else ("vars.",)) if mapping.is_partial else ()
-        self._has_spec = has_spec
         self._spellings = spellings
         self._source_paths = mapping.source_paths
         self._is_partial = mapping.is_partial
@@ -116,7 +115,8 @@ class Ambiguities:
                 is_compared = not self._typed_keys.isdisjoint((key, key.lower()))
                 if is_compared and None not in values and self._is_read(key) and ("kind" in native or "f" in native):
                     return f"gives `{key}` two values, {' and '.join(shortened(text_of(one)) for one in values)}"
-                if is_compared or key.startswith(SPEC_VALUES) or (self._has_spec and None in values):
+                hides_null = None in values and (self._is_partial or self._is_read(key))
+                if is_compared or hides_null or key.startswith(SPEC_VALUES):
                     self._repeated_keys[key] = None
             if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
                 return "may be two events, because it gives their kind twice"
@@ -172,8 +172,6 @@ class Ambiguities:
             one, other = str(value), str(logged["result"])
             if one != other and "value" in aliases_in(logged):
                 return f"has two results, {shortened(one)} in `value` and {shortened(other)} in `result`"
-        if native.get("kind") == "ok" and any(logged[key] is None and normalized(key) == "result" for key in logged):
-            self._repeated_keys["result"] = None
         return ""
 
     def _near_pair(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:

@@ -25,6 +25,7 @@ from dscheck.wording import counted
 
 IRREGULAR_VALUES = "A value could be read in another way"
 RIVAL_FIELDS = "A key is named like an event field but is ignored"
+MISSING_FIELDS = "A null is not compared with the spec, but read as a missing field"
 ANNOUNCEMENTS = "Words that announce a leader do not count as a further leadership"
 
 NAME_FIELDS = ("node", "peer", "lock", "key", "group", "msg", "op", "role", "f", "action")
@@ -136,7 +137,7 @@ def rival_fields(
 ) -> Iterator[tuple[str, str]]:
     """Yield the field and the text of each unread pair, at any depth, that is named like one but has another value."""
     for key, value in unread:
-        if (field := field_named_like(str(key))) and value is not None:
+        if field := field_named_like(str(key)):
             if str(value) != str(native.get(field)):
                 yield field, f"{path}{key}={value}"
         elif isinstance(value, str) and "{" not in value:

@@ -13,8 +13,10 @@ from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.formats.mapping.expressions import entered
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
+from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.assumed_readings import (
     IRREGULAR_VALUES,
+    MISSING_FIELDS,
     RIVAL_FIELDS,
     field_named_like,
     foreign_values,
@@ -32,6 +34,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     ZONE_KEYS,
     Mapped,
     aliases_in,
+    field_of_alias,
     normalized,
     other_spellings,
 )
@@ -68,7 +71,7 @@ _MAX_LISTED = 10
 
 
 class _Shape(NamedTuple):
-    """How all records with the same keys and aliases are read.
+    """How all records with the same keys, aliases and nulls are read.
 
     Attributes:
         logged: the first such record.
@@ -110,7 +113,8 @@ class GuessedReading:
             return _rest(logged, unread, self._mapped_paths) if self._has_state else ""
         aliases = aliases_in(logged)
         lifted = [_is_lifted(logged, key) for key in NESTED_FIELDS if key in logged]
-        shape = (*logged, *native, *aliases.values(), *native.get("other", ()), *lifted)
+        nulls = tuple(key for key in logged if logged[key] is None) if None in logged.values() else ()
+        shape = (*logged, *native, *aliases.values(), *native.get("other", ()), *lifted, nulls)
         if (example := self._examples.get(shape)) is None:
             # The reader goes on to add the time to an event, but takes a whole operation apart.
             example = _Shape(
@@ -129,6 +133,9 @@ class GuessedReading:
         self._add_irregular_values(logged, example.open_keys, place)
         for _, pair in rival_fields(unread.items(), native):
             self._account.about(RIVAL_FIELDS).add(place.file, place.line, pair)
+        for key in nulls if self._keeps_rest and native.get("kind") not in OPERATION_KINDS else ():
+            if key in FIELDS and key not in native:  # The spec may have a variable of that name.
+                self._account.about(MISSING_FIELDS).add(place.file, place.line, f"{key}=None")
         time_key = aliases.get("timestamp") if "timestamp" in native and "ts" not in native else None
         return _rest(logged, unread, (node_key, time_key, *self._mapped_paths))
 
@@ -190,6 +197,7 @@ class GuessedReading:
         if "ts" in self._mapping.fields:  # A rule reads its date without the zone in another key.
             replaceable.update(key for key in logged if normalized(key) in ZONE_KEYS)
         suspects = replaceable.union(native.get("other", ()))
+        suspects.update(key for key, value in logged.items() if value is None and not _is_null_read(key, native))
         unused = (key for key in logged if key in suspects or key.startswith("@"))
         return [key for key in unused if key not in read and not _is_level(key, str(logged[key]))]
 
@@ -211,6 +219,14 @@ def skipped_text(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
     time = native.get("ts") or native.get("timestamp")
     fields = {key: value for key, value in logged.items() if key not in _NOT_CONTENT and (not time or value != time)}
     return _rest(logged, fields, (TIME,))
+
+
+def _is_null_read(key: str, native: Mapping[str, Any]) -> bool:
+    """Return whether a null is a value of the spec, or says that the event lacks a field."""
+    if key.startswith(SPEC_VALUES) or (key in FIELDS_OF_OPERATIONS and is_operation(native)):
+        return True
+    field = key if key in FIELDS else field_of_alias(key)
+    return field in FIELDS and field not in native
 
 
 def _rest(logged: Mapping[str, Any], unread: Mapping[str, Any], read: Container[str | None]) -> str:

@@ -309,7 +309,7 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     for key, value in reversed(spans):
         record.add_context(key, value)
     if spans:  # Values that an inner span or the event has replaced stay unread.
-        record.prose = [*record.prose, *(f"{key}={value}" for key, value in spans if value not in (None, record[key]))]
+        record.prose = [*record.prose, *(f"{key}={value}" for key, value in spans if value != record[key])]
     return record
 
 

@@ -1,0 +1,89 @@
+"""Each pair of a line reaches its event, or the result names it."""
+
+import json
+import random
+from collections import defaultdict
+
+import pytest
+
+import dscheck
+
+READ = ("node=a kind=invoke f=write key=x value=1", "node=a kind=ok", "node=b kind=invoke f=read key=x")
+PLACES = ("outer", "inner", "pairs", "extra", "attributes", "object", "fields", "span", "envelope")
+
+
+@pytest.fixture
+def verified(tmp_path):
+    """Verify a line as the end of a read of 1, or as a step that sets an optional variable to its node."""
+
+    def verify(line, variable=None):
+        (log := tmp_path / "a.log").write_text("\n".join((*(() if variable else READ), line, "")))
+        (spec := tmp_path / "a.dsc").write_text(
+            f"protocol P\nprocess Node[2]:\n    var {variable}: Node? = none\n"
+            f"    action take:\n        {variable} = self\n"
+        )
+        (trace,) = dscheck.verify(log, spec=variable and spec).traces
+        return trace.outcome, " ".join(trace.notes)
+
+    return verify
+
+
+def line_with(start, given):
+    """Return a line that has each key and value in its place."""
+    places = defaultdict(list)
+    for place, key, value in given:
+        places[place].append((key, value))
+
+    def pairs(place):
+        return " ".join(f"{key}={value}" for key, value in places[place])
+
+    def members(place, *more, spell=json.dumps):
+        return "{" + ", ".join([*(f"{spell(key)}: {spell(value)}" for key, value in places[place]), *more]) + "}"
+
+    spans = "".join(f"{place}{{{pairs(place)}}}:" for place in ("outer", "inner") if places[place])
+    line = f"INFO {spans} {start} {pairs('pairs')} extra={members('extra')}"
+    line += f" attributes={members('attributes', spell=repr)}"
+    nested = [f'"fields": {members("fields")}'] if places["fields"] else []
+    nested += ['"span": ' + members("span", '"name": "s"')] if places["span"] else []
+    if nested or places["object"]:
+        line += f" {members('object', *nested)}"
+    return f'{{"log":{json.dumps(line)}, "stream": "stdout", {members("envelope")[1:]}' if places["envelope"] else line
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seed", range(8))
+def test_a_contradicting_pair_is_never_accepted_silently(verified, seed):
+    rng = random.Random(seed)
+    variable = "owner" if seed % 2 else None
+    start, right = ("node=a action=take", "a") if variable else ("node=b kind=ok", 1)
+    keys = (variable, f"vars.{variable}") if variable else ("value", "result", "_result", "Value", "reply.value")
+    for _ in range(60):
+        wrong = rng.choice((None, None, "zz"))
+        places = rng.choices(rng.sample(PLACES, 2), k=2)
+        key = rng.choice(keys)
+        given = [(places[0], rng.choice(keys[:3]), right), (places[1], key, wrong)]
+        outcome, notes = verified(line := line_with(start, rng.sample(given, 2)), variable)
+        names = (f"{key}={wrong}", f"{key!r}: {wrong!r}", f"two values to `{key.lower()}`", f"`{key}`; one", "`span`")
+        assert outcome != "accepted" or any(name in notes for name in names), line
+
+
+@pytest.mark.parametrize(
+    ("line", "variable", "words"),
+    [
+        ("node=b kind=ok result=1 _result=None", None, "is ignored in 1 line, such as '_result=None'"),
+        ("node=b kind=ok _result=None _result=1", None, "two values to `_result`"),
+        ("node=b kind=ok value=1 reply.value=None", None, "is ignored in 1 line, such as 'reply.value=None'"),
+        ("node=b kind=ok value=1 returned=None", None, "Fields not read: `returned`"),
+        ("job{owner=None owner=a}: node=a action=take", "owner", "owner=None"),
+        ('{"level": "info", "node": "a", "action": "take", "peer": null}', "peer", "missing field in 1 line"),
+    ],
+)
+def test_a_null_that_misses_the_event_is_named(verified, line, variable, words):
+    outcome, notes = verified(line, variable)
+    assert outcome == "accepted"
+    assert words in notes
+
+
+def test_a_null_is_named_after_a_line_with_the_same_keys(verified):
+    _, notes = verified("node=b kind=ok value=1\nnode=c vc.c=1 vc.d=0\nnode=d vc.c=None vc.d=1")
+    assert "'vc.c=None'" in notes
