@@ -22,7 +22,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
 )
 from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event
 from dscheck.traces.formats.sources import Source, plain_text
-from dscheck.traces.formats.timestamps import SECOND, Timestamp, parse_date, parse_unix_time
+from dscheck.traces.formats.timestamps import LOCAL, SECOND, Timestamp, parse_date, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
@@ -34,7 +34,8 @@ CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may b
 ASSUMPTIONS = "@assumptions"  # the notes on how the time or the order of an envelope was found
 
 _SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to have been collected within 14 minutes."
-_LONG_DELAY = "Lines that seem to be collected 15 minutes late or more are assumed not to be in another zone or month."
+_LONG_DELAY = "Lines that seem to be collected early, or 15 minutes late, are assumed not to be in another zone or day."
+_USUAL_READING = "A collector's timestamps that are not plain ISO 8601 are assumed to have their usual reading."
 _END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and the `short` formats of journalctl put before a message. Without a process
@@ -180,9 +181,11 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
             if own.scale != collected.scale:
                 delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
                 envelope = envelope | assuming(envelope, _SHORT_DELAY)
-            if own.spelling and delay >= _ZONE_STEP:  # The time is rewritten, so no note shows how it was read.
+            if own.spelling and not -_MAX_LEAD <= delay < _ZONE_STEP:  # No other note shows how it was read.
                 envelope = envelope | assuming(envelope, _LONG_DELAY)
             if delay >= own.resolution:
+                if collected.spelling:
+                    envelope = envelope | assuming(envelope, _USUAL_READING)
                 if own.resolution > collected.resolution:
                     envelope = envelope | assuming(envelope, _END_OF_PERIOD)
                 return envelope | {TIME: _date(collected._replace(time=collected.time - delay + own.resolution - 1))}
@@ -190,10 +193,12 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
 
 
 def _date(timestamp: Timestamp) -> str:
-    """Write a timestamp in UTC, with the digits of its resolution."""
+    """Write a timestamp with the digits of its resolution: in UTC, unless its zone is missing or ambiguous."""
     seconds, nanoseconds = divmod(timestamp.time, SECOND)
     fraction = f".{nanoseconds:09}"[: len(str(SECOND // timestamp.resolution))].rstrip(".")
-    return f"{_EPOCH + timedelta(seconds=seconds):%Y-%m-%dT%H:%M:%S}{fraction}Z"
+    scale, _, name = timestamp.scale.partition(" (")
+    zone = name.partition(")")[0].lstrip("(") if scale == LOCAL else "Z"
+    return f"{_EPOCH + timedelta(seconds=seconds):%Y-%m-%dT%H:%M:%S}{fraction}{zone}"
 
 
 @lru_cache(maxsize=256)

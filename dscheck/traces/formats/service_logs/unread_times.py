@@ -31,14 +31,16 @@ _OFFSET = r"(?:[+\u2212\u2013]\s?|-|(?:plus|minus) |offset \+?-?)\d[\d:]*+"
 _UNIT = r"(?:(?:[nµum]?s|milli|micro|nano)(?:ec|sec)?(?:ond)?s?)"
 _ZONE = rf"DST|Daylight|S[ou]mmer\w*|{ZONE_PATTERN}"
 _CLOCK = r"(?<![^\WT])(?<![.:+-])(?:[+-]?\d\d?:\d\d[\d:.]*+|1\d{9}(?:\d{3})*+\b)"
-_BEFORE_TIME = lazy_pattern(rf"(?<![\w.\[-])({_YEAR_OR_HALF_OF_DAY})\W*+\Z")
-# Any part of a time as the next word, or another clock among the next six.
+_BEFORE_TIME = lazy_pattern(rf"(?:(?<![\w.\[-])({_YEAR_OR_HALF_OF_DAY})|(?<![\w.-])([+-]\d\d:?\d\d))\W*+\Z")
+# Any part of a time as the next word, unless that is the key of an object, or another clock among the next six.
 _AFTER_TIME = lazy_pattern(
-    rf"""[\s"'()\[\]|,;]*+({_OFFSET}|{_YEAR_OR_HALF_OF_DAY}|(?:{_UNIT}|{_ZONE})\b(?![=.-]))"""
+    rf"""(?:(?!\{{\s*["'])\W)*?({_OFFSET}|{_YEAR_OR_HALF_OF_DAY}|(?:{_UNIT}|{_ZONE})\b(?![=.-]))"""
     rf"|(?:[^\s={{]*+\s++){{0,5}}?[^\s={{]*?({_CLOCK})"
 )
 _LATER_CLOCK = lazy_pattern(r"\s[^\s=\"']*?(?<![\d:])(\d\d:\d\d:\d\d)")  # as after a lost line end
 _DIGIT_GROUP = lazy_pattern(r" (\d{3})\b")
+_HOURS_OF_OFFSET = lazy_pattern(r"[+-]\d\d?\Z")
+_MINUTES_OF_OFFSET = lazy_pattern(r"[ :]+(30|45)\b")
 _NEAR = 120  # characters
 
 
@@ -52,6 +54,8 @@ def beside_time(logged: LogRecord, key: str) -> str:
         before, _, after = line.partition(logged.own_time) if logged.own_time else ("", "", line)
     words, sign, _ = after[:_NEAR].partition("=")  # The next value has a meaning of its own.
     match = _part_of_time(before[-_NEAR:], words + sign)
+    if match is None and _HOURS_OF_OFFSET.search(logged.own_time if key == TIME else str(logged[key])):
+        match = _MINUTES_OF_OFFSET.match(after)
     if match is None and key == TIME and after.count(":") > 1:
         match = _LATER_CLOCK.search(after.partition(' {"')[0])
     return match[1] or match[2] if match else ""

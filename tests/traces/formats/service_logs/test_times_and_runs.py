@@ -286,3 +286,46 @@ def test_long_correction_of_a_collector_is_named(written):
     first = section("a", *(collected(second, "10:00", second, "Z") for second in (1, 5)))
     other = section("b", *(collected(second, "04:30", second, " UTC -530") for second in (2, 3)))
     assert "not to be in another zone" in notes_of(dscheck.verify(written(first + other)))
+
+
+@pytest.mark.parametrize("own", ["15:30:0{} UTC +530", "18:00:0{} PST"])
+def test_line_that_seems_to_be_collected_early_is_named(written, own):
+    collected = "2024-03-05T10:00:0{}.000000000Z stdout F".format
+    other = section("b", *(f"{collected(second + 5)} {DAY}{own.format(second)}" for second in (2, 3)))
+    report = dscheck.verify(written(section("a", collected(1), collected(5)) + other), time_zone="Asia/Manila")
+    assert "not to be in another zone" in notes_of(report)
+
+
+@pytest.mark.parametrize(("zone", "given"), [("", "+08:00"), (" CST", "Asia/Shanghai"), ("+08:00", None)])
+def test_corrected_time_keeps_the_zone_of_its_collector(written, zone, given):
+    times = [(f"{DAY}10:00:0{second}.0Z", "") for second in (1, 5)]
+    times += [(f"{DAY}18:00:1{second}.0{zone}", f"{DAY}18:00:0{second}.0 ") for second in (2, 3)]
+    records = [
+        {"log": f"{own}INFO node={'aabb'[at]} lock=L hold={at % 2 == 0}\n", "stream": "stdout", "time": collected}
+        for at, (collected, own) in enumerate(times)
+    ]
+    assert dscheck.verify(written(records), time_zone=given).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("layout", "quoted"),
+    [
+        ("{} UTC - +0530", "+0530"),
+        ("{} UTC: +5", "+5"),
+        ("{} UTC <+0530>", "+0530"),
+        ("{} UTC {{+0530}}", "+0530"),
+        ("{} UTC / IST", "IST"),
+        ("{}+05 30", "30"),
+        ("[+05:30] {} UTC", "+05:30"),
+    ],
+)
+def test_part_of_a_time_is_quoted_after_any_punctuation(written, layout, quoted):
+    other = section("b", *(layout.format(f"{DAY}15:30:0{second}") for second in (2, 3)))
+    report = dscheck.verify(written(section("a", f"{DAY}10:00:01Z", f"{DAY}10:00:05Z") + other))
+    assert f"'{quoted}' at a.log:3 is assumed" in notes_of(report)
+
+
+def test_corrected_time_of_a_collector_that_is_not_plain_is_named(written):
+    lines = [f"{DAY}18:00:0{at}.0 node=a lc={at}\n" for at in (1, 2)]
+    records = [{"log": line, "stream": "stdout", "time": f"{DAY}18:00:09.0 PST"} for line in lines]
+    assert "their usual reading" in notes_of(dscheck.verify(written(records), time_zone="Asia/Manila"))
