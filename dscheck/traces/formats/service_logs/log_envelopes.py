@@ -37,6 +37,8 @@ _SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to 
 _LONG_DELAY = "Lines that seem to be collected early, or 15 minutes late, are assumed not to be in another zone or day."
 _USUAL_READING = "A collector's timestamps that are not plain ISO 8601 are assumed to have their usual reading."
 _END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
+_AHEAD = "Where the timestamp of a line is later than its collector's, the collector's is assumed to be right."
+_UNCORRECTED = "Lines are assumed to have been collected without delay, whatever their own timestamps say."
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and the `short` formats of journalctl put before a message. Without a process
 # id they resemble the start of any line, so the server's own timestamp must follow.
@@ -155,41 +157,74 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
         if StackTraces().includes(lines[0]):
             lines.insert(0, NO_MESSAGE)
     yield _unwrapped(number, envelope, lines[0], skipped)
-    for line in lines[1:]:
+    for line, time in zip(lines[1:], _further_times(envelope.get(TIME), lines), strict=True):
         custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
         _, fields, text = _unwrapped(
-            number, {key: envelope[key] for key in envelope if key not in custom}, line, skipped
+            number, {key: envelope[key] for key in envelope if key not in custom} | time, line, skipped
         )
         yield number, FurtherLine(fields, custom) if custom else fields, text
+
+
+def _further_times(time: str | None, lines: list[str]) -> Iterator[dict[str, str]]:
+    """Yield the time of each line after the first, if its timestamp is later than the time of the message.
+
+    A collector that joins lines gives the message the time of the first. The others keep their distance from it.
+    """
+    written = leading_time(lines[0]) if time and len(lines) > 1 else None
+    first, latest = _parsed(written), _correctable(time) if time and written else None
+    start = first and _parsed(without_delay({TIME: time}, written)[TIME])
+    field: dict[str, str] = {}
+    for line in lines[1:]:
+        if first and start and latest and (own := _parsed(leading_time(line))) and own.scale == first.scale:
+            moment = start.time - start.time % first.resolution + own.time - first.time
+            if moment > latest.time:
+                with suppress(OverflowError):
+                    field = {TIME: _date(latest := latest._replace(time=moment))}
+        yield field
+
+
+def _parsed(text: str | None) -> Timestamp | None:
+    with suppress(ValueError, OverflowError):  # an invalid date
+        return parse_date(text) or parse_unix_time(text) or parse_date(text.partition(" ")[2]) if text else None
+    return None
 
 
 def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, Any]:
     """Move the time of an envelope back to the timestamp of its text, which is earlier if the output was buffered.
 
     The envelope still supplies the date and the zone, which the text may omit or leave open, and the digits that it
-    lacks.
+    lacks. A later timestamp only restores the fraction of a second that the collector has dropped.
     """
     if not isinstance(envelope.get(TIME), str) or not written:
         return envelope
-    with suppress(ValueError, OverflowError):  # an invalid date
-        if (
-            (collected := parse_date(envelope[TIME]))
-            and (own := parse_date(written) or parse_unix_time(written) or parse_date(written.partition(" ")[2]))
-            and not collected.period
-        ):
-            delay = collected.time - own.time
-            if own.scale != collected.scale:
-                delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
-                envelope = envelope | assuming(envelope, _SHORT_DELAY)
-            if own.spelling and not -_MAX_LEAD <= delay < _ZONE_STEP:  # No other note shows how it was read.
-                envelope = envelope | assuming(envelope, _LONG_DELAY)
-            if delay >= own.resolution:
-                if collected.spelling:
-                    envelope = envelope | assuming(envelope, _USUAL_READING)
-                if own.resolution > collected.resolution:
-                    envelope = envelope | assuming(envelope, _END_OF_PERIOD)
-                return envelope | {TIME: _date(collected._replace(time=collected.time - delay + own.resolution - 1))}
+    if (own := _parsed(written)) is None:
+        return envelope
+    if (collected := _correctable(envelope[TIME])) is None:
+        return envelope | assuming(envelope, _UNCORRECTED)
+    delay = collected.time - own.time
+    if own.scale != collected.scale:
+        delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
+        envelope = envelope | assuming(envelope, _SHORT_DELAY)
+    if own.spelling and not -_MAX_LEAD <= delay < _ZONE_STEP:  # No other note shows how it was read.
+        envelope = envelope | assuming(envelope, _LONG_DELAY)
+    if collected.spelling and not -collected.resolution < delay < own.resolution:
+        envelope = envelope | assuming(envelope, _USUAL_READING)
+    with suppress(OverflowError):
+        if delay >= own.resolution:
+            if own.resolution > collected.resolution:
+                envelope = envelope | assuming(envelope, _END_OF_PERIOD)
+            return envelope | {TIME: _date(collected._replace(time=collected.time - delay + own.resolution - 1))}
+        if -delay >= collected.resolution:
+            if -delay < SECOND and collected.time % SECOND == 0:
+                return envelope | {TIME: _date(collected._replace(time=collected.time - delay))}
+            return envelope | assuming(envelope, _AHEAD)
     return envelope
+
+
+def _correctable(time: str) -> Timestamp | None:
+    """Parse the time of an envelope, if it has a whole date."""
+    found = _parsed(time)
+    return found if found and not found.period else None
 
 
 def _date(timestamp: Timestamp) -> str:

@@ -5,6 +5,7 @@ import random
 
 import pytest
 
+from dscheck.traces.formats.timestamps import TimeDefaults
 from tests.support.log_reading import one, refused
 from tests.traces.formats.test_joined_exports import COLUMNS, WITH_SPEC, WITHOUT_SPEC, entry, event, results
 from tests.traces.formats.test_log_exports import START, lines, table
@@ -339,3 +340,49 @@ def test_a_journal_line_without_a_line_end_is_noted(ending, step):
     entries = [entry("A", 1, 0), entry("A", 2, 1, _LINE_BREAK=ending)]
     trace = one(lines(entries[::step]), **WITHOUT_SPEC)
     assert (trace.unparsed, "`_LINE_BREAK`" in " ".join(trace.notes)) == ((), True)
+
+
+def stamped(*messages):
+    """Return the trace of messages at some milliseconds after a whole minute, for which `@` stands in their text."""
+    minute = "2023-11-14T22:14:"
+    records = (
+        {"logStreamName": "a", "timestamp": 1_700_000_040_000 + at, "message": text.replace("@", minute)}
+        for at, text in messages
+    )
+    return one(lines(records), "cloudwatch", **WITHOUT_SPEC)
+
+
+@pytest.mark.parametrize(
+    ("messages", "gaps"),
+    [
+        ([(0, "@00.000Z lc=1\n@05.000Z lc=2\nlc=3"), (6000, "lc=4")], [5000, 5000, 6000]),
+        ([(0, "10:00:00.000 lc=1\n10:20:00.000 lc=2")], [1_200_000]),
+        ([(0, "@00.100Z lc=1"), (1000, "@01.900Z lc=2")], [1800]),
+        ([(0, "lc=1"), (5300, "@01Z lc=2\n@05Z lc=3")], [1999, 5300]),
+    ],
+    ids=["further lines", "no zone", "whole seconds", "collected at the end"],
+)
+def test_a_line_is_not_dated_by_an_earlier_line_or_a_rounded_time(messages, gaps):
+    first, *later = stamped(*messages).events
+    assert [(each.time - first.time) // 10**6 for each in later] == gaps
+
+
+def test_a_timestamp_ahead_of_the_collector_is_noted():
+    assert "later than its collector's" in " ".join(stamped((0, "lc=1"), (10, "@05.000Z lc=2")).notes)
+
+
+def collected_late(first, second, **options):
+    text = f"timestamp,message,logStreamName\n{first},lc=1,a\n{second},2023-11-14 22:14:02.000 lc=2,a\n"
+    return one(text, "cloudwatch", **options, **WITHOUT_SPEC)
+
+
+@pytest.mark.parametrize(
+    "form", ["170000004{}", "170000004{}000000", "170000004{}000.0", "2023-11-14 22:14:0{}.000"], ids=range(4)
+)
+def test_a_line_corrects_the_time_of_collection_in_any_layout(form):
+    first, second = collected_late(form.format(0), form.format(8), times=TimeDefaults(zone="Europe/Berlin")).events
+    assert (second.time - first.time) // 10**9 == 2
+
+
+def test_a_time_of_collection_that_cannot_be_corrected_is_noted():
+    assert "without delay, whatever" in " ".join(collected_late("22:14:00", "22:14:08").notes)
