@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from pathlib import Path
 
 from dscheck.host.files import files_below
@@ -14,7 +14,8 @@ _NOT_TRACES = frozenset(
 )
 _MAX_NAMED_FILES = 3
 DAY_IN_NAME = r"(?:19|20)\d\d-?[01]\d-?[0-3]\d"
-_DAILY = rf"{DAY_IN_NAME}.{{0,2}}|[0-3]\d[0-3]\d20\d\d"
+_YEAR_LAST = r"([0-3]\d)([0-3]\d)(20\d\d)"
+_DAILY = rf"{DAY_IN_NAME}.{{0,2}}|{_YEAR_LAST}"
 _ROTATION = r"(?:\.old|\.(?P<number>\d{1,4})|[._-](?P<date>\d{4}-?\d\d-?\d\d[\dT_.:-]*))"
 _SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}")  # app.log.1, app.log-20250314
 _INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log")  # app.1.log, app-2025-03-14T10-00-00.000.log
@@ -67,8 +68,9 @@ def _is_daily(rotation: re.Match[str]) -> bool:
 
 
 def _sortable(date: str) -> str:
-    """Pad the counter after a date, so that the tenth file of a day follows the ninth."""
-    return re.sub(rf"\A({DAY_IN_NAME}[._-])(\d{{1,3}})\Z", lambda match: match[1] + match[2].zfill(3), date)
+    """Drop the dashes of a day, and pad its hour or counter, so that the tenth file of a day follows the ninth."""
+    date = re.sub(r"\A(\d{4})-?(\d\d)-?", r"\1\2", date)
+    return re.sub(r"\A(\d{8}[T._-])(\d{1,3})(?!\d)", lambda match: match[1] + match[2].zfill(3), date)
 
 
 def rotation_number(file: str) -> int | None:
@@ -88,7 +90,7 @@ def missing_rotation(file: str, files: Sequence[str]) -> int | None:
 
 def group_rotations(files: Sequence[str]) -> list[list[int]]:
     """Group the files of each rotated log, oldest first, as indices into `files`. Any other file is its own group."""
-    names = [file.removesuffix(".gz") for file in files]
+    names = [os.path.normpath(file).removesuffix(".gz") for file in files]
     present = set(names)
     logs: dict[str | int, dict[tuple[bool, int, str], int]] = {}
     for index, name in enumerate(names):
@@ -101,4 +103,19 @@ def group_rotations(files: Sequence[str]) -> list[list[int]]:
         age = (True, 0, "") if match is None else (False, -int(match["number"] or 0), _sortable(match["date"] or ""))
         is_repeated = age in logs.get(log, ())
         logs.setdefault(index if is_repeated else log, {})[age] = index
-    return [[by_age[age] for age in sorted(by_age)] for by_age in logs.values()]
+    return [[by_age[age] for age in _oldest_first(by_age)] for by_age in logs.values()]
+
+
+def _oldest_first(ages: Collection[tuple[bool, int, str]]) -> list[tuple[bool, int, str]]:
+    """Sort the ages of rotations. Dates that end in the year get the valid reading that spans the fewest days."""
+    dates = {age: match for age in ages if (match := re.match(rf"{_YEAR_LAST}(?!\d)(.*)", age[2]))}
+    if not dates or any(age[2] and age not in dates for age in ages):
+        return sorted(ages)
+
+    def oddness(month: int) -> tuple[bool, int]:
+        days = [(int(date[3]) * 12 + int(date[month])) * 31 + int(date[3 - month]) for date in dates.values()]
+        return any(int(date[month]) > 12 for date in dates.values()), max(days) - min(days)
+
+    month = min((1, 2), key=oddness)
+    year_first = {age: date[3] + date[month] + date[3 - month] + date[4] for age, date in dates.items()}
+    return sorted(ages, key=lambda age: (*age[:2], year_first.get(age, age[2])))

@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
-from itertools import pairwise
+from itertools import chain, groupby, pairwise
 from pathlib import Path
 from typing import Any
 
@@ -193,16 +193,24 @@ class Runs:
 
 
 def _oldest_first(parts: list[Part]) -> list[Part]:
-    """Reverse the numbered rotations if their dates show that a higher number is newer, as with Log4j 2."""
+    """Reverse the numbered rotations if their dates show that a higher number is newer, as with Log4j 2.
+
+    A header that only the highest number begins with outweighs the dates, since a clock can be set back.
+    """
     numbered = [part for part in parts if rotation_number(part.file) is not None]
     bases = [base for part in numbered for base in part.trace.time_bases.values()]
     if not bases or any(base.period or base.scale in ("", SECONDS) for base in bases):
         return parts
-    ranges = [times for part in numbered if (times := time_range(part.trace))]
+    files = [list(executions) for _, executions in groupby(numbered, lambda part: part.file)]
+    times = ([time for part in file for time in time_range(part.trace) or ()] for file in files)
+    ranges = [(min(of_file), max(of_file)) for of_file in times if of_file]
     rises = [later[1] <= earlier[0] and later != earlier for earlier, later in pairwise(ranges)]
-    is_reversed = rises and all(rises) and len({part.file for part in parts}) == len(parts)
+    if not (rises and all(rises)) or (files[0][0].trace.has_header and not files[-1][0].trace.has_header):
+        return parts
+    note = f"By their dates, {files[-1][0].file} is older than {files[0][0].file}, assuming that no clock was set back."
     others = [part for part in parts if rotation_number(part.file) is None]
-    return [*reversed(numbered), *others] if is_reversed else parts
+    ordered = chain(*reversed(files), others)
+    return [Part(part.file, replace(part.trace, notes=(note, *part.trace.notes))) for part in ordered]
 
 
 def _continuations(parts: list[Part]) -> list[list[Part]]:

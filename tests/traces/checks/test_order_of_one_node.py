@@ -22,6 +22,7 @@ from dscheck.traces.formats import order_choice
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
+from dscheck.traces.input_files import group_rotations
 from tests.support.layout_oracle import Layout, possible_orders, random_layout, term_falls
 
 Events = tuple[int, ...]
@@ -432,3 +433,44 @@ def test_a_carried_node_agrees_with_the_other_rotations(tmp_path: Path, layout: 
         (tmp_path / f"x.jsonl.{age + 1}").write_text("".join(json.dumps(one) + "\n" for one in records))
     mapping = 'node = id\ncarry = node\nrole = "leader"\nterm = term\nts = ts\n'
     assert dscheck.verify(list(map(str, tmp_path.iterdir())), mapping=mapping).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(
+    "dates",
+    [
+        "31012025 01022025",
+        "12312025 01012026",
+        "12012025 01022025 02022025 13022025",
+        "00002099 00002100",
+        "20250313 2025-03-14",
+        "2025-03-14T9-00-00 2025-03-14T10-00-00",
+    ],
+)
+def test_rotations_are_ordered_by_the_dates_in_their_names(dates: str) -> None:
+    names = [f"x.jsonl-{date}" for date in reversed(dates.split())]
+    assert group_rotations(names) == [list(range(len(names)))[::-1]]
+
+
+@pytest.mark.parametrize(
+    ("highest", "lowest", "exit_code"),
+    [("H b1@5 a5@6", "a4@1", 1), ("b1@5 a5@6", "a4@1", 0), ("a4@5 b6@6 H a1@7 b2@8", "H b1@1 a5@2", 1)],
+)
+def test_dates_reverse_rotations_with_a_note_and_not_against_a_header(
+    tmp_path: Path, highest: str, lowest: str, exit_code: int
+) -> None:
+    """Each line is a header, or a leader with its term and its minute."""
+    for number, text in ((2, highest), (1, lowest)):
+        records = [
+            {"format": "dscheck-trace/1"}
+            if one == "H"
+            else {"node": one[0], "role": "leader", "term": int(one[1]), "ts": f"2025-03-14T10:0{one[3]}:00Z"}
+            for one in text.split()
+        ]
+        (tmp_path / f"x.jsonl.{number}").write_text("".join(json.dumps(one) + "\n" for one in records))
+    result = dscheck.verify(list(map(str, tmp_path.iterdir())))
+    assert result.exit_code() == exit_code
+    assert exit_code or "assuming that no clock was set back" in " ".join(str(result).split())
+
+
+def test_a_leading_dot_does_not_separate_rotations() -> None:
+    assert group_rotations(["./x.jsonl", "x.jsonl.1"]) == [[1, 0]]
