@@ -1,7 +1,7 @@
 """The nodes of one run, and the interface through which a scenario declares them."""
 
-from collections import ChainMap
-from collections.abc import Awaitable, Callable, Iterator, Mapping, ValuesView
+from collections import ChainMap, deque
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, ValuesView
 from contextlib import suppress
 from inspect import isawaitable
 from ipaddress import IPv4Address
@@ -313,6 +313,7 @@ class SimulatedWorld:
 
 def _require_boolean(value: object, name: str) -> None:
     items = value.values() if isinstance(value, dict) else value
-    hides_false = isinstance(items, list | tuple | set | ValuesView) and any(item is False for item in items)
-    if hides_false or isawaitable(value) or isinstance(value, Iterator) or callable(value):  # All count as true.
+    members = items if isinstance(items, list | tuple | set | frozenset | deque | ValuesView) else ()
+    is_unevaluated = isawaitable(value) or isinstance(value, Iterator | AsyncIterator) or callable(value)
+    if is_unevaluated or any(member is False for member in members):  # All count as true.
         raise TypeError(f"{name} must return a Boolean, not a {type(value).__name__}")

@@ -17,6 +17,7 @@ import subprocess
 import sys
 import threading
 import time
+from collections import deque
 from contextlib import closing, nullcontext, suppress
 from dataclasses import dataclass, field, make_dataclass
 from datetime import datetime
@@ -242,8 +243,16 @@ def test_the_exception_of_an_eager_task_is_a_failure():
         explore_node(main)
 
 
+async def yield_false():
+    yield False
+
+
 @pytest.mark.parametrize(
-    "value", [fail_assertion, map(bool, [0]), [True, False], (False, "message"), {False}, {"a": False}]
+    "value",
+    [
+        *(fail_assertion, map(bool, [0]), yield_false()),
+        *([True, False], (False, "message"), {False}, frozenset({False}), deque([False]), {"a": False}),
+    ],
 )
 def test_a_condition_that_cannot_be_false_is_refused(value):
     def scenario(world):
