@@ -161,6 +161,21 @@ def test_hosts_share_an_origin_if_the_clock_is_read_outside_a_node(reader):
     assert "one origin for all hosts" in str(assert_explored(scenario, samples=4))
 
 
+def test_hosts_keep_their_origins_if_a_condition_reads_the_time_of_their_loops():
+    def scenario(world):
+        loops = []
+
+        async def main(node):
+            loops.append(asyncio.get_running_loop())
+
+        world.node("a", main)
+        world.node("b", main)
+        world.at_end(lambda: loops[0].time() == loops[1].time())
+
+    with pytest.raises(SimulationFailure, match="own origin"):
+        assert_explored(scenario, samples=0)
+
+
 @pytest.mark.parametrize(
     ("action", "reason"), [(lambda: 1 / 0, "two different runs"), (lambda: time.sleep(1), "time.sleep")]
 )
