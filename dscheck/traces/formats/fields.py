@@ -272,7 +272,7 @@ def typed(name: str, text: str, *, written_as_text: bool = True) -> Any:
     field = name.partition(".")[0]
     if field == "kind":
         return text.lower()
-    if field in ("node", "role", "lock"):
+    if field in ("node", "role", "lock", "group"):
         text = text.strip()
     if written_as_text and field in _NUMBERED and (number := _WITH_POINT.fullmatch(text)) is not None:
         text = number[1]

@@ -37,7 +37,8 @@ NAME_FIELDS = frozenset({"node", "peer", "msg", "op", "lock", "f", "action", "ro
 TIME_FIELDS = ("ts", "call", "return")
 _NAMES_OR_NUMBERS = ("group", "other.step", "other.step_of", f"other.{REPORTED_LEADER}")  # These read `1.0` as 1.
 _ID_FIELDS = ("node", "peer", "msg", "op", "lock", "key", *_NAMES_OR_NUMBERS)
-_ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"))
+_ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), ensure_ascii=False)
+_LARGEST_ID = 2**64
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
 _HEXADECIMAL = re.compile(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
 _OBJECT = re.compile(r"""[\s\["]*\{\s*(?:\\?["']|-?\d+: )""")  # of JSON or Python
@@ -80,6 +81,13 @@ class JoinedWithNull(Joined):
     """A concatenation that includes a `NullText`."""
 
     __slots__ = ()
+
+
+class JoinedWithPoint(str):
+    """A concatenation of typed values, one of which is a whole number such as `2.0`. Only translations need this."""
+
+    __slots__ = ("parts",)
+    parts: list[str]
 
 
 @mutable
@@ -137,7 +145,9 @@ class MappingLine:
 
 
 def as_text(value: Any) -> str:
-    """Return a string unchanged, and any other value as JSON with sorted keys."""
+    """Return a string unchanged, and any other value as JSON with sorted keys. A whole number has no exponent."""
+    if value.__class__ is float and value.is_integer() and abs(value) <= _LARGEST_ID:
+        return f"{int(value)}.0"
     return str(value) if value.__class__ is int else value if isinstance(value, str) else _ENCODER.encode(value)
 
 
@@ -199,24 +209,27 @@ def _seconds(value: Any, _: str) -> Seconds:
 
 
 def _joined(terms: list[Term], *, is_id: bool) -> Term:
-    """Concatenate terms as a string. A single term keeps its type. In an id, an untyped part `1.0` is 1."""
+    """Concatenate terms as a string. A single term keeps its type. In an id, a number or a cell `1.0` is 1."""
     if len(terms) == 1:
         return terms[0]
 
     def joined(of: Mapping[str, Any], node: str) -> Any:
         parts = []
-        kind: type[Joined] | None = None
+        kind: type[Joined | JoinedWithPoint] | None = None
         for term in terms:
             value = term(of, node)
             if value.__class__ is str:
                 parts.append(value)
             elif isinstance(value, Text):
-                parts.append(typed("group", value) if is_id and value.endswith("0") else value)
+                parts.append(typed("msg", value) if is_id and value.endswith("0") else value)
                 kind = JoinedWithNull if kind is JoinedWithNull or value.__class__ is NullText else Joined
             elif value.__class__ is Dropped:
                 return value
             elif value is ABSENT or value is NULL:
                 return _other_part(terms, of, node)
+            elif value.__class__ is float and value.is_integer():
+                parts.append(typed("msg", as_text(value)) if is_id else Text(as_text(value)))
+                kind = kind or JoinedWithPoint
             else:
                 parts.append(as_text(value))
         if kind is None:

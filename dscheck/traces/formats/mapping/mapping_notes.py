@@ -13,7 +13,7 @@ from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER, Place
 from dscheck.traces.formats.mapping.expressions import MAX_VALUES, TIME_FIELDS, MappingLine, pattern_and_value
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.named_mappings import shipped_lines
-from dscheck.traces.formats.mapping.rules import Rule, sides_of
+from dscheck.traces.formats.mapping.rules import Rule, plain_spelling, sides_of
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.wording import counted, listed
 
@@ -102,7 +102,8 @@ def _near_misses(rule: Rule, values: Iterable[str]) -> list[str]:
     for pattern, _, is_regular in (pattern_and_value(line.text, Place("", line.number)) for line in lines):
         lenient = re.compile(pattern.pattern, pattern.flags | re.IGNORECASE)
         matchers.append(lenient.search if is_regular else lenient.fullmatch)
-    return [value for value in values if any(matches(value.strip().strip("\"'")) for matches in matchers)]
+    bare = ((value, value.strip().strip("\"'")) for value in values)
+    return [value for value, text in bare if any(match(text) or match(plain_spelling(text)) for match in matchers)]
 
 
 def _examples(rule: Rule, values: Collection[str]) -> str:

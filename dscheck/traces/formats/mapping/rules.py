@@ -18,6 +18,7 @@ from dscheck.traces.formats.mapping.expressions import (
     TIME_FIELDS,
     Dropped,
     Joined,
+    JoinedWithPoint,
     MappingLine,
     NullText,
     Term,
@@ -32,6 +33,7 @@ OBJECT_FIELDS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _COMPARED_FIELDS = ("key", "value", "result")  # Their type depends on the log alone.
 _FREE_ENTRIES = ("vars.", "vars_before.", "args.", "other.", "init.")
 _STATE_FIELDS = ("node", "role", "term", "hold")
+_CONCATENATIONS = (Joined, JoinedWithPoint)
 _MAX_CACHED = 10_000
 _MAX_SCALAR = 22  # the characters of a 64-bit integer followed by `.0`
 _ANY_WORD = "zqj"  # No pattern names it, so only a catch-all matches it.
@@ -44,9 +46,9 @@ def sides_of(line: MappingLine) -> tuple[str, str]:
     return pattern.strip(), value.strip()
 
 
-def _plain(text: str) -> str:
+def plain_spelling(text: str) -> str:
     """Return `2` for `2.0` and `true` for `TRUE`, and any other text unchanged."""
-    return text.lower() if text.lower() in ("true", "false") else str(typed("group", text))
+    return text.lower() if text.lower() in ("true", "false") else str(typed("msg", text))
 
 
 @record
@@ -126,7 +128,7 @@ class Rule:
         Another plain spelling is chosen if an earlier line matches only that, and no line matches only the written one.
         """
         trimmed = [Text(part.strip()) if isinstance(part, Text) else part for part in parts]
-        plains = [_plain(part) if isinstance(part, Text) else part for part in trimmed]
+        plains = [plain_spelling(part) if isinstance(part, Text) else part for part in trimmed]
         plain = "".join(plains)
         lines = self._wildcards if plains == trimmed else self._specific
         if plain.startswith('"') and isinstance(unquoted := constant(plain), str):
@@ -180,6 +182,8 @@ class Rule:
         self.lines[0].fits = True
         if self.table:
             value = self._translated(value)
+        if value.__class__ is JoinedWithPoint:
+            return str(value)
         return ABSENT if value.__class__ is Text and not self._holds_strings and not value.strip() else value
 
     def _of_null(self, null: Any) -> Any:
@@ -198,7 +202,7 @@ class Rule:
 
     def _translated(self, value: Any) -> Any:
         text = value if isinstance(value, str) else as_text(value)
-        is_joined = isinstance(value, Joined)
+        is_joined = isinstance(value, _CONCATENATIONS)
         if value.__class__ is not str and (is_joined or self._wildcards or len(text.strip()) <= _MAX_SCALAR):
             if (spelling := self.respellings.get(text)) is None:  # A `str` has a type, and so one spelling.
                 spelling = self._respelled(text, value.parts if is_joined else [Text(text)])

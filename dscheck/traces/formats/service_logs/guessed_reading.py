@@ -266,7 +266,7 @@ def node_notes(trace: Trace) -> Iterator[str]:
     unread = trace.unread_text.sentence()
     if trace.is_guessed or unread:
         yield f"{_REST_IS_HARMLESS} {unread}".rstrip()
-    if trace.is_guessed or unread or trace.format in ("log", "ndjson"):
+    if trace.is_guessed or unread or trace.edges.is_mapped or trace.format in ("log", "ndjson", "text"):
         yield from similar_name_notes(trace)
     yield from trace.unread_text.notes()
     if trace.is_guessed and len(trace.events):

@@ -2,6 +2,7 @@
 
 import pytest
 
+from dscheck.traces.formats.service_logs.guessed_reading import node_notes
 from tests.support.log_reading import one
 from tests.traces.formats.mapping.test_one_meaning import notes
 
@@ -56,3 +57,40 @@ def test_keep_skips_other_spellings_of_false(flag):
 @pytest.mark.parametrize("flag", ["NULL", "NA"])
 def test_a_kept_flag_that_may_be_missing_gets_a_note(flag):
     assert f"'{flag}' counts as true" in notes(f"a;{flag}\n", f"{GROUPS}role = n\nkeep = r")
+
+
+@pytest.mark.parametrize(
+    ("logged", "source", "lines", "role"),
+    [
+        ("1.0", 'n + ":" + r', "*:1 -> leader\n  *:* -> follower", "leader"),
+        ("1.0", 'n + ":" + r', "*:1 -> leader\n  *:1.0 -> learner", "learner"),
+        ('"1.0"', 'n + ":" + r', "*:1 -> leader\n  *:* -> follower", "follower"),
+        ("10000000000000000.0", "r", "10000000000000000 -> leader\n  /1/ -> follower", "leader"),
+        ("-0.0", "r", "0 -> leader\n  /0/ -> follower", "leader"),
+        ('{"s": "\\u00e9"}', "r", "*é* -> leader\n  {* -> follower", "leader"),
+    ],
+)
+def test_a_value_in_json_is_translated_in_its_plain_spelling(logged, source, lines, role):
+    trace = one(f'{{"n": "a", "r": {logged}}}\n', mapping=f"node = n\nrole = {source}\n  {lines}")
+    assert trace.events[0].role == role
+
+
+@pytest.mark.parametrize(("name", "read"), [("key", "s1"), ("value", "s1.0")])
+def test_a_concatenated_id_has_no_point(name, read):
+    found = getattr(one('{"n": "a", "r": 1.0}\n', mapping=f'node = n\n{name} = "s" + r').events[0], name)
+    assert (found, type(found)) == (read, str)
+
+
+def test_a_dropped_number_in_quotes_gets_a_note():
+    log = '{"n": "a", "k": 1}\n{"n": "a", "k": "1.0"}\n'
+    assert "'* -> null': '1.0'" in notes(log, "node = n\nrole = n\nkeep = k\n  1 -> true\n  * -> null")
+
+
+@pytest.mark.parametrize("rule", ["group = r", "group = r\n  /(.*)/ -> \\1"])
+def test_a_group_is_trimmed(rule):
+    assert event(" x", rule).group == "x"
+
+
+def test_names_that_a_pattern_reads_alike_get_a_note():
+    trace = one('a;x\nb;"x"\n', mapping=f"{GROUPS}group = r")
+    assert "written alike" in " ".join(node_notes(trace))
