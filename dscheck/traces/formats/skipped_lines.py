@@ -154,9 +154,10 @@ def with_doubts_of_source(traces: Sequence[Trace], source: Source, *, permitted:
     for line, problem in source.doubts:
         skipped.doubt(line, problem)
     *earlier, last = map(skipped.attach_to, traces)
-    is_open = source.last_text[-1:].strip(" \t\r\0\"')]}")
+    written = source.last_text.rstrip("\0")  # A crash may leave zero bytes in place of the rest.
+    is_open = written[-1:].strip(" \t\r\"')]}")
     if source.unterminated_line and is_open and not any(note.startswith(_INCOMPLETE) for note in last.notes):
-        ending = shortened(source.last_text[-_MAX_ENDING:].split()[-1])
+        ending = shortened((written[-_MAX_ENDING:].split() or [written[-1]])[-1])
         place = Place(source.name, source.unterminated_line)
         last = replace(last, notes=(*last.notes, f"{place} has no line end; {ending} is assumed to be complete."))
     if source.unterminated_line and last.edges.ending != "part":
@@ -213,6 +214,10 @@ class SkippedLines:
         """Account for a line, or a part of one, that was not interpreted."""
         if text:
             self.unread_text.add(self._file, line, text)
+
+    def add_about(self, topic: str, line: int, text: str) -> None:
+        """Like `add_unread`, for text that gets a note of its own."""
+        self.unread_text.about(topic).add(self._file, line, text)
 
     def add_members(self, line: int, text: str) -> None:
         """Account for members of an export that are neither read nor metadata of its format."""

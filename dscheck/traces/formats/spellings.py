@@ -46,12 +46,13 @@ class Spellings:
         notes: a note on the first difference that is assumed to be harmless.
     """
 
-    def __init__(self, sources: Iterable[tuple[str, str]] = ()) -> None:
+    def __init__(self, sources: Sequence[tuple[str, str]] = ()) -> None:
         """Take pairs of a record's key and the native field that is read from it."""
         renamed = ((key, _TYPED_FIELDS[field]) for key, field in sources if field in _TYPED_FIELDS)
         self._sources = [*_TYPED_FIELDS.items(), *renamed]
         keys = {key for key, noun in self._sources if noun == "`value`"} - _TYPED_FIELDS.keys()
         self._mapped_value = re.compile(_PAIR.format("|".join(map(re.escape, sorted(keys))))) if keys else None
+        self._replaces_value = any(key in keys and field == "value" for key, field in sources)
         self.first: dict[tuple[str, Hashable], tuple[str, Place]] = {}
         self.notes: tuple[str, ...] = ()
 
@@ -72,8 +73,8 @@ class Spellings:
         """Add the values of a record without types, in which `1.1` and `1.10` may be two versions."""
         if "kind" in native or "f" in native:
             whole = _VALUE.findall(str(cells[TEXT])) if TEXT in cells else [cells.get("value")]
-            if not whole and self._mapped_value:
-                whole = self._mapped_value.findall(str(cells[TEXT]))
+            if self._mapped_value and TEXT in cells and (self._replaces_value or not whole):
+                whole = self._mapped_value.findall(str(cells[TEXT])) or whole
             if len(whole) == 1 and whole[0] is not None:
                 self.problem(_ANY_TEXT, frozen(native.get("value", native.get("result"))), str(whole[0]), place)
             if not isinstance(native.get("key"), str) and (key := _KEY.search(str(cells.get(TEXT, "")))):

@@ -36,6 +36,9 @@ from dscheck.traces.formats.service_logs.log_fields import (
 )
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
+    FILE,
+    INVOCATION,
+    PID,
     LogRecord,
     StackTraces,
     TextRecord,
@@ -63,6 +66,7 @@ _CUT_ENDING = re.compile(
     r"|=\S+ (?:t|te|ter|term)\Z|\bhold=(?:t|tr|tru|f|fa|fal|fals)\Z|\brole=(?i:le|lea|lead|leade)\Z"
 )
 _ENDING_LENGTH = 1000
+_INTERNAL_KEYS = (FILE, PID, INVOCATION)  # Other notes omit these, as they are not expected in the text of a line.
 _STEP_NAME = re.compile(r"\b(?:action|f)=")
 _NODE_MEMBER = re.compile(r"""node["']:""")
 _MEMBER_VALUE = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++|[\[{])"""
@@ -206,6 +210,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             continue
         place = Place(source.name, number)
         _watch_for_header(record, number, reader)
+        for key in filter(record.__contains__, _INTERNAL_KEYS) if "@" in text else ():
+            skipped.add_unread(number, f"{key}={record[key]}")
         add_known_spellings(record, mapped_keys)
         if mapped.hides_event(text, record) if isinstance(record, TextRecord) else record.label in clocks:
             skipped.doubt(number, f"looks like an event but was not understood: {shortened(text)}")

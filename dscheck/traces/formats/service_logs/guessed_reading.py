@@ -31,12 +31,11 @@ from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     LEVEL_KEYS,
     NESTED_FIELDS,
-    ZONE_KEYS,
     Mapped,
     aliases_in,
     field_of_alias,
-    normalized,
     other_spellings,
+    read_zones,
 )
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
@@ -114,7 +113,7 @@ class GuessedReading:
         aliases = aliases_in(logged)
         lifted = [_is_lifted(logged, key) for key in NESTED_FIELDS if key in logged]
         nulls = tuple(key for key in logged if logged[key] is None) if None in logged.values() else ()
-        shape = (*logged, *native, *aliases.values(), *native.get("other", ()), *lifted, nulls)
+        shape = (*logged, *native, *aliases.values(), *native.get("other", ()), *lifted, nulls, read_zones(native))
         if (example := self._examples.get(shape)) is None:
             # The reader goes on to add the time to an event, but takes a whole operation apart.
             example = _Shape(
@@ -194,8 +193,8 @@ class GuessedReading:
             read.add(REPORTED_LEADER)
         read.update(key for key, known in other_spellings(tuple(logged), self._mapped_keys) if known in read)
         replaceable = {*self._mapping.fields, *aliases_in(logged), "node", "timestamp", "other"}
-        if "ts" in self._mapping.fields:  # A rule reads its date without the zone in another key.
-            replaceable.update(key for key in logged if normalized(key) in ZONE_KEYS)
+        if "ts" not in self._mapping.fields:  # A rule reads its date without the zone in another key.
+            read.update(read_zones(native))
         suspects = replaceable.union(native.get("other", ()))
         suspects.update(key for key, value in logged.items() if value is None and not _is_null_read(key, native))
         unused = (key for key in logged if key in suspects or key.startswith("@"))

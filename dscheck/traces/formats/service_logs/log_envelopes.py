@@ -10,6 +10,7 @@ from typing import Any, Literal
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
+from dscheck.traces.formats.service_logs.assumed_readings import IRREGULAR_VALUES
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     LEVEL,
@@ -51,6 +52,8 @@ NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but th
 _ERRORS = ("stderr P ", "stderr F ")
 _DOCKER_ERRORS = '"stream":"stderr"'
 _NODE = lazy_pattern(r"""\bnode(?:_id|_name)?(?:=|["']: ?)["']?([^\s"',}]+)""")
+_INVISIBLE = lazy_pattern(r"[^\S \t\r\n]|\0")  # These end a value like a space, but may be a part of it.
+_BEFORE_INVISIBLE = lazy_pattern(rf"(?<!\S)[^\s=]++=[^\s\0]*+(?:{_INVISIBLE.pattern})")
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
@@ -87,6 +90,10 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
     if "\x1b" in text or _SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
         skipped.has_colours = True
         text = plain_text(text.replace(_SYSLOG_ESCAPE, "\x1b["))
+    written = f"{text}\0" if line.endswith("\0") else text
+    if not written.isprintable() and not text.startswith("{") and _INVISIBLE.search(written):
+        for pair in _BEFORE_INVISIBLE.findall(written):
+            skipped.add_about(IRREGULAR_VALUES, number, pair)
     envelope = envelope | prefix
     return number, without_delay(envelope, leading_time(text)) if TIME in envelope else envelope, text
 
@@ -149,7 +156,7 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
     is_continued = envelope.pop(IS_PART, False)
     is_split = skipped.watch_for_split(number, envelope, message, is_continued=is_continued, writer=writer)
     skipped.has_colours |= "\x1b[" in message
-    lines = (plain_text(message).rstrip() or NO_MESSAGE).split("\n")
+    lines = (plain_text(message).rstrip(" \t\r\n") or NO_MESSAGE).split("\n")
     if has_own_fields(envelope):
         coloured = {key: plain_text(text) for key, text in envelope.items() if isinstance(text, str) and "\x1b" in text}
         skipped.has_colours |= bool(coloured)

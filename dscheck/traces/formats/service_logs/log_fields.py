@@ -346,10 +346,8 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         add_entries(native, entries)
     if isinstance(nested := other.get("other"), dict):
         other = nested | other
-        if all(other[key] == value for key, value in nested.items()):  # Otherwise it is listed as unused.
-            del other["other"]
     if _has_zone(tuple(other)):
-        _move_zone_to_timestamp(native, other)
+        _add_zone_to_timestamp(native, other)
     native["other"] = other
     return native
 
@@ -359,7 +357,7 @@ def _has_zone(keys: tuple[str, ...]) -> bool:
     return not ZONE_KEYS.isdisjoint(map(normalized, keys))
 
 
-def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> None:
+def _add_zone_to_timestamp(native: dict[str, Any], other: Mapping[str, Any]) -> None:
     """Complete a date without a zone from a field such as `tz=CEST`."""
     field = "ts" if "ts" in native else "timestamp"
     key = min(name for name in other if normalized(name) in ZONE_KEYS)
@@ -370,7 +368,14 @@ def _move_zone_to_timestamp(native: dict[str, Any], other: dict[str, Any]) -> No
         alone, whole = (parse_date(text) or parse_date(text.partition(" ")[2]) for text in (date, completed))
         if alone and alone.scale.startswith(LOCAL) and whole:
             native[field] = completed
-            del other[key]
+
+
+def read_zones(native: Mapping[str, Any]) -> tuple[str, ...]:
+    """Return the keys such as `tz` whose zone is in the timestamp. They stay fields, as a spec may name them."""
+    if not _has_zone(tuple(other := native.get("other", {}))):
+        return ()
+    words = f"{native.get('ts', native.get('timestamp'))} "
+    return tuple(key for key in other if normalized(key) in ZONE_KEYS and f" {other[key]} " in words)
 
 
 @lru_cache(maxsize=1024)

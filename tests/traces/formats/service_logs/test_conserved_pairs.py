@@ -87,3 +87,37 @@ def test_a_null_that_misses_the_event_is_named(verified, line, variable, words):
 def test_a_null_is_named_after_a_line_with_the_same_keys(verified):
     _, notes = verified("node=b kind=ok value=1\nnode=c vc.c=1 vc.d=0\nnode=d vc.c=None vc.d=1")
     assert "'vc.c=None'" in notes
+
+
+@pytest.mark.parametrize("rest", ["\x1f", "\x1f level=info", "\xa0", "\0"])
+def test_an_invisible_end_of_a_value_is_quoted(verified, rest):
+    outcome, notes = verified(f"node=b kind=ok value=1{rest}")
+    assert outcome == "accepted"
+    assert f"read in another way in 1 line, such as {'value=1' + rest[0]!r}" in notes
+
+
+@pytest.mark.parametrize(
+    ("variable", "fields"),
+    [("tz", "ts=2025-03-14T10:00:00 tz=UTC"), ("timezone", "time=10:00:00 timezone=Z"), ("other", '{"other": {}}')],
+)
+def test_a_field_with_a_second_use_is_compared_with_the_spec(verified, variable, fields):
+    assert verified(f"INFO node=a action=take {fields}", variable)[0] != "accepted"
+
+
+@pytest.mark.parametrize("key", ["@file", "@pid", "@invocation"])
+def test_a_logged_key_with_an_internal_name_is_quoted(verified, key):
+    assert f"'{key}=7'" in verified(f'{{"level":"info","node":"b","kind":"ok","value":1,"{key}":7}}')[1]
+
+
+def test_zero_bytes_do_not_complete_the_last_line(tmp_path):
+    (log := tmp_path / "a.log").write_text("node=a role=leader term=21\nnode=b role=leader term=2\0\0")
+    assert "'term=2' is assumed to be complete" in " ".join(dscheck.verify(log).traces[0].notes)
+
+
+def test_an_unread_result_is_no_spelling_of_a_mapped_value(tmp_path):
+    lines = (*READ, "node=b kind=ok value=1 result=None", "")
+    (log := tmp_path / "a.log").write_text("\n".join(lines).replace("value=", "v="))
+    (mapping := tmp_path / "a.map").write_text("value = v\n")
+    (trace,) = dscheck.verify(log, mapping=mapping).traces
+    assert trace.outcome == "accepted"
+    assert "assumed to be equal" not in " ".join(trace.notes)
