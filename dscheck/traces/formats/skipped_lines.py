@@ -54,7 +54,7 @@ _LOSS = KeywordPattern(
     [*_LOSS_VERBS, "rate-limiting", "drop mode"],
     rf"\b{_LOST}:? [1-9]\d*+ {_LINES}|(?<![\w=])[1-9]\d*+ {_LINES} (?:(?:were|was|have been) )?{_LOST}"
     rf"|{_LINES} {_LOST}: [1-9]|logger {_LOST} {_LINES}"
-    r"|messages (?:from pid \d+ )?(?:lost )?due to rate-limiting|to drop mode",
+    r"|messages (?:from pid \d+ )?(?:lost )?due to rate-limiting|to drop mode|platform\.logsdropped",
 )
 _REPETITION = lazy_pattern(r"(last )?message repeated \d+ time")  # syslog's summary of identical lines
 _COLOURS = "Colour codes are removed, so values that differ only in them are assumed to be equal."

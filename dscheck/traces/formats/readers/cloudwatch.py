@@ -28,6 +28,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     date_of_unix_time,
     message_lines,
     named_node,
+    runtime_time,
 )
 from dscheck.traces.formats.service_logs.log_fields import uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, additions_to, fields_beside_line
@@ -67,6 +68,7 @@ _OF_WRAPPER = re.compile(
     r"|ec2_instance_id|partial_(?:message|id|ordinal|last)"
 )
 _PART_MARKS = ("partial_message", "partial_last", "_p", "logtag")
+_RUNTIME_TIME = "@runtime_time"  # in an envelope until it is sorted, the time at which a container wrote the line
 _WRAPPER_MARKS = ("stream", "source", *_PART_MARKS)
 _OF_EVENT = re.compile(r"@?ingestionTime|eventId|@ptr|@log")
 _OF_CELL = re.compile(r"field|value(?:\..*)?")
@@ -134,7 +136,9 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     is_unordered |= len(origins) > 1  # A query and another export may run in opposite directions.
     _watch_ties(ordered, listings, times, source.name, skipped, is_unordered=is_unordered)
     for at in sorted(range(len(ordered)), key=times.__getitem__):
-        yield from message_lines(*ordered[at], skipped)
+        line, envelope, text = ordered[at]
+        envelope[TIME] = envelope.pop(_RUNTIME_TIME, envelope[TIME])
+        yield from message_lines(line, envelope, text, skipped)
 
 
 def _distinct_messages(
@@ -295,6 +299,11 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
         own = uninterpreted_text(unread, ("kubernetes", "docker"))
         if may_hold_event(skipped.translated(own)) and not may_hold_event(skipped.translated(wrapper["log"])):
             return line, envelope, text
+    if written := wrapper.get("time"):
+        if time := runtime_time(envelope[TIME], written):
+            envelope[_RUNTIME_TIME] = time
+        else:
+            unread["time"] = written
     pass_over(unread, _OF_WRAPPER, (line, envelope, wrapper["log"]), skipped)
     envelope = envelope | {key: value for key, value in read.items() if envelope.get(key) in (None, "")}
     if repeated := [*repeated_keys(text, wrapper), *contradicted_keys(envelope, read)]:

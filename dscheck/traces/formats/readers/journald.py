@@ -52,12 +52,17 @@ _RESERVED = ("_", "@", "SYSLOG_", "CODE_", "CONTAINER_")  # No custom field star
 _CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
 _JOINED = "The cursors of different writers are out of order, so it is assumed that these writers share no node."
 _UNENDED = "Messages without a line end, whose `_LINE_BREAK` is `eof` or `nul`, are assumed to be complete."
+_UNCLOSED = "No blank line follows the last entry of the export, which is assumed to have all its fields."
 _RECORD_SEPARATOR = "\x1e"
 _SHOWN_CURSOR = "-- cursor: "  # starts the line that `--show-cursor` appends
 _SIZE_BYTES = 8
 
 _Entries = Iterator[tuple[int, dict[str, Any]]]
 _Messages = Iterator[tuple[LoggedLine, Mapping[str, str]]]  # each with the fields of its entry
+
+
+class _UnclosedEntry(dict[str, Any]):
+    """An entry of the export format that may have been cut between two fields."""
 
 
 def looks_like(head: str, _: str) -> str | None:
@@ -201,6 +206,8 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
             envelope[OMITTED] = omitted
         if first.get("_LINE_BREAK") in ("eof", "nul"):
             envelope |= assuming(envelope, _UNENDED)
+        if isinstance(entry, _UnclosedEntry):
+            envelope |= assuming(envelope, _UNCLOSED)
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
         is_partial = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("CONTAINER_PARTIAL_LAST") == "false"
         envelope[IS_PART] = is_split or is_partial
@@ -308,4 +315,4 @@ def _exported_entries(source: Source, skipped: SkippedLines) -> _Entries:
     if entry:
         if "MESSAGE" not in entry:
             skipped.doubt(first_line, "starts an entry that is cut off before its message")
-        yield first_line, entry
+        yield first_line, _UnclosedEntry(entry)

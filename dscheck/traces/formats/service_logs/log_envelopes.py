@@ -228,6 +228,18 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     return envelope
 
 
+def runtime_time(collected: str, written: Any) -> str | None:
+    """Return the time of a line that a container runtime has dated too, or None if the two cannot be compared.
+
+    The runtime's time is preferred, unless the collector's only adds digits to it.
+    """
+    outer, inner = _correctable(collected), _correctable(written) if isinstance(written, str) else None
+    if outer is None or inner is None or outer.scale != inner.scale:
+        return None
+    adds_digits = outer.resolution <= inner.resolution and 0 <= outer.time - inner.time < inner.resolution
+    return collected if adds_digits else str(written)
+
+
 def _correctable(time: str) -> Timestamp | None:
     """Parse the time of an envelope, if it has a whole date."""
     found = _parsed(time)

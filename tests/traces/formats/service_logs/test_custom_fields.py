@@ -386,3 +386,31 @@ def test_a_line_corrects_the_time_of_collection_in_any_layout(form):
 
 def test_a_time_of_collection_that_cannot_be_corrected_is_noted():
     assert "without delay, whatever" in " ".join(collected_late("22:14:00", "22:14:08").notes)
+
+
+def forwarded(time):
+    return json.dumps({"log": "lc=2\n", "stream": "stdout", "time": time})
+
+
+@pytest.mark.parametrize(
+    ("time", "gap"), [("@00.500Z", 500), ("2023-11-14T23:14:09.500000000+01:00", 9500), ("@02Z", 2300)]
+)
+def test_the_time_of_a_container_runtime_replaces_that_of_cloudwatch(time, gap):
+    first, second = stamped((0, "lc=1"), (2300, forwarded(time))).events
+    assert (second.time - first.time) // 10**6 == gap
+
+
+@pytest.mark.parametrize("time", ["zebra", "22:14:01", "2023-13-14T22:14:01Z", 17])
+def test_any_other_time_of_a_wrapper_is_quoted(time):
+    assert f"time={time}" in " ".join(stamped((0, "lc=1"), (2000, forwarded(time))).notes)
+
+
+def test_logs_that_lambda_dropped_prevent_acceptance():
+    report = '{"type":"platform.logsDropped","record":{"droppedBytes":12345,"droppedRecords":123}}'
+    assert "lines were lost" in "".join(stamped((0, "lc=1"), (1, report)).unparsed)
+
+
+@pytest.mark.parametrize("ending", ["", "\n"])
+def test_a_journal_entry_without_its_blank_line_is_noted(ending):
+    trace = one(f"__REALTIME_TIMESTAMP=1700000000000000\n_HOSTNAME=a\nMESSAGE=lc=1\n{ending}", **WITHOUT_SPEC)
+    assert (trace.unparsed, "all its fields" in " ".join(trace.notes)) == ((), not ending)
