@@ -25,6 +25,7 @@ UTC = "UTC"
 LOCAL = "local time"
 NO_YEAR = " without a year"
 NO_DATE = " without a date"
+IN_LEAP_SECOND = " in a leap second"
 SECONDS = "seconds since an unknown moment"
 _REPEATED = f"{LOCAL} at a change of summer time"
 
@@ -184,7 +185,7 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     resolution = 10 ** (9 - len(fraction))
     in_minute = int(parts["second"]) * SECOND + int(fraction or 0) * resolution
     if in_minute > 60 * SECOND:  # It would overlap the next minute. Exactly 60 is in order, and comes from rounding.
-        scale += " in a leap second"
+        scale += IN_LEAP_SECOND
     return Timestamp(seconds * SECOND + in_minute, resolution, scale, period, spelling)
 
 

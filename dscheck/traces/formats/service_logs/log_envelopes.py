@@ -23,7 +23,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
 )
 from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event
 from dscheck.traces.formats.sources import Source, plain_text
-from dscheck.traces.formats.timestamps import LOCAL, SECOND, Timestamp, parse_date, parse_unix_time
+from dscheck.traces.formats.timestamps import IN_LEAP_SECOND, LOCAL, SECOND, Timestamp, parse_date, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
@@ -40,6 +40,7 @@ _USUAL_READING = "A collector's timestamps that are not plain ISO 8601 are assum
 _END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
 _AHEAD = "Where the timestamp of a line is later than its collector's, the collector's is assumed to be right."
 _UNCORRECTED = "Lines are assumed to have been collected without delay, whatever their own timestamps say."
+_MORE_DIGITS = "Digits that a collector's timestamp lacks are taken from the line's own, or else assumed to be 0."
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and the `short` formats of journalctl put before a message. Without a process
 # id they resemble the start of any line, so the server's own timestamp must follow.
@@ -200,7 +201,7 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     """Move the time of an envelope back to the timestamp of its text, which is earlier if the output was buffered.
 
     The envelope still supplies the date and the zone, which the text may omit or leave open, and the digits that it
-    lacks. A later timestamp only restores the fraction of a second that the collector has dropped.
+    lacks. A later timestamp only restores the digits that the collector has dropped.
     """
     if not isinstance(envelope.get(TIME), str) or not written:
         return envelope
@@ -214,13 +215,15 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
         envelope = envelope | assuming(envelope, _SHORT_DELAY)
     if own.spelling and not -_MAX_LEAD <= delay < _ZONE_STEP:  # No other note shows how it was read.
         envelope = envelope | assuming(envelope, _LONG_DELAY)
-    if collected.spelling and not -collected.resolution < delay < own.resolution:
+    is_finer = own.resolution < collected.resolution and -delay < collected.resolution  # Runtimes omit zeros.
+    if collected.spelling and (is_finer or not -collected.resolution < delay < own.resolution):
         envelope = envelope | assuming(envelope, _USUAL_READING)
     with suppress(OverflowError):
-        if delay >= own.resolution:
-            if own.resolution > collected.resolution:
-                envelope = envelope | assuming(envelope, _END_OF_PERIOD)
-            return envelope | {TIME: _date(collected._replace(time=collected.time - delay + own.resolution - 1))}
+        if delay >= own.resolution or is_finer:
+            if own.resolution != collected.resolution:
+                envelope = envelope | assuming(envelope, _MORE_DIGITS if is_finer else _END_OF_PERIOD)
+            time = collected.time - delay + own.resolution - 1
+            return envelope | {TIME: _date(Timestamp(time, min(own.resolution, collected.resolution), collected.scale))}
         if -delay >= collected.resolution:
             if -delay < SECOND and collected.time % SECOND == 0:
                 return envelope | {TIME: _date(collected._replace(time=collected.time - delay))}
@@ -250,7 +253,7 @@ def _date(timestamp: Timestamp) -> str:
     """Write a timestamp with the digits of its resolution: in UTC, unless its zone is missing or ambiguous."""
     seconds, nanoseconds = divmod(timestamp.time, SECOND)
     fraction = f".{nanoseconds:09}"[: len(str(SECOND // timestamp.resolution))].rstrip(".")
-    scale, _, name = timestamp.scale.partition(" (")
+    scale, _, name = timestamp.scale.removesuffix(IN_LEAP_SECOND).partition(" (")
     zone = name.partition(")")[0].lstrip("(") if scale == LOCAL else "Z"
     return f"{_EPOCH + timedelta(seconds=seconds):%Y-%m-%dT%H:%M:%S}{fraction}{zone}"
 

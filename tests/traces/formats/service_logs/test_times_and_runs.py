@@ -329,3 +329,31 @@ def test_corrected_time_of_a_collector_that_is_not_plain_is_named(written):
     lines = [f"{DAY}18:00:0{at}.0 node=a lc={at}\n" for at in (1, 2)]
     records = [{"log": line, "stream": "stdout", "time": f"{DAY}18:00:09.0 PST"} for line in lines]
     assert "their usual reading" in notes_of(dscheck.verify(written(records), time_zone="Asia/Manila"))
+
+
+def collected_lines(*times):
+    return [
+        {"log": f"{own} INFO node={'aabb'[at]} lock=L hold={at % 2 == 0}\n", "stream": "stdout", "time": collected}
+        for at, (collected, own) in enumerate(times)
+    ]
+
+
+@pytest.mark.parametrize(
+    "seconds",
+    [
+        (("01.000000123", "01.000"), ("05.1", "02.987"), ("02.950000123", "02.950"), ("06.000000123", "06.000")),
+        (("01.000000123", "01.000"), ("05", "02.987"), ("02.500000123", "02.500"), ("06.000000123", "06.000")),
+        (("02", "01.100"), ("02", "02.987"), ("04", "02.500"), ("06", "06.100")),
+    ],
+)
+def test_corrected_time_keeps_the_digits_that_its_collector_lacks(written, seconds):
+    times = ([f"2024-03-05T10:00:{second}Z" for second in pair] for pair in seconds)
+    report = dscheck.verify(written(collected_lines(*times)))
+    assert report.outcome == "rejected"
+    assert "or else assumed to be 0" in notes_of(report)
+
+
+def test_corrected_leap_second_keeps_its_missing_zone(written):
+    times = [(f"2016-12-31T23:59:5{second}.0Z", "") for second in (0, 5)]
+    times += [(f"2017-01-01T07:59:60.{second}", f"2017-01-01T07:59:5{second}.0") for second in (2, 3)]
+    assert dscheck.verify(written(collected_lines(*times)), time_zone="+08:00").outcome == "rejected"
