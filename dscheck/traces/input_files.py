@@ -15,6 +15,8 @@ _NOT_TRACES = frozenset(
 _MAX_NAMED_FILES = 3
 DAY_IN_NAME = r"(?:19|20)\d\d-?[01]\d-?[0-3]\d"
 _YEAR_LAST = r"([0-3]\d)([0-3]\d)(20\d\d)"
+UNIX_TIME_IN_NAME = r"1[4-9]\d{8}(?:\d{3})*(?!\d)"
+_SORTS_AS_TEXT = rf"(?!{_YEAR_LAST})(?:(?:19|20)\d\d-?(?:0[1-9]|1[0-2])|{UNIX_TIME_IN_NAME})"
 _DAILY = rf"{DAY_IN_NAME}.{{0,2}}|{_YEAR_LAST}"
 _ROTATION = r"(?:\.old|\.(?P<number>\d{1,4})|[._-](?P<date>\d{4}-?\d\d-?\d\d[\dT_.:-]*))"
 _SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}")  # app.log.1, app.log-20250314
@@ -68,24 +70,50 @@ def _is_daily(rotation: re.Match[str]) -> bool:
 
 
 def _sortable(date: str) -> str:
-    """Drop the dashes of a day, and pad its hour or counter, so that the tenth file of a day follows the ninth."""
+    """Drop the dashes of a day, and pad its hour and counter, so that the tenth file follows the ninth."""
     date = re.sub(r"\A(\d{4})-?(\d\d)-?", r"\1\2", date)
-    return re.sub(r"\A(\d{8}[T._-])(\d{1,3})(?!\d)", lambda match: match[1] + match[2].zfill(3), date)
+    day, *fields = re.split(r"[T_.:-]", date)
+    padded = 2 if fields and len(fields[0]) <= 2 else 1  # Any later field may be a fraction of a second.
+    return "-".join([day, *(field.zfill(4) for field in fields[:padded]), *fields[padded:]])
+
+
+def _rotation(file: str) -> re.Match[str] | None:
+    return _SUFFIXED.fullmatch(plain := file.removesuffix(".gz")) or _INFIXED.fullmatch(plain)
+
+
+def _log_of(file: str, files: Sequence[str]) -> list[str]:
+    """Return the rotations of a file's log, oldest first."""
+    logs = ([files[index] for index in group] for group in group_rotations(files))
+    return next((log for log in logs if file in log), [])
 
 
 def rotation_number(file: str) -> int | None:
     """Return the number of a rotated file, such as 2 for `app.log.2.gz`; None if it has none."""
-    match = _SUFFIXED.fullmatch(plain := file.removesuffix(".gz")) or _INFIXED.fullmatch(plain)
+    match = _rotation(file)
     return int(match["number"]) if match and match["number"] else None
 
 
 def missing_rotation(file: str, files: Sequence[str]) -> int | None:
     """Return a number that the rotations of a file's log skip, such as 2 for `app.log.3` and `app.log.1`."""
-    logs = ([files[index] for index in group] for group in group_rotations(files))
-    numbers = {rotation_number(name) or 0 for name in next((log for log in logs if file in log), ())}
+    numbers = {rotation_number(name) or 0 for name in _log_of(file, files)}
     return next(
         (number for number in range(min(numbers, default=0), max(numbers, default=0)) if number not in numbers), None
     )
+
+
+def assumed_order(file: str, files: Sequence[str]) -> list[str]:
+    """Return the suffixes of the rotations of a file's log, oldest first, if they may mean another order.
+
+    They cannot if they are short numbers, or dates of one layout that begin with the year and month, or Unix times.
+    """
+    rotations = list(filter(None, map(_rotation, _log_of(file, files))))
+    dates = [match["date"] or "old" for match in rotations if not match["number"]]
+    dates += [match["number"] for match in rotations if len(match["number"] or "") == len("2025")]
+    layouts = {re.sub(r"\d", "0", date) for date in dates}
+    is_plain = len(layouts) < 2 and all(re.match(_SORTS_AS_TEXT, date) for date in dates)
+    if is_plain or len(rotations if "old" in dates else dates) < 2:
+        return []
+    return [match["number"] or match["date"] or "old" for match in rotations]
 
 
 def group_rotations(files: Sequence[str]) -> list[list[int]]:
@@ -108,7 +136,8 @@ def group_rotations(files: Sequence[str]) -> list[list[int]]:
 
 def _oldest_first(ages: Collection[tuple[bool, int, str]]) -> list[tuple[bool, int, str]]:
     """Sort the ages of rotations. Dates that end in the year get the valid reading that spans the fewest days."""
-    dates = {age: match for age in ages if (match := re.match(rf"{_YEAR_LAST}(?!\d)(.*)", age[2]))}
+    year_last = rf"(?!{UNIX_TIME_IN_NAME}){_YEAR_LAST}((?:\d\d){{0,3}}(?!\d).*)"
+    dates = {age: match for age in ages if (match := re.match(year_last, age[2]))}
     if not dates or any(age[2] and age not in dates for age in ages):
         return sorted(ages)
 

@@ -362,7 +362,7 @@ def _is_spread_over_files(trace: Trace) -> bool:
     if len(trace.files) < 2 or _is_timed(trace):
         return False
     of_histories = kinds_of(trace.events, _OF_HISTORIES).nonzero()[0]
-    return len({trace.events[int(at)].place.file for at in of_histories}) > 1
+    return trace.edges.merges_histories or len({trace.events[int(at)].place.file for at in of_histories}) > 1
 
 
 def _lines_contradict_timestamps(trace: Trace) -> bool:

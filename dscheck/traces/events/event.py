@@ -243,6 +243,7 @@ class FileEdges:
         constants: if that is the file name, the keys that could name a node but have only one value.
         named: for `carry`, how each file or container names its nodes.
         is_one_log: the events are the lines of a log's rotations, unsorted and all read in one direction.
+        merges_histories: the operations come from several logs, whatever their `src` says.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for each node of several joined rotations, what these record about the order of its events.
         remarks: for each such node, what the audit of that order found.
@@ -258,6 +259,7 @@ class FileEdges:
     constants: Mapping[str, Any] = field(default_factory=dict)
     named: Mapping[str, Naming] = field(default_factory=dict)
     is_one_log: bool = False
+    merges_histories: bool = False
     numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     remarks: Mapping[str, Mapping[str, Place]] = field(default_factory=dict)

@@ -5,15 +5,14 @@ from collections.abc import Collection
 from functools import lru_cache
 from pathlib import Path
 
-from dscheck.traces.input_files import DAY_IN_NAME, group_rotations
+from dscheck.traces.input_files import DAY_IN_NAME, UNIX_TIME_IN_NAME, group_rotations
 
 _EXTENSION = r"\.(?:log|jsonl?|ndjson|logfmt|txt|out|err|stdout|stderr|csv|tsv)"
 _DATE = rf"[-._]{DAY_IN_NAME}(?:[-T_][\d.:-]+Z?)?"
 # Before the extension, only a time or a counter may follow the day. An address, port or process id names the node.
 _TIME = r"(?:[0-2]\d|\d(?=[-:.]\d\d[-:.]\d\d))(?:[-:.]?[0-5]\d){1,2}(?:[-._]\d+)?Z?|[0-2]\d(?:[0-5]\d){2}(?:\d{3})+Z?"
-_UNIX_TIME = r"1[4-9]\d{8}(?:\d{3})*"
 _COUNTER = r"(?:[0-2]\d[-._])?\d{1,3}"  # alone, or after the hour
-_INNER_DATE = rf"[-._]{DAY_IN_NAME}(?:[-T_](?:{_TIME}|{_UNIX_TIME}|{_COUNTER}))?"
+_INNER_DATE = rf"[-._]{DAY_IN_NAME}(?:[-T_](?:{_TIME}|{UNIX_TIME_IN_NAME}|{_COUNTER}))?"
 # A number after the extension is a rotation (app.log.1). A number before it belongs to the name (node.1.log).
 _SUFFIX = re.compile(rf"(?<=.)(?:{_INNER_DATE})?(?:{_EXTENSION})+(?:{_DATE}|\.\d+|\.old)?\Z", re.IGNORECASE)
 

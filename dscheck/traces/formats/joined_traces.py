@@ -180,6 +180,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     outdated = {note for trace in traces for note in notes_on(trace.edges.remarks)}
     is_sorted = any(header_value(trace.header, "sort") for trace in traces)
     is_one_log = rotated and not is_sorted and len({NEWEST_FIRST in trace.notes for trace in traces}) == 1
+    merges_histories = not rotated and sum(kinds_of(trace.events, _CALLS).any() for trace in traces) > 1
     events, assumed, new = _events(traces, several, wrapping, header, rotated=rotated)
     remarks |= new.remarks
     notes = tuple(dict.fromkeys((*(note for note in notes if note not in outdated), *notes_on(remarks), *assumed)))
@@ -193,6 +194,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         as_read=new.as_read,
         remarks=remarks if rotated else {},
         is_one_log=is_one_log,
+        merges_histories=bool(merges_histories),
     )
     header = replace(header, nodes=tuple(nodes))
     whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)

@@ -444,6 +444,13 @@ def test_a_carried_node_agrees_with_the_other_rotations(tmp_path: Path, layout: 
         "00002099 00002100",
         "20250313 2025-03-14",
         "2025-03-14T9-00-00 2025-03-14T10-00-00",
+        "2025-03-14-10-9 2025-03-14-10-10 2025-03-14-11-1",
+        "20250314.999 20250314.1000",
+        "2025-03-14T09 2025-03-14-10",
+        "20250314T100000.25 20250314T100000.5",
+        "31012025235900 01022025000100",
+        "3101202523 0102202500",
+        "1701202500 1702202400",
     ],
 )
 def test_rotations_are_ordered_by_the_dates_in_their_names(dates: str) -> None:
@@ -474,3 +481,33 @@ def test_dates_reverse_rotations_with_a_note_and_not_against_a_header(
 
 def test_a_leading_dot_does_not_separate_rotations() -> None:
     assert group_rotations(["./x.jsonl", "x.jsonl.1"]) == [[1, 0]]
+
+
+@pytest.mark.parametrize(
+    ("dates", "is_assumed"),
+    [
+        ("2025-03-14 2025-03-15", False),
+        ("1741946400 1741946401", False),
+        ("2025-31-01 2025-01-02", True),
+        ("20250314T0900 20250314T10", True),
+        ("01022025 02012025", True),
+        ("1 old", True),
+        ("2024 2025", True),
+    ],
+)
+def test_a_note_gives_the_order_of_rotations_with_unusual_names(tmp_path: Path, dates: str, is_assumed: bool) -> None:
+    for term, date in enumerate(dates.split()):
+        (tmp_path / f"x.jsonl.{date}").write_text(json.dumps({"node": f"n{term}", "role": "leader", "term": term}))
+    result = dscheck.verify(list(map(str, tmp_path.iterdir())))
+    assert result.exit_code() == 0
+    assert ("names are assumed to mean this order" in " ".join(str(result).split())) == is_assumed
+
+
+def test_a_common_source_does_not_order_merged_histories(tmp_path: Path) -> None:
+    for node, function, value, line in (("a", "read", None, 3), ("b", "write", 1, 1)):
+        records = [
+            {"node": node, "kind": kind, "f": function, "value": value, "src": ["old.log", line + offset]}
+            for offset, kind in enumerate(("invoke", "ok"))
+        ]
+        (tmp_path / f"{node}.jsonl").write_text("".join(json.dumps(one) + "\n" for one in records))
+    assert dscheck.verify(str(tmp_path)).exit_code() == 3
