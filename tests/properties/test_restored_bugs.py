@@ -5,6 +5,8 @@ import re
 import shutil
 import subprocess
 import sys
+import tomllib
+from pathlib import Path
 
 import pytest
 
@@ -141,6 +143,7 @@ BUGS = {
         PROOFS,
     ),
 }
+TRACE_BUGS = tomllib.loads(Path(__file__).with_name("trace_bugs.toml").read_text("utf-8"))
 
 
 def run_pytest(folder, test):
@@ -149,22 +152,35 @@ def run_pytest(folder, test):
     return subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
 
 
+def assert_detected(folder, edits, test):
+    """Require that a test fails in a copy of the project with some edits, and passes without them."""
+    for part in ("dscheck", "specs", "tests/support", "tests/properties", "tests/traces/conformance"):
+        shutil.copytree(ROOT / part, folder / part)
+    for file in ("pyproject.toml", "tests/conftest.py"):
+        shutil.copy(ROOT / file, folder / file)
+    for file, correct, wrong in edits:
+        text = (folder / file).read_text("utf-8")
+        assert text.count(correct) == 1
+        (folder / file).write_text(text.replace(correct, wrong), "utf-8")
+    with_bug = run_pytest(folder, test)
+    failed = re.search(r"^FAILED (\S+)", with_bug.stdout, re.MULTILINE)
+    assert failed, with_bug.stdout
+
+    for file, _, _ in edits:
+        shutil.copy(ROOT / file, folder / file)
+    without_bug = run_pytest(folder, failed[1])
+    assert without_bug.returncode == 0, without_bug.stdout
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_restored_bug_is_detected(bug, tmp_path):
     module, correct, wrong, test = BUGS[bug]
-    for folder in ("dscheck", "tests/support", "tests/properties"):
-        shutil.copytree(ROOT / folder, tmp_path / folder)
-    for file in ("pyproject.toml", "tests/conftest.py"):
-        shutil.copy(ROOT / file, tmp_path / file)
-    path = tmp_path / f"dscheck/model/{module}.py"
-    text = path.read_text("utf-8")
-    assert text.count(correct) == 1
-    path.write_text(text.replace(correct, wrong), "utf-8")
-    with_bug = run_pytest(tmp_path, f"tests/properties/{test}")
-    failed = re.search(r"^FAILED (\S+)", with_bug.stdout, re.MULTILINE)
-    assert failed, with_bug.stdout
+    assert_detected(tmp_path, [(f"dscheck/model/{module}.py", correct, wrong)], f"tests/properties/{test}")
 
-    path.write_text(text, "utf-8")
-    without_bug = run_pytest(tmp_path, failed[1])
-    assert without_bug.returncode == 0, without_bug.stdout
+
+@pytest.mark.slow
+@pytest.mark.parametrize("bug", TRACE_BUGS)
+def test_a_restored_bug_of_trace_verification_is_detected(bug, tmp_path):
+    edits = [(f"dscheck/traces/{module}.py", correct, wrong) for module, correct, wrong in TRACE_BUGS[bug]["edits"]]
+    assert_detected(tmp_path, edits, f"tests/{TRACE_BUGS[bug]['test']}")

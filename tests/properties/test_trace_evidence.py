@@ -161,3 +161,104 @@ def test_conformance_never_accepts_a_changed_run(plant, seeds, tmp_path):
             verified_as_files(tmp_path, header, by_node(records), checks="conformance"),
         ):
             assert not report.ok, (seed, str(report))
+
+
+@seeds(3, 40)
+def test_clocks_never_stand_in_for_all_deliveries(seeds):
+    for seed in seeds:
+        header, records = logged_run(random.Random(seed))
+        kept = ("node", "kind", "msg", "peer", "vc")
+        records = [
+            {
+                name: record[name]
+                for name in (("node", "vc") if record.get("kind") == "recv" else kept)
+                if name in record
+            }
+            for record in records
+        ]
+        report = verified(header, records, checks="causality")
+        assert report.outcome in ("rejected", "unknown"), (seed, str(report))
+
+
+def lossless_messages(rng):
+    """Return the sends and deliveries of a valid run, without the messages that are still in flight."""
+    _, records = logged_run(rng)
+    delivered = {record["msg"] for record in records if record.get("kind") == "recv"}
+    kept = ("node", "kind", "msg", "peer")
+    return [{name: record[name] for name in kept} for record in records if record.get("msg") in delivered]
+
+
+def lose_a_message_without_an_id(records, send, delivery):
+    records.remove(delivery)
+    del send["msg"]
+
+
+def address_a_node_without_events(records, send, delivery):
+    send["peer"] = "absent"
+
+
+@seeds(3, 40)
+@pytest.mark.parametrize("plant", [lose_a_message_without_an_id, address_a_node_without_events])
+def test_a_run_with_a_missing_delivery_is_never_lossless(plant, seeds):
+    header = {"delivery": ["lossless"]}
+    for seed in seeds:
+        rng = random.Random(f"{plant.__name__} {seed}")
+        records = lossless_messages(rng)
+        assert verified(header, records).ok, seed
+        msg = rng.choice(records)["msg"]
+        plant(records, *(record for record in records if record["msg"] == msg))
+        report = verified(header, records)
+        assert report.outcome in ("rejected", "unknown"), (seed, str(report))
+
+
+@seeds(3, 40)
+def test_a_misspelled_guarantee_never_hides_a_violation(seeds):
+    header, events, options = planted("every_copy_is_overtaken")
+    for seed in seeds:
+        rng = random.Random(seed)
+        at = rng.randrange(len("fifo"))
+        word = "fifo"[:at] + rng.choice(["", "x", "fifo"[at].upper()]) + "fifo"[at + 1 :]
+        report = verified(header | {"delivery": [word, "duplicates"]}, events, **options)
+        assert not report.ok, (word, str(report))
+
+
+BOOKING = """
+protocol Booking
+
+process Seat:
+    var guest: 0..9? = none
+
+    action book(caller in 0..9) when guest == none:
+        guest = caller
+
+    action cancel(caller in 0..9) when guest == caller:
+        guest = none
+"""
+
+
+def cancel_for_a_namesake(operation):
+    operation["node"] = operation["node"].replace("web", "app")
+
+
+def add_an_argument(operation):
+    operation["value"] = 2
+
+
+@seeds(2, 25)
+@pytest.mark.parametrize("plant", [cancel_for_a_namesake, add_an_argument])
+def test_a_model_never_accepts_a_changed_call(plant, seeds, tmp_path):
+    model = tmp_path / "booking.dsc"
+    model.write_text(BOOKING, "utf-8")
+
+    def report_on(operations):
+        records = [operation | {"kind": kind} for operation in operations for kind in ("invoke", "ok")]
+        return verified({"order": "total"}, records, model=str(model))
+
+    for seed in seeds:
+        rng = random.Random(f"{plant.__name__} {seed}")
+        guests = [f"web-{rng.randrange(10)}" for _ in range(rng.randint(1, 4))]
+        operations = [{"node": guest, "f": function} for guest in guests for function in ("book", "cancel")]
+        assert report_on(operations).ok, seed
+        plant(rng.choice(operations[1::2]))
+        report = report_on(operations)
+        assert not report.ok, (seed, str(report))

@@ -352,6 +352,16 @@ def test_padding_does_not_change_a_rejection(length):
     assert verdict(with_events(trace, [*padding[::-1], *trace.events]), "free").outcome is REJECTED
 
 
+@pytest.mark.parametrize("length", [20, pytest.param(50_000, marks=pytest.mark.slow)])
+def test_sequence_numbers_override_the_lines_at_any_length(length):
+    events = [Event("Node[0]", 1 + at, action=("enter", "leave")[at % 2]) for at in range(length)]
+    at = Random(length).randrange(10)
+    events[at : at + 2] = replace(events[at], seq=at + 2), replace(events[at + 1], seq=at + 1)
+    trace = simulated("free", 1, 0)
+    trace = replace(trace, events=tuple(events), header=replace(trace.header, order="per-node"))
+    assert verdict(trace, "free").outcome is REJECTED
+
+
 # Each changes an event so that it says something false, and names the word that a note about it must have.
 FALSE_FIELDS = {
     "message": (lambda event: replace(event, other={**event.other, "message": "Delete"}), "Delete"),
