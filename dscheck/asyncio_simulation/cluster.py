@@ -128,22 +128,22 @@ class Cluster:
             code = getattr(condition, "__code__", None)
             name = f"{kind} {number}" if code is None else f"{kind} at {code.co_filename}:{code.co_firstlineno}"
             clocks: list[Host] = []
-            value = self._call_condition(condition, clocks)
-            _require_boolean(value, f"{kind} {number}")
-            if not value:
-                raise ConditionFailed(f"{name} returned {None if value is None else False}")
+            if not (value := self._call_condition(condition, clocks, f"{kind} {number}")):
+                raise ConditionFailed(f"{name} returned {value}")
             if clocks and self.log.doubt is None and not self._holds_with_all_clocks(condition, clocks):
                 self.log.add_doubt(
                     f"the {name} depends on which node's clock it reads, or reads it too often to tell; let each "
                     "node read its own clock and publish the outcome, as with node.record(lock=..., hold=...)"
                 )
 
-    def _call_condition(self, condition: Condition, clocks: list[Host]) -> object:
-        """Call a condition whose first clock reads are those of `clocks`. Leave the hosts of all its reads there."""
+    def _call_condition(self, condition: Condition, clocks: list[Host], name: str = "it") -> bool | None:
+        """Evaluate a condition whose first reads are from `clocks`. Leave the hosts of all its clock reads there."""
         self._planned_clocks, self._condition_clocks = clocks.copy(), clocks
         clocks.clear()
         try:
-            return condition()
+            value = condition()
+            _require_boolean(value, name)
+            return None if value is None else bool(value)  # `__bool__` may read a clock too.
         finally:
             self._planned_clocks, self._condition_clocks = [], None
 
@@ -166,8 +166,11 @@ class Cluster:
             clocks[-1] = hosts[hosts.index(clocks[-1]) + 1]
             planned = len(clocks)
             holds = False
-            with AssertionWatch(()).active(), suppress(Exception):
-                holds = bool(self._call_condition(condition, clocks))
+            watch = AssertionWatch(self.assertions.ignored_modules)
+            with watch.active(), suppress(Exception):
+                value = self._call_condition(condition, clocks)
+                watch.raise_discarded()
+                holds = bool(value)
             if not holds or len(clocks) < planned:  # With fewer reads it has state, and did not repeat its test.
                 return False
         return False

@@ -203,6 +203,8 @@ class _Exploration:
         __tracebackhide__ = True
         runner = self._runner
         default = runner.run(Schedule(seed))
+        if runner.limits.crash and default.passed and not default.can_crash:
+            raise ValueError("`crash` has no effect, because the default schedule adds no node with restart=True")
         summary = Summary()
         doubtful = None
         for run in chain([default], further_runs(runner, default, bound, samples)):

@@ -62,6 +62,7 @@ class Run:
         unfinished: the nodes whose `main` has not returned, each with the line at which it waits.
         nodes: the names of all nodes, including those that were added during the run.
         servers: the nodes that were declared as servers.
+        can_crash: whether any node was added with `restart=True`.
         mixes_origins: whether several hosts have read monotonic clocks that have different origins.
         interleaving: a hash of its options and choices, which does not depend on its random numbers.
         journal: its actions, for the comparison with a repetition.
@@ -84,6 +85,7 @@ class Run:
     unfinished: dict[str, str]
     nodes: frozenset[str]
     servers: frozenset[str]
+    can_crash: bool
     mixes_origins: bool
     interleaving: int
     journal: list[Entry]
@@ -230,6 +232,7 @@ class Runner:
                     unfinished=cluster.unfinished(),
                     nodes=frozenset(cluster.running),
                     servers=frozenset(name for name, node in cluster.running.items() if node.program.server),
+                    can_crash=any(node.program.restart for node in cluster.running.values()),
                     mixes_origins=not schedule.shared_origin and readers > 1,
                     interleaving=hash((*map(tuple, chooser.history), *chooser.deviations)),
                     journal=log.journal.close(),
@@ -269,8 +272,6 @@ class Runner:
             raise TypeError("a scenario must be a plain function; pass async functions to world.node()")
         if not cluster.running:
             raise ValueError("the scenario has no nodes; add one with world.node()")
-        if self.limits.crash and not any(node.program.restart for node in cluster.running.values()):
-            raise ValueError("`crash` has no effect, because no node was added with restart=True")
         cluster.log.describe = world.describe
         cluster.log.frame = world.frame
 

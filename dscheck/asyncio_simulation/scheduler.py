@@ -95,6 +95,8 @@ class Scheduler:
         last_event = self._network.now
         if not (self.is_quiescent() or cluster.early_timers):
             self._network.now = max(last_event, self._limits.until)
+        # If all nodes were paused from the start, a condition must still read their clocks and not the scenario's.
+        cluster.current = cluster.current or next(iter(cluster.running.values()))
         try:
             cluster.require(cluster.final_conditions, "final condition")
         finally:

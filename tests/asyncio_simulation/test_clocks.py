@@ -10,7 +10,7 @@ import subprocess
 import sys
 import threading
 import time
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field
 from datetime import UTC, date, datetime
 from functools import partial
@@ -245,6 +245,36 @@ def asserting(holds):
 def test_a_condition_must_hold_with_every_clock(margin, error, clock, condition):
     with pytest.raises(error, match=r"which node's clock|found in run") if error else nullcontext():
         assert_explored(partial(leases, clock, margin, condition), drift=0.01, until=200, samples=0)
+
+
+def through_truth_value(holds):
+    return type("Lease", (), {"__bool__": lambda _: holds()})
+
+
+def swallowing(holds):
+    def condition():
+        with suppress(Exception):
+            assert holds()
+        return True
+
+    return condition
+
+
+@pytest.mark.parametrize("condition", [through_truth_value, swallowing, lambda holds: lambda: [holds()]])
+def test_a_condition_is_judged_alike_with_every_clock(condition):
+    assert_explored(partial(leases, time.time, 5, condition), drift=0.01, until=200, samples=0)
+    with pytest.raises(SimulationUnknown, match="which node's clock"):
+        assert_explored(partial(leases, time.time, 0.5, condition), drift=0.01, until=200, samples=0)
+
+
+def test_a_final_condition_reads_the_clock_of_a_node_that_never_ran():
+    def scenario(world):
+        limit, started = time.time() + 1.5, []
+        world.node("a", lambda node: asyncio.sleep(0, started.append(node)))
+        world.at_end(lambda: started or time.time() < limit)
+
+    with pytest.raises(SimulationFailure, match="clock ahead a"):
+        assert_explored(scenario, skew=1, pause=2, until=1, bound=2, samples=0)
 
 
 def test_a_condition_that_does_not_repeat_its_clock_read_is_unknown():

@@ -217,6 +217,21 @@ def test_a_discarded_assertion_is_a_failure(program):
         explore_node(lambda node: program(), ignore_assertions_in="tests.support.discarded")
 
 
+def test_the_only_node_that_may_crash_can_join_during_the_run():
+    def scenario(world):
+        async def late(node):
+            assert not node.disk, "restarted"
+            node.disk["started"] = True
+
+        async def main(node):
+            world.node("b", late, restart=True)
+
+        world.node("a", main)
+
+    with pytest.raises(SimulationFailure, match="restarted"):
+        assert_explored(scenario, crash=1, samples=0)
+
+
 def test_expected_and_ignored_assertions_pass():
     async def run_all(programs, node):
         for program in programs:
