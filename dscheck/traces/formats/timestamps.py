@@ -301,6 +301,13 @@ class Seconds(str):
     __slots__ = ()
 
 
+class Rewritten(str):
+    """A timestamp that a reader has put in another layout. Notes quote it as it was `logged`."""
+
+    __slots__ = ("logged",)
+    logged: str
+
+
 class TimestampParser:
     """Parses the timestamps of one log, and remembers how each node writes them.
 
@@ -362,7 +369,8 @@ class TimestampParser:
 
     def _keep_example(self, parsed: Timestamp, value: Any, place: Place | None) -> None:
         if parsed.spelling and place is not None and parsed.spelling not in self._examples:
-            self._examples[parsed.spelling] = (str(value).strip(), place, parsed)
+            text = value.logged if isinstance(value, Rewritten) else str(value)
+            self._examples[parsed.spelling] = (text.strip(), place, parsed)
 
     def readings(self) -> dict[object, str]:
         """Return for each spelling a sentence that quotes its first timestamp and says what it was read as."""
@@ -372,8 +380,8 @@ class TimestampParser:
         }
         for resolution, text, place in self._finest_numbers.values():
             if resolution > NANOSECONDS["us"]:
-                period = f"a period of {Decimal(resolution) / SECOND:f} seconds"
-                readings.setdefault(resolution, f"{text} ({place}) stands for {period}: numbers lose trailing zeros.")
+                reading = f"is read with a resolution of {Decimal(resolution) / SECOND:f} seconds"
+                readings.setdefault(resolution, f"{text} ({place}) {reading}, since a number keeps no trailing zeros.")
         return readings
 
     def _counted(self, parsed: Timestamp, node: object) -> int:

@@ -64,7 +64,7 @@ def test_repeated_records_count_once(text):
 
 @pytest.mark.parametrize("second", [event(1, eventId=None), event(2), event(2, logStreamName="b")])
 def test_every_tie_is_noted(second):
-    assert "order within a millisecond" in " ".join(one(lines([event(1), second])).notes)
+    assert "share a millisecond" in " ".join(one(lines([event(1), second])).notes)
 
 
 def test_a_stray_quote_in_a_header_hides_no_rows():

@@ -109,8 +109,10 @@ def _near_misses(rule: Rule, values: Iterable[str]) -> list[str]:
 def _examples(rule: Rule, values: Collection[str]) -> str:
     """List values of a rule, beginning with those that one of its lines may have been meant for."""
     ordered = dict.fromkeys((*_near_misses(rule, values), *values))
-    shown = (shortened(value, _EXAMPLE_LENGTH) if value else "an empty value" for value in ordered)
-    return listed(shown, _MAX_EXAMPLES) + (" at least" if len(values) >= MAX_VALUES else "")
+    quoted = [shortened(value, _EXAMPLE_LENGTH) if value else "an empty value" for value in ordered]
+    distinct = dict.fromkeys(quoted)  # Long values may begin alike. The repetitions are only counted.
+    shown = listed([*distinct, *quoted[len(distinct) :]], min(len(distinct), _MAX_EXAMPLES))
+    return shown + (" at least" if len(values) >= MAX_VALUES else "")
 
 
 def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) -> tuple[MappingLine, ...]:

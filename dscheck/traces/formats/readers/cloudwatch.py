@@ -208,8 +208,8 @@ def _watch_ties(
         if counts[time] > 1:
             ties.setdefault(time, []).append((messages[at], listings[at], stretch))
     tied = [message for tie in ties.values() for message, _, _ in tie]
-    where = tied and f"{len(tied):,} messages, as at {Place(file, tied[0][0])}"
-    note = f"The order within a millisecond is assumed, and that no event is a copy, for {where}."
+    where = tied and f"{len(tied):,} messages that share a millisecond, as at {Place(file, tied[0][0])}"
+    note = f"The {where}, are assumed to be in order and not to be copies."
     for _, envelope, _ in tied:
         envelope.update(assuming(envelope, note))
         outcome_of(envelope)

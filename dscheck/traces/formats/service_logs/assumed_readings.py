@@ -16,7 +16,7 @@ from dscheck.traces.events.packed_events import PackedEvents, packed
 from dscheck.traces.events.recorded_values import SCALAR_TYPES, Tuple, Unserializable, frozen, parts_of, text_of
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.mapping.expressions import as_text
-from dscheck.traces.formats.service_logs.key_values import unescaped
+from dscheck.traces.formats.service_logs.key_values import pair_text, unescaped
 from dscheck.traces.formats.service_logs.log_fields import field_of_alias, is_interpreted, normalized
 from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord, nested_object
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
@@ -139,7 +139,7 @@ def rival_fields(
     for key, value in unread:
         if field := field_named_like(str(key)):
             if str(value) != str(native.get(field)):
-                yield field, f"{path}{key}={value}"
+                yield field, pair_text(f"{path}{key}", value)
         elif isinstance(value, str) and "{" not in value:
             continue
         elif (inner := value if isinstance(value, list) else nested_object(value)) and path.count(".") < _MAX_DEPTH:

@@ -25,7 +25,7 @@ from dscheck.traces.formats.service_logs.assumed_readings import (
     rival_fields,
     similar_name_notes,
 )
-from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
+from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, pair_text
 from dscheck.traces.formats.service_logs.leadership_ends import ending_notes
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
@@ -134,7 +134,7 @@ class GuessedReading:
             self._account.about(RIVAL_FIELDS).add(place.file, place.line, pair)
         for key in nulls if self._keeps_rest and native.get("kind") not in OPERATION_KINDS else ():
             if key in FIELDS and key not in native:  # The spec may have a variable of that name.
-                self._account.about(MISSING_FIELDS).add(place.file, place.line, f"{key}=None")
+                self._account.about(MISSING_FIELDS).add(place.file, place.line, pair_text(key, None))
         time_key = aliases.get("timestamp") if "timestamp" in native and "ts" not in native else None
         return _rest(logged, unread, (node_key, time_key, *self._mapped_paths))
 
@@ -241,11 +241,11 @@ def _rest(logged: Mapping[str, Any], unread: Mapping[str, Any], read: Container[
         if TEXT not in read:
             parts += [part.strip() for part in logged.prose or [str(logged.get(TEXT, ""))] if part.strip(_PUNCTUATION)]
         for key, values in logged.conflicts.items():
-            parts += [f"{key}={value}" for value in values if value != logged.get(key)]
+            parts += [pair_text(key, value) for value in values if value != logged.get(key)]
     for key in LEVEL_KEYS:
         if key in logged and key not in read and not _is_level(key, str(logged[key])):
             parts.append(f"{key}={logged[key]}")
-    return " ".join(parts + [f"{key}={value}" for key, value in unread.items()])
+    return " ".join(parts + [pair_text(key, value) for key, value in unread.items()])
 
 
 @lru_cache(maxsize=64)

@@ -15,7 +15,7 @@ from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, without_delay
 from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line
 from dscheck.traces.formats.service_logs.system_logs import LINE
-from dscheck.traces.formats.timestamps import SECOND, TimeDefaults, Timestamp, parse_date, parse_unix_time
+from dscheck.traces.formats.timestamps import SECOND, Rewritten, TimeDefaults, Timestamp, parse_date, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 HELD_BACK = "Lock owner: "
@@ -102,7 +102,9 @@ def with_one_scale(entries: Iterator[Entry], given: TimeDefaults, notes: list[st
         elif text:
             with suppress(ValueError):  # An invalid date is reported when it is parsed.
                 if not (given.zone and given.year) and (converted := _like(model, text, given.zone)):
-                    entry.native["ts"] = text = converted
+                    rewritten = Rewritten(converted)
+                    rewritten.logged = text
+                    entry.native["ts"] = text = rewritten
                     notes += [] if note in notes else [note]
                 if _is_in_second_of(previous, text, given):
                     entry.native["ts"] = text = previous

@@ -33,6 +33,11 @@ def test_another_spelling_is_not_lost_among_many_values(spelling, last):
     assert ("and 23 more" in found) == (last != "* -> null")
 
 
+def test_long_values_that_begin_alike_are_quoted_once():
+    found = notes(log_of(["L", *(f"{'x' * 50}{end}" for end in "abc")]), "node = n\nrole = r\n  L -> leader")
+    assert (found.count("'x"), "and 2 more match no translation" in found) == (1, True)
+
+
 @pytest.mark.parametrize(
     "rule", ["role = r\n  * -> x", "role = r\n  L -> x\n  * -> null", "key = r\n  L -> x\n  * -> ="]
 )

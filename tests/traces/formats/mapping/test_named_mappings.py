@@ -486,6 +486,7 @@ def test_signs_of_life_in_another_layout_need_no_year_or_zone(own, other, option
         report = verify(as_files({"a": a, "b": renewals(3, 9)}), tmp_path, **options)
         notes = " ".join(report.traces[0].notes)
         assert (report.outcome, "in two layouts" in notes, "backwards" in notes) == (outcome, True, False)
+        assert not re.search(r"'I\d+ [\d:.]+Z'", notes)  # The log has no such timestamp.
 
 
 @pytest.mark.parametrize("line", ['  "timestamp": "2024-01-01T00:00:00Z",', "Found a job: timestamp=1700000000, done"])

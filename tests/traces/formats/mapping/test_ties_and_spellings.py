@@ -30,6 +30,11 @@ def test_simultaneous_operations_of_a_client_keep_their_order(direction, tmp_pat
 @pytest.mark.parametrize(
     ("cell", "line", "role"),
     [
+        ("2.0", "2 -> leader", "leader"),
+        ("2.0", "2 -> leader\n  2.0 -> learner", "learner"),
+        ("2.00", "2 -> leader", "follower"),
+        ("True", "true -> leader", "leader"),
+        ("True", "/^T/ -> learner\n  true -> leader", "learner"),
         ("TRUE", "true -> leader", "leader"),
         ("2.0", "/^[23]$/ -> leader", "leader"),
         ("L ", "L -> leader", "leader"),

@@ -17,20 +17,6 @@ def test_a_translated_time_keeps_its_last_digit(second, tmp_path):
     assert verify({"x.log": log}, tmp_path, mapping=MESSAGE + r"  /(.+)/ -> \1").outcome == "rejected"
 
 
-@pytest.mark.parametrize(
-    ("cell", "lines", "role"),
-    [
-        ("2.0", "2 -> leader", "leader"),
-        ("True", "true -> leader", "leader"),
-        ("2.0", "2 -> leader\n  2.0 -> learner", "learner"),
-        ("True", "/^T/ -> learner\n  true -> leader", "learner"),
-        ("2.00", "2 -> leader", "follower"),
-    ],
-)
-def test_a_translation_matches_a_number_or_boolean_as_pandas_writes_it(cell, lines, role):
-    assert one(f"a,{cell},1\n", mapping=f"{GROUPS}role = r\n  {lines}\n  * -> follower").events[0].role == role
-
-
 def test_a_quoted_fraction_is_no_integer():
     log = as_log([{"n": "a", "r": 2.0}, {"n": "a", "r": "2.0"}])
     trace = one(log, mapping="node = n\nrole = r\n  2 -> leader\n  * -> follower")

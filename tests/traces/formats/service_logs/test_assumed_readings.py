@@ -163,7 +163,7 @@ FOLLOWS = 'INFO node=a role=follower term=3 extra={"x":1%s}'
         (write_and_read('key="7" value=1', RETURNS_ONE), """'key="7"' (a.log:1, read as 7)"""),
         (write_and_read('key=7 extra={"Value":"1"}', RETURNS_ONE), """'Value="1"' (a.log:1, read as 1)"""),
         (['INFO role=leader term=8 extra={"node":"1,0"}', "node=1 role=leader term=8", ELECTION[1]], "read as '1')"),
-        (write_and_read("key=7 value=1", "node=b kind=ok value=1 result=None"), "such as 'result=None'"),
+        (write_and_read("key=7 value=1", "node=b kind=ok value=1 result=None"), "such as 'result=null'"),
         ([FOLLOWS % "", FOLLOWS % ',"lc":"?"', *ELECTION], "'extra.lc=?' (a.log:2)"),
         (["INFO outer{term=1}:inner{term=3}: node=a role=follower", *ELECTION], "term=1' (a.log:1)"),
     ],
@@ -336,4 +336,4 @@ def test_no_null_of_a_variable_is_dropped_silently(tmp_path, variable, line, is_
 
 def test_a_null_result_beside_a_value_is_noted_in_any_spelling(verified):
     lines = ["node=a kind=invoke f=write value=1", "node=a kind=ok", "node=b kind=invoke f=read"]
-    assert "such as '_result=None'" in verified([*lines, "node=b kind=ok value=1 _result=None"])[1]
+    assert "such as '_result=null'" in verified([*lines, "node=b kind=ok value=1 _result=None"])[1]

@@ -91,7 +91,7 @@ def test_pattern_that_matches_two_clocks(verified):
 
 
 def test_null_result_beside_a_value_is_noted(verified):
-    assert "such as 'result=None'" in " ".join(verified(*write_and_read("value=5", "value=5 result=None")).notes)
+    assert "such as 'result=null'" in " ".join(verified(*write_and_read("value=5", "value=5 result=None")).notes)
 
 
 @pytest.mark.parametrize(

@@ -70,9 +70,9 @@ def test_a_contradicting_pair_is_never_accepted_silently(verified, seed):
 @pytest.mark.parametrize(
     ("line", "variable", "words"),
     [
-        ("node=b kind=ok result=1 _result=None", None, "is ignored in 1 line, such as '_result=None'"),
+        ("node=b kind=ok result=1 _result=None", None, "is ignored in 1 line, such as '_result=null'"),
         ("node=b kind=ok _result=None _result=1", None, "two values to `_result`"),
-        ("node=b kind=ok value=1 reply.value=None", None, "is ignored in 1 line, such as 'reply.value=None'"),
+        ("node=b kind=ok value=1 reply.value=None", None, "is ignored in 1 line, such as 'reply.value=null'"),
         ("node=b kind=ok value=1 returned=None", None, "Fields not read: `returned`"),
         ("job{owner=None owner=a}: node=a action=take", "owner", "owner=None"),
         ('{"level": "info", "node": "a", "action": "take", "peer": null}', "peer", "missing field in 1 line"),
@@ -86,7 +86,11 @@ def test_a_null_that_misses_the_event_is_named(verified, line, variable, words):
 
 def test_a_null_is_named_after_a_line_with_the_same_keys(verified):
     _, notes = verified("node=b kind=ok value=1\nnode=c vc.c=1 vc.d=0\nnode=d vc.c=None vc.d=1")
-    assert "'vc.c=None'" in notes
+    assert "'vc.c=null'" in notes
+
+
+def test_an_unread_null_is_not_quoted_as_pythons_none(verified):
+    assert "'err=null'" in verified("node=b kind=ok value=1 err=<nil>")[1]
 
 
 @pytest.mark.parametrize("rest", ["\x1f", "\x1f level=info", "\xa0", "\0"])

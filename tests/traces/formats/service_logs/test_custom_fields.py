@@ -298,7 +298,7 @@ def test_waived_doubts_are_counted_and_located():
     notes = " ".join(one(messages(("role=leader", {}), ("GET /ind", SPLIT), ("ex", {})), **WITHOUT_SPEC).notes)
     assert "hide no event in 2 lines, such as 'GET /ind' (log:2)" in notes
     trace = one(unordered("up", "down"), **WITHOUT_SPEC)
-    assert (trace.unparsed, "for 2 messages, as at log:1" in " ".join(trace.notes)) == ((), True)
+    assert (trace.unparsed, "2 messages that share a millisecond, as at log:1" in " ".join(trace.notes)) == ((), True)
 
 
 @pytest.mark.second_tier

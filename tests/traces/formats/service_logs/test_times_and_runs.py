@@ -206,7 +206,7 @@ def test_ambiguous_day_after_an_integer_is_not_read(written):
         ("2024-03-05 10:75:01Z", "as 2024-03-05 11:15:01 UTC"),
         ("2024-10-27 02:10:00 Europe/Berlin", "as 2024-10-27 00:10:00 UTC, before a change"),
         ("I1231 23:59:58.000001", "as Dec 31 23:59:58.000001 local time without a year"),
-        (1700000002.100, "1700000002.1 (a.log:1) stands for a period of 0.1 seconds"),
+        (1700000002.100, "1700000002.1 (a.log:1) is read with a resolution of 0.1 seconds"),
         (1709632801000.5, "as 2024-03-05 10:00:01.0005 UTC"),
     ],
 )
