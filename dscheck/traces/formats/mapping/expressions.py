@@ -41,9 +41,9 @@ _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), ensure_ascii=
 _LARGEST_ID = 2**64
 _FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
 _HEXADECIMAL = re.compile(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
-_OBJECT = re.compile(r"""[\s\["]*\{\s*(?:\\?["']|-?\d+: )""")  # of JSON or Python
-_LIST = re.compile(r"""\s*\[\s*(?:["'\[{]|-?\d+,)""")
-_ENCODED = re.compile(r'\s*"?[\[{]')
+_OBJECT = re.compile(r"""[\s\ufeff\["]*\{(?:\s*\\?["']|[^:(}]*[:(])""")  # of JSON or Python, with any first key
+_LIST = re.compile(r"""\s*[\[(]\s*(?:["'\[{(]|(?:-?[\d.]+|None|True|False),)""")
+_ENCODED = re.compile(r'\s*["\\]*[\[{(]')
 _SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
 _PLUS = re.compile(r'"(?:[^"\\]|\\.)*"|( \+ )')
 _QUOTED_VALUE = re.compile(r'(.*)(->)(\s*"[^"]*")')
@@ -279,21 +279,26 @@ def _date(line: MappingLine, value: Any, _: str) -> int:
     return found.time
 
 
-def _own(line: MappingLine, vector: Any, node: str) -> Any:
+def entries_of(vector: Any, nodes: tuple[str, ...]) -> Any:
+    """Return a vector clock as an object if possible. `nodes` name the entries of a list."""
     entries = (isinstance(vector, str) and clock_in_text(vector)) or entered(vector)
-    if isinstance(entries, list) and len(entries) == len(line.nodes):
-        entries = dict(zip(line.nodes, entries, strict=True))
+    is_listed = isinstance(entries, list) and len(entries) == len(nodes)
+    return dict(zip(nodes, entries, strict=True)) if is_listed else entries
+
+
+def _own(line: MappingLine, vector: Any, node: str) -> Any:
+    entries = entries_of(vector, line.nodes)
     line.lacks_node |= not node
     return entries[node] if isinstance(entries, dict) and node in entries else Dropped(as_text(vector))
 
 
 def _decoded(text: str) -> Any:
-    """Return the collection that a string holds as JSON, which may be quoted, or as Python; else a string."""
+    """Return the collection that a string holds as JSON or Python, which may be quoted; else a string."""
     if not _ENCODED.match(text):
         return text
     value = constant(text)
     if value is not text:
-        return constant(value) if isinstance(value, str) else value
+        return _decoded(value) if isinstance(value, str) else value
     members = nested_object(f"{{'': {text}\n}}") if _OBJECT.match(text) or _LIST.match(text) else None
     return members[""] if isinstance(members, LogRecord) and len(members) == 1 and not members.conflicts else text
 
@@ -302,9 +307,9 @@ def entered(value: Any) -> Any:
     """Return a value as the object or list in which a path continues, if it is or holds one."""
     value = _decoded(value) if isinstance(value, str) else value
     match value:  # Python's tuples and its dicts with other keys than strings have tags.
-        case {"#tup": list(elements)}:
+        case {"#tup": list(elements), **rest} if not rest:
             return elements
-        case {"#map": list(pairs)} if all(isinstance(pair, list) and len(pair) == 2 for pair in pairs):
+        case {"#map": list(pairs), **rest} if not rest and all(isinstance(p, list) and len(p) == 2 for p in pairs):
             return {as_text(key): element for key, element in pairs}
     return value
 
@@ -314,7 +319,7 @@ def _may_have_key(text: str, name: str) -> bool:
     if name.isdecimal() and _LIST.match(text):
         return True
     key = re.escape(name)
-    return bool(_OBJECT.match(text) and re.search(rf"""["'.]{key}\\?["'.]|[{{ ]{key}: """, text))
+    return bool(_OBJECT.match(text) and re.search(rf"""["'.]{key}\\?["'.]| {key}: |[{{,]\s*{key}:""", text))
 
 
 def _member(of: Mapping[str, Any], key: str) -> Any:

@@ -26,6 +26,7 @@ from dscheck.traces.formats.mapping.expressions import (
     MappingLine,
     NullText,
     Text,
+    entries_of,
     expanded,
     expression,
 )
@@ -120,9 +121,10 @@ class FieldMapping:
             return False
         return kinds != {self.text_of("kind", of) or str(of.get("kind"))}
 
-    def text_of(self, name: str, of: Mapping[str, Any]) -> str:
-        """Return the value that the rules give a field of a record, as text; empty if there is none."""
-        values = (rule.value(of, "") for rule in reversed(self.rules) if rule.name == name)
+    def text_of(self, name: str, of: Mapping[str, Any], kind: str = "") -> str:
+        """Return the value that the rules give a field of a record, whose kind may be known, as text; else empty."""
+        rules = (rule for rule in reversed(self.rules) if rule.name == name and (not kind or rule.kind in (None, kind)))
+        values = (rule.value(of, "") for rule in rules)
         with suppress(ValueError):  # `record` reports it
             return next((str(value) for value in values if value is not ABSENT and value is not None), "")
         return ""
@@ -156,7 +158,10 @@ class FieldMapping:
 
     def _node_in(self, of: Mapping[str, Any], default: str) -> str:
         """Return the node for `own` in `keep` and `kind`, which are evaluated before the rules for `node`."""
-        return (self._needs_node_early and self.text_of("node", of).strip()) or default
+        if not self._needs_node_early:
+            return default
+        kind = (self.text_of("kind", of) or str(of.get("kind", ""))).lower()
+        return (self.text_of("node", of, kind) or self.text_of("node", of)).strip() or default
 
     def _outcome(self, rule: Rule, of: Mapping[str, Any], node: str, place: Place | None) -> Any:
         try:
@@ -186,7 +191,7 @@ class FieldMapping:
             return defaults
         native = {name: value for name, value in defaults.items() if name not in self.fields}
         node = self._node_in(of, str(native.get("node", node)))
-        objects = _Objects(native, defaults, of)
+        objects = _Objects(native, defaults, of, self.rules[0].lines[0].nodes)
         is_whole = "call" in self.fields or ("call" in defaults and "f" in (*defaults, *self.fields))
         given: dict[str, int] = {}  # the line of the rule that decides each field, and so makes earlier drops harmless
         drops: list[tuple[str, Rule, Dropped]] = []
@@ -286,7 +291,10 @@ def _kinds_of(native: Mapping[str, Any], is_whole: bool) -> tuple[Any, ...]:
 class _Objects:
     """Fills the fields of a native record that hold objects, such as `vars`, whole or entry by entry."""
 
-    def __init__(self, native: dict[str, Any], defaults: Mapping[str, Any], logged: Mapping[str, Any]) -> None:
+    def __init__(
+        self, native: dict[str, Any], defaults: Mapping[str, Any], logged: Mapping[str, Any], nodes: tuple[str, ...]
+    ) -> None:
+        self._nodes = nodes
         self._native = native
         self._defaults = defaults
         self._logged = logged
@@ -308,9 +316,13 @@ class _Objects:
         keys = [key for key in default if f"{name}.{key}" in self._logged] if isinstance(default, dict) else []
         separate = {key: self._defaults[name][key] for key in keys} | self._entries.get(name, {})
         for key, entry in separate.items():
-            if not isinstance(value, dict) or key not in value:
+            if not isinstance(stored := self._native[name], dict) or key not in stored:
                 put(self._native, f"{name}.{key}", entry)
 
     def _store(self, name: str, value: Any) -> None:
+        if name in ("vc", "vv") and name in self._entries:
+            value = entries_of(value, self._nodes)
+        elif name == "args" and name in self._entries and isinstance(value, list):
+            value = {str(at): element for at, element in enumerate(value)}
         # The object may be a constant of the mapping, or a part of the logged record.
         self._native[name] = dict(value) if isinstance(value, dict) else value

@@ -35,7 +35,7 @@ _FREE_ENTRIES = ("vars.", "vars_before.", "args.", "other.", "init.")
 _STATE_FIELDS = ("node", "role", "term", "hold")
 _CONCATENATIONS = (Joined, JoinedWithPoint)
 _MAX_CACHED = 10_000
-_MAX_SCALAR = 22  # the characters of a 64-bit integer followed by `.0`
+_SCALAR_ENDS = (".0", ",0", "ue", "se")  # of the texts that `plain_spelling` may change
 _ANY_WORD = "zqj"  # No pattern names it, so only a catch-all matches it.
 _UNCHANGED: Any = object()  # the result of a translation that keeps the value
 
@@ -49,6 +49,10 @@ def sides_of(line: MappingLine) -> tuple[str, str]:
 def plain_spelling(text: str) -> str:
     """Return `2` for `2.0` and `true` for `TRUE`, and any other text unchanged."""
     return text.lower() if text.lower() in ("true", "false") else str(typed("msg", text))
+
+
+def _unquoted(text: str) -> str:
+    return read if text.startswith('"') and isinstance(read := constant(text), str) else text
 
 
 @record
@@ -129,13 +133,12 @@ class Rule:
         """
         trimmed = [Text(part.strip()) if isinstance(part, Text) else part for part in parts]
         plains = [plain_spelling(part) if isinstance(part, Text) else part for part in trimmed]
-        plain = "".join(plains)
+        pairs = list(zip(trimmed, plains, strict=True))
+        plain = "".join(_unquoted(read) if isinstance(part, Text) else read for part, read in pairs)
         lines = self._wildcards if plains == trimmed else self._specific
-        if plain.startswith('"') and isinstance(unquoted := constant(plain), str):
-            plain = unquoted
         if plain == text:
             return text
-        numbers = {part for part, read in zip(trimmed, plains, strict=True) if len(part) > len(read)}
+        numbers = {part for part, read in pairs if len(part) > len(read)}
         pointless = "".join(f"{part[:-2]}0" if part in numbers else part for part in trimmed)
         has_comma = any("," in number for number in numbers)  # It may also separate two numbers.
         only_written = [line for line in self.table if line(text, "") is not ABSENT and line(plain, "") is ABSENT]
@@ -203,7 +206,7 @@ class Rule:
     def _translated(self, value: Any) -> Any:
         text = value if isinstance(value, str) else as_text(value)
         is_joined = isinstance(value, _CONCATENATIONS)
-        if value.__class__ is not str and (is_joined or self._wildcards or len(text.strip()) <= _MAX_SCALAR):
+        if value.__class__ is not str and (is_joined or self._wildcards or text.rstrip()[-2:].lower() in _SCALAR_ENDS):
             if (spelling := self.respellings.get(text)) is None:  # A `str` has a type, and so one spelling.
                 spelling = self._respelled(text, value.parts if is_joined else [Text(text)])
                 if len(self.respellings) < _MAX_CACHED:
