@@ -6,7 +6,7 @@ The `MESSAGE` of each entry is read like a line of a service log.
 
 import re
 from collections.abc import Iterator, Mapping
-from functools import lru_cache
+from functools import lru_cache, partial
 from itertools import chain
 from typing import Any
 
@@ -25,7 +25,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     named_node,
 )
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
-from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.skipped_lines import Outcome, SkippedLines, outcome_of
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -49,6 +49,7 @@ _DOCUMENTED = lazy_pattern(
     r"|_SYSTEMD_(?:CGROUP|(?:USER_)?(?:SLICE|UNIT)|SESSION|OWNER_UID|INVOCATION_ID)"
 )
 _RESERVED = ("_", "@", "SYSLOG_", "CODE_", "CONTAINER_")  # No custom field starts like this.
+_TYPE_ID = lazy_pattern(r"[0-9a-fA-F]{32}")  # a `MESSAGE_ID` as the journal defines it, for a type of log message
 _CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
 _JOINED = "The cursors of different writers are out of order, so it is assumed that these writers share no node."
 _UNENDED = "Messages without a line end, whose `_LINE_BREAK` is `eof` or `nul`, are assumed to be complete."
@@ -188,6 +189,11 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
             if "SYSLOG_RAW" in members:  # the message with its header and what the journal removed
                 members["SYSLOG_RAW"] = members["SYSLOG_RAW"].replace(text, "", 1)
             pass_over(members, None, (line, envelope, text), skipped)
+        if identifiers := fields.get("MESSAGE_ID"):
+            if all(_TYPE_ID.fullmatch(value or "") for value in identifiers):
+                skipped.pending.append(partial(_note_type_id, line, str(identifiers[0]), outcome_of(envelope), skipped))
+            elif any(identifiers):
+                custom_names = [*custom_names, "MESSAGE_ID"]
         for name in custom_names:
             custom.setdefault(name.lower(), []).extend(fields[name])
         if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
@@ -213,6 +219,12 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         envelope[IS_PART] = is_split or is_partial
         envelope[CHANNEL] = first.get("PRIORITY" if "CONTAINER_NAME" in first else "_STREAM_ID")
         yield (line, envelope, text), first
+
+
+def _note_type_id(line: int, identifier: str, outcome: Outcome, skipped: SkippedLines) -> None:
+    """Count a `MESSAGE_ID` as unread if it may also identify a message that was sent or received."""
+    if any(event.get("kind") in ("send", "recv") for event in outcome.events):
+        skipped.add_members(line, f"MESSAGE_ID={identifier}")
 
 
 @lru_cache(maxsize=256)

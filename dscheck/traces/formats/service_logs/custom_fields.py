@@ -31,7 +31,9 @@ from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     NESTED_FIELDS,
     is_role,
+    is_time_key,
     native_record,
+    resembles_time,
     uninterpreted_text,
 )
 from dscheck.traces.formats.service_logs.log_lines import LogRecord, TextRecord
@@ -100,6 +102,11 @@ class CustomFields:
         is_text = isinstance(record, TextRecord) or key in record.following
         return is_value and is_text and not key.startswith("@") and isinstance(record.get(key), str)
 
+    def _is_default_time(self, key: str, value: Any) -> bool:
+        """Return whether a key may give the time of an event, although no rule of the mapping reads it."""
+        is_time = is_time_key(key) and resembles_time(value)
+        return is_time and self._mapping.is_partial and key not in self._mapping.source_keys
+
     def check_merged(self, number: int, record: LogRecord, envelope: Mapping[str, Any]) -> None:
         """Report an event field that is empty, beside a part of a line, or hidden by another value in the message."""
         if record.pop(IS_SPLIT, False):
@@ -124,7 +131,7 @@ class CustomFields:
             self._skipped.add_members(number, uninterpreted_text(custom))
 
     def envelope_of(self, number: int, record: Mapping[str, Any], envelope: dict[str, Any]) -> dict[str, Any]:
-        """Return the envelope of a line. A further line gets no custom field that would repeat a step."""
+        """Return the envelope of a line. A further line gets no custom field that repeats a step or hides its time."""
         if not isinstance(envelope, FurtherLine):
             return envelope
         is_event = has_own_fields(envelope) or bool(self.event_fields(record))
@@ -135,10 +142,12 @@ class CustomFields:
         for key in contradicted_keys(custom, envelope):
             self._skipped.doubt(number, f"gives `{key}` two values")
         shared = {"role", "term", "lock"} if is_event else set()  # These states may still show a violation.
+        is_dated = envelope.is_dated or any(self._is_default_time(key, value) for key, value in record.items())
         return {
             key: value
             for key, value in custom.items()
             if key.lower() not in NESTED_FIELDS
+            and not (is_dated and self._is_default_time(key, value))
             and self.event_fields(TextRecord({key: value, key.lower(): value})) <= shared
         } | envelope
 

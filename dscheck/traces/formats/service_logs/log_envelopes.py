@@ -61,11 +61,16 @@ _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its c
 
 
 class FurtherLine(dict[str, Any]):
-    """The envelope of a line that is not the first of its message. The custom fields of the message are kept apart."""
+    """The envelope of a line that is not the first of its message. The custom fields of the message are kept apart.
 
-    def __init__(self, fields: dict[str, Any], custom: dict[str, Any]) -> None:
+    Attributes:
+        is_dated: this line, or an earlier one after the first, starts with a timestamp.
+    """
+
+    def __init__(self, fields: dict[str, Any], custom: dict[str, Any], *, is_dated: bool) -> None:
         super().__init__(fields)
         self.custom = custom
+        self.is_dated = is_dated
 
 
 def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
@@ -165,12 +170,14 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
         if StackTraces().includes(lines[0]):
             lines.insert(0, NO_MESSAGE)
     yield _unwrapped(number, envelope, lines[0], skipped)
+    is_dated = False
     for line, time in zip(lines[1:], _further_times(envelope.get(TIME), lines), strict=True):
         custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
         _, fields, text = _unwrapped(
             number, {key: envelope[key] for key in envelope if key not in custom} | time, line, skipped
         )
-        yield number, FurtherLine(fields, custom) if custom else fields, text
+        is_dated = is_dated or bool(custom and leading_time(text))
+        yield number, FurtherLine(fields, custom, is_dated=is_dated) if custom else fields, text
 
 
 def _further_times(time: str | None, lines: list[str]) -> Iterator[dict[str, str]]:

@@ -91,6 +91,11 @@ def resembles_time(value: Any) -> bool:
     return not isinstance(value, dict) and _DATE_OR_UNIX_TIME.search(str(value)) is not None
 
 
+def is_time_key(key: str) -> bool:
+    """Return whether a key is `ts` or one of its aliases."""
+    return normalized(key) in ("ts", *_ALIASES["timestamp"])
+
+
 def _time_rank(value: Any) -> int:
     """Return 2 for what looks like a date or a Unix time, 0 for what does not, and 1 for what may be a duration."""
     return (1 if _DURATION.fullmatch(str(value)) else 2) if resembles_time(value) else 0

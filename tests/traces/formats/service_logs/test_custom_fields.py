@@ -414,3 +414,27 @@ def test_logs_that_lambda_dropped_prevent_acceptance():
 def test_a_journal_entry_without_its_blank_line_is_noted(ending):
     trace = one(f"__REALTIME_TIMESTAMP=1700000000000000\n_HOSTNAME=a\nMESSAGE=lc=1\n{ending}", **WITHOUT_SPEC)
     assert (trace.unparsed, "all its fields" in " ".join(trace.notes)) == ((), not ending)
+
+
+def test_the_message_id_of_a_service_is_a_custom_field():
+    assert one(journal(MESSAGE="kind=recv", MESSAGE_ID="m7")).events[1].msg == "m7"
+
+
+@pytest.mark.parametrize(("message", "is_quoted"), [("kind=recv", True), ("role=leader", False), ("up", False)])
+def test_the_id_of_a_message_type_is_quoted_if_it_may_identify_a_message(message, is_quoted):
+    trace = one(journal(MESSAGE=message, MESSAGE_ID="0f" * 16), **WITHOUT_SPEC)
+    assert (trace.unparsed, "MESSAGE_ID=0f" in " ".join(trace.notes)) == ((), is_quoted)
+
+
+@pytest.mark.parametrize("key", ["time", "ts", "t", "asctime"])
+def test_a_custom_time_does_not_date_further_lines_with_their_own(key):
+    message = "2023-11-14T22:14:00.000Z lc=1\nlc=2\n2023-11-14T22:14:05.000Z lc=3\nlc=4"
+    record = event(1, timestamp=1_700_000_040_000, message=message) | {key: "2023-11-14T22:14:00.000Z"}
+    first, *later = one(lines([record]), **WITHOUT_SPEC).events
+    assert [(each.time - first.time) // 10**9 for each in later] == [0, 5, 5]
+
+
+def test_a_custom_time_does_not_hide_the_time_key_of_a_further_line():
+    text = journal(MESSAGE="lc=1\nlc=2 time=2030-01-01T00:00:05Z", TS="2030-01-01T00:00:00Z")
+    _, first, second = one(text, **WITHOUT_SPEC).events
+    assert (second.time - first.time) // 10**9 == 5
