@@ -34,7 +34,7 @@ IS_SPLIT = "@is_split"  # marks the custom fields of any part of a line
 CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may be interleaved
 ASSUMPTIONS = "@assumptions"  # the notes on how the time or the order of an envelope was found
 
-_SHORT_DELAY = "Lines whose own timestamp lacks the zone or date are assumed to have been collected within 14 minutes."
+_SHORT_DELAY = "Lines are assumed to have been collected within 14 minutes, as a zone or date is missing or unread."
 _LONG_DELAY = "Lines that seem to be collected early, or 15 minutes late, are assumed not to be in another zone or day."
 _USUAL_READING = "A collector's timestamps that are not plain ISO 8601 are assumed to have their usual reading."
 _END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
@@ -210,14 +210,14 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     The envelope still supplies the date and the zone, which the text may omit or leave open, and the digits that it
     lacks. A later timestamp only restores the digits that the collector has dropped.
     """
-    if not isinstance(envelope.get(TIME), str) or not written:
+    if envelope.get(TIME) is None or not written:
         return envelope
-    if (own := _parsed(written)) is None:
-        return envelope
-    if (collected := _correctable(envelope[TIME])) is None:
+    own, collected = _parsed(written), _correctable(envelope[TIME])
+    if own is None or collected is None:
         return envelope | assuming(envelope, _UNCORRECTED)
     delay = collected.time - own.time
-    if own.scale != collected.scale:
+    scale = collected.scale.removesuffix(IN_LEAP_SECOND)
+    if own.scale.removesuffix(IN_LEAP_SECOND) != scale:
         delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
         envelope = envelope | assuming(envelope, _SHORT_DELAY)
     if own.spelling and not -_MAX_LEAD <= delay < _ZONE_STEP:  # No other note shows how it was read.
@@ -226,11 +226,13 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     if collected.spelling and (is_finer or not -collected.resolution < delay < own.resolution):
         envelope = envelope | assuming(envelope, _USUAL_READING)
     with suppress(OverflowError):
+        if own.scale.endswith(IN_LEAP_SECOND) and delay > -SECOND:  # It precedes the second that has its number.
+            return envelope | {TIME: _date(Timestamp(collected.time - delay, own.resolution, scale), is_leap=True)}
         if delay >= own.resolution or is_finer:
             if own.resolution != collected.resolution:
                 envelope = envelope | assuming(envelope, _MORE_DIGITS if is_finer else _END_OF_PERIOD)
             time = collected.time - delay + own.resolution - 1
-            return envelope | {TIME: _date(Timestamp(time, min(own.resolution, collected.resolution), collected.scale))}
+            return envelope | {TIME: _date(Timestamp(time, min(own.resolution, collected.resolution), scale))}
         if -delay >= collected.resolution:
             if -delay < SECOND and collected.time % SECOND == 0:
                 return envelope | {TIME: _date(collected._replace(time=collected.time - delay))}
@@ -243,26 +245,27 @@ def runtime_time(collected: str, written: Any) -> str | None:
 
     The runtime's time is preferred, unless the collector's only adds digits to it.
     """
-    outer, inner = _correctable(collected), _correctable(written) if isinstance(written, str) else None
+    outer, inner = _correctable(collected), _correctable(written)
     if outer is None or inner is None or outer.scale != inner.scale:
         return None
     adds_digits = outer.resolution <= inner.resolution and 0 <= outer.time - inner.time < inner.resolution
     return collected if adds_digits else str(written)
 
 
-def _correctable(time: str) -> Timestamp | None:
-    """Parse the time of an envelope, if it has a whole date."""
-    found = _parsed(time)
+def _correctable(time: Any) -> Timestamp | None:
+    """Parse the time of an envelope, if it is text with a whole date."""
+    found = _parsed(time) if isinstance(time, str) else None
     return found if found and not found.period else None
 
 
-def _date(timestamp: Timestamp) -> str:
+def _date(timestamp: Timestamp, *, is_leap: bool = False) -> str:
     """Write a timestamp with the digits of its resolution: in UTC, unless its zone is missing or ambiguous."""
     seconds, nanoseconds = divmod(timestamp.time, SECOND)
     fraction = f".{nanoseconds:09}"[: len(str(SECOND // timestamp.resolution))].rstrip(".")
     scale, _, name = timestamp.scale.removesuffix(IN_LEAP_SECOND).partition(" (")
     zone = name.partition(")")[0].lstrip("(") if scale == LOCAL else "Z"
-    return f"{_EPOCH + timedelta(seconds=seconds):%Y-%m-%dT%H:%M:%S}{fraction}{zone}"
+    second = seconds % 60 + (60 if is_leap else 0)
+    return f"{_EPOCH + timedelta(seconds=seconds - second):%Y-%m-%dT%H:%M}:{second:02}{fraction}{zone}"
 
 
 @lru_cache(maxsize=256)

@@ -357,3 +357,31 @@ def test_corrected_leap_second_keeps_its_missing_zone(written):
     times = [(f"2016-12-31T23:59:5{second}.0Z", "") for second in (0, 5)]
     times += [(f"2017-01-01T07:59:60.{second}", f"2017-01-01T07:59:5{second}.0") for second in (2, 3)]
     assert dscheck.verify(written(collected_lines(*times)), time_zone="+08:00").outcome == "rejected"
+
+
+@pytest.mark.parametrize("collected", ["00.5", "04.0"])
+def test_corrected_time_stays_in_its_leap_second(written, collected):
+    times = [("2016-12-31T23:59:58.0Z", ""), ("2017-01-01T00:00:00.2Z", "")]
+    times += [(f"2017-01-01T00:00:{collected}Z", "2016-12-31T23:59:60.5Z"), ("2017-01-01T00:00:06.0Z", "")]
+    assert dscheck.verify(written(collected_lines(*times))).outcome == "unknown"
+
+
+def test_collector_in_a_leap_second_is_corrected_by_any_delay(written):
+    times = [(f"2016-12-31T23:40:0{second}.0Z", "") for second in (1, 5)]
+    times += [(f"2016-12-31T23:59:60.{second}Z", f"2016-12-31T23:40:0{second}.0Z") for second in (2, 3)]
+    assert dscheck.verify(written(collected_lines(*times))).outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("collected", "own", "note"),
+    [
+        ("2024-03-25T10:20:0{}Z", "03/25/2024 10:00:0{}Z", "Lines are assumed to have been collected within 14"),
+        ("2024-03-25T10:20:0{}", "2024-03-25T10:00:0{}Z", "Lines are assumed to have been collected within 14"),
+        ("2024-03-25T10:20:0{}Z", "2024-25-03T10:00:0{}Z", "collected without delay"),
+        (1711360812, "2024-03-25T10:00:0{}Z", "collected without delay"),
+    ],
+)
+def test_delay_that_is_not_corrected_is_named(written, collected, own, note):
+    times = [(f"2024-03-25T10:00:0{second}Z", "") for second in (1, 5)]
+    times += [(collected + at if isinstance(collected, int) else collected.format(at), own.format(at)) for at in (2, 3)]
+    assert note in notes_of(dscheck.verify(written(collected_lines(*times)), time_zone="UTC"))
