@@ -71,7 +71,7 @@ def test_wrong_value_changes_the_verdict_or_is_named(seed, spec):
         ("pipe", act("put", ts=1, step=1, n=1), None),
         ("pipe", act("put", lc=1, hlc=[1, 0]), ["hlc", "lc"]),
         ("pipe", act("put", **{"mbt::actionTaken": "stop"}), ["mbt::actionTaken"]),
-        ("pipe", act("put", token=3, term=2, other={"action": "stop"}), ["action", "term", "token"]),
+        ("pipe", act("put", token=3, term=2, other={"action": "stop"}), ["action", "other", "term", "token"]),
         ("cut poll", act("cut", "network", a="Chair", b="Chair"), ["a", "b"]),
         ("fragile pipe", act("put", up=False), ["up"]),
     ],

@@ -250,6 +250,8 @@ class _NativeReader:
             return
         if number <= LEADING_LINES and self._header is None:
             self._sample.add(record)
+        if "other" in record and isinstance(members := record["other"], dict) and not _is_converted(record):
+            record = {**record, "other": {"other": members, **members}}  # A spec may have a variable of that name.
         self.events.append(self._builder.event(record, place))
         if self._builder.unknown:
             watch_for_unread_fields(record, place, self._builder, self._skipped)
@@ -326,6 +328,11 @@ class _NativeReader:
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))
         self._traces.append(self._skipped.attach_to(with_unread_zeros(trace, self._zeros)))
         self._skipped = SkippedLines(self._file, permitted=self._skipped.permitted)
+
+
+def _is_converted(record: dict[str, Any]) -> bool:
+    """Return whether `other` holds only what conversion puts there: the fields with reserved names."""
+    return "src" in record and all(name in _IRREGULAR_FIELDS or str(name).lower() in FIELDS for name in record["other"])
 
 
 def watch_for_unread_fields(record: dict[str, Any], place: Place, builder: EventBuilder, skipped: SkippedLines) -> None:

@@ -113,7 +113,10 @@ class GuessedReading:
         aliases = aliases_in(logged)
         lifted = [_is_lifted(logged, key) for key in NESTED_FIELDS if key in logged]
         nulls = tuple(key for key in logged if logged[key] is None) if None in logged.values() else ()
-        shape = (*logged, *native, *aliases.values(), *native.get("other", ()), *lifted, nulls, read_zones(native))
+        keys = tuple(logged)
+        levels = [_is_level(key, str(logged[key])) for key in _capitalized_levels(keys)]
+        by_value = (*aliases.values(), *lifted, *levels, nulls, read_zones(native))
+        shape = (keys, *native, *native.get("other", ()), by_value)
         if (example := self._examples.get(shape)) is None:
             # The reader goes on to add the time to an event, but takes a whole operation apart.
             example = _Shape(
@@ -246,6 +249,11 @@ def _rest(logged: Mapping[str, Any], unread: Mapping[str, Any], read: Container[
         if key in logged and key not in read and not _is_level(key, str(logged[key])):
             parts.append(f"{key}={logged[key]}")
     return " ".join(parts + [pair_text(key, value) for key, value in unread.items()])
+
+
+@lru_cache(maxsize=1024)
+def _capitalized_levels(keys: tuple[str, ...]) -> list[str]:
+    return [key for key in keys if key not in LEVEL_KEYS and key.lower() in LEVEL_KEYS]
 
 
 @lru_cache(maxsize=64)

@@ -9,12 +9,11 @@ import ast
 import re
 import warnings
 from collections.abc import Container, Mapping, Sequence
-from contextlib import suppress
 from functools import cache, lru_cache
 from typing import Any
 
 from dscheck.traces.events.event import NOTHING
-from dscheck.traces.events.recorded_values import exact_number, frozen
+from dscheck.traces.events.recorded_values import Unserializable, exact_number, frozen
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, pairs_in
@@ -56,7 +55,7 @@ _OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")
 _DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++", re.IGNORECASE)
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
 _PYTHON_COMMENT = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
-_MAY_BE_ROUNDED = lazy_pattern(r"[\d.]{16}|[\d.][eE][+-]?\d{3}")
+_MAY_BE_ROUNDED = lazy_pattern(r"[\d._]{16}|[\d.][eE][+-]?[\d_]{3}")
 _TRACEBACK_START = "Traceback (most recent call last):"
 _EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
 _STACK_LINE = lazy_pattern(
@@ -366,9 +365,11 @@ class _ExactNumbers(ast.NodeTransformer):
     def visit(self, node: ast.AST) -> Any:
         match node:
             case ast.Constant(float()) | ast.UnaryOp(operand=ast.Constant(float())):
-                with suppress(ValueError):
-                    text = self._lines[node.lineno - 1][node.col_offset : node.end_col_offset].decode()
+                text = self._lines[node.lineno - 1][node.col_offset : node.end_col_offset].decode().replace(" ", "")
+                try:
                     return ast.Constant(exact_number(text))
+                except ValueError:  # Python would read every number that is too large as infinity.
+                    return ast.Constant(Unserializable(text))
         return self.generic_visit(node)
 
 

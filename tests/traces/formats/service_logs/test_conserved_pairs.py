@@ -125,3 +125,30 @@ def test_an_unread_result_is_no_spelling_of_a_mapped_value(tmp_path):
     (trace,) = dscheck.verify(log, mapping=mapping).traces
     assert trace.outcome == "accepted"
     assert "assumed to be equal" not in " ".join(trace.notes)
+
+
+@pytest.mark.parametrize(
+    ("written", "read", "outcome"),
+    [
+        ("1e999", "2e999", "rejected"),
+        ("-1e999", "-1e999", "accepted"),
+        ("0.1", "0.1000_0000_0000_0000_0001", "rejected"),
+        ("0", "1e-4_00", "rejected"),
+        ("-0.1", "- 0.10000000000000000001", "rejected"),
+    ],
+)
+def test_no_number_of_a_python_dict_is_rounded(tmp_path, written, read, outcome):
+    lines = (*READ, "node=b kind=ok value=2", "")
+    text = "\n".join(lines).replace("value=1", f"{{'value': {written}}}").replace("value=2", f"{{'value': {read}}}")
+    (log := tmp_path / "a.log").write_text(text)
+    assert dscheck.verify(log).traces[0].outcome == outcome
+
+
+def test_text_under_a_level_key_is_quoted_after_a_proper_level(verified):
+    _, notes = verified("node=b kind=ok value=1\nnode=c lc=1 Level=info\nnode=c lc=2 Level=stale")
+    assert "'Level=stale'" in notes
+
+
+@pytest.mark.parametrize("more", [{}, {"src": ["app.py", 1]}])
+def test_a_native_object_named_other_is_compared_with_the_spec(verified, more):
+    assert verified(json.dumps({"node": "a", "action": "take", "other": {"x": 1}, **more}), "other")[0] != "accepted"
