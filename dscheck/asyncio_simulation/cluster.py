@@ -122,6 +122,10 @@ class Cluster:
         finished = {incarnation.host.name for incarnation in self._incarnations if incarnation.main.done()}
         return {name: node.waiting_place() for name, node in self.running.items() if name not in finished}
 
+    def may_have_lost_exception(self) -> bool:
+        """Return whether a node may have crashed with an exception that it had not retrieved yet."""
+        return any(not node.table.alive and node.loop.may_hold_exception() for node in self._incarnations)
+
     def require(self, conditions: list[Condition], kind: str) -> None:
         """Raise `ConditionFailed` for the first condition that is false."""
         for number, condition in enumerate(conditions, 1):

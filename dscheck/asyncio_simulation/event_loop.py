@@ -327,6 +327,11 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             if future._log_traceback:
                 future.result()
 
+    def may_hold_exception(self) -> bool:
+        """Return whether an exception has been raised that could still fail the run if the loop continued."""
+        futures = (*self._tasks, *self._watched)
+        return bool(self.errors) or self.jobs.has_raised or any(future._log_traceback for future in futures)
+
     def dispose(self) -> None:
         """Unwind all tasks now, so that no `finally` block runs later, outside the simulation."""
         self._scheduled.clear()

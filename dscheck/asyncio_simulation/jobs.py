@@ -201,7 +201,11 @@ class _Pool:
 
 
 class Jobs:
-    """The executors of one incarnation of a node."""
+    """The executors of one incarnation of a node.
+
+    Attributes:
+        has_raised: whether any job has ended with an exception.
+    """
 
     def __init__(
         self, table: SocketTable, finish: Callable[[asyncio.Future[Any], object, BaseException | None], None]
@@ -209,6 +213,7 @@ class Jobs:
         """`finish` receives the future of each job with its result or exception."""
         self._table = table
         self._finish = finish
+        self.has_raised = False
         self._pools: dict[ThreadPoolExecutor | None, _Pool] = {None: _Pool(DEFAULT_WORKERS, "asyncio")}
         self._unlimited = _Pool(math.inf, "AnyIO worker thread")
         self._workers: list[_Worker] = []
@@ -343,6 +348,7 @@ class Jobs:
 
     def _report(self, pool: _Pool, job: _Job, result: object, error: BaseException | None) -> None:
         finish = partial(self._finish, job.future, result, error)
+        self.has_raised |= error is not None
         self._retire(pool, job)
         if job.worker is not None and job.worker.packet is not None:  # Waiting does not use up the delay.
             job.latest = job.worker.packet.latest

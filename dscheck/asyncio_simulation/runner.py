@@ -63,6 +63,7 @@ class Run:
         nodes: the names of all nodes, including those that were added during the run.
         servers: the nodes that were declared as servers.
         can_crash: whether any node was added with `restart=True`.
+        may_have_lost_exception: whether a node may have crashed with an exception that it had not retrieved yet.
         mixes_origins: whether several hosts have read monotonic clocks that have different origins.
         interleaving: a hash of its options and choices, which does not depend on its random numbers.
         journal: its actions, for the comparison with a repetition.
@@ -86,6 +87,7 @@ class Run:
     nodes: frozenset[str]
     servers: frozenset[str]
     can_crash: bool
+    may_have_lost_exception: bool
     mixes_origins: bool
     interleaving: int
     journal: list[Entry]
@@ -156,7 +158,8 @@ class Runner:
             if not shared.passed:
                 return shared
             caveats, logged = run.caveats | shared.caveats, run.logged | shared.logged
-            return replace(run, doubt=run.doubt or shared.doubt, caveats=caveats, logged=logged)
+            doubt, lost = run.doubt or shared.doubt, run.may_have_lost_exception or shared.may_have_lost_exception
+            return replace(run, doubt=doubt, caveats=caveats, logged=logged, may_have_lost_exception=lost)
         return run
 
     def run_with_shared_origin(self, run: Run) -> Run:
@@ -233,6 +236,7 @@ class Runner:
                     nodes=frozenset(cluster.running),
                     servers=frozenset(name for name, node in cluster.running.items() if node.program.server),
                     can_crash=any(node.program.restart for node in cluster.running.values()),
+                    may_have_lost_exception=cluster.may_have_lost_exception(),
                     mixes_origins=not schedule.shared_origin and readers > 1,
                     interleaving=hash((*map(tuple, chooser.history), *chooser.deviations)),
                     journal=log.journal.close(),

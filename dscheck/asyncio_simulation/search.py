@@ -62,7 +62,20 @@ def _sampled_runs(runner: Runner, default: Run, samples: int) -> Iterator[Run]:
     random = Random(default.schedule.seed)
     for number in range(samples):
         policy = random.choice if number % 2 else _Priorities(random, len(default.open_points)).choose
-        yield runner.run(replace(default.schedule, seed=random.getrandbits(32)), policy)
+        run = runner.run(replace(default.schedule, seed=random.getrandbits(32)), policy)
+        yield run
+        if run.may_have_lost_exception:
+            yield from _runs_spared_a_crash(runner, run.schedule)
+
+
+def _runs_spared_a_crash(runner: Runner, schedule: Schedule) -> Iterator[Run]:
+    """Yield runs that follow a schedule up to a crash and then go on, to show whether an exception gets retrieved.
+
+    The bounded search needs none, because it has already run every prefix of its schedules.
+    """
+    for index, (_, (verb, _)) in enumerate(schedule.deviations):
+        if verb == "crash":
+            yield runner.run(replace(schedule, deviations=schedule.deviations[:index]))
 
 
 class _Priorities:

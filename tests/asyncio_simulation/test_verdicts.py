@@ -1142,3 +1142,41 @@ def test_a_field_for_another_check_may_also_be_a_variable_of_the_spec(tmp_path):
     result = explore_events({"A": [{"action": "win", "vars": {"term": 2}}, LEADER]}, spec)
     assert result.checks == ("conformance", "single-leader")
     assert "left to other checks, if any: the field `term`" in " ".join(str(result).split())
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("in_job", [False, True])
+@pytest.mark.parametrize("is_awaited", [False, True])
+def test_a_crash_in_a_sample_neither_hides_an_exception_nor_keeps_it_from_being_retrieved(in_job, is_awaited):
+    def fail():
+        raised.append(True)
+        raise ValueError
+
+    async def fail_in_task():
+        fail()
+
+    def scenario(world):
+        async def first(_):
+            started.append(True)
+
+        async def second(node):
+            if not started and not node.disk:
+                node.disk["has_run"] = True
+                loop = asyncio.get_running_loop()
+                future = loop.run_in_executor(None, fail) if in_job else loop.create_task(fail_in_task())
+                await asyncio.sleep(1)
+                if is_awaited:
+                    await asyncio.gather(future, return_exceptions=True)
+
+        started = []
+        world.node("a", first)
+        world.node("b", second, restart=True)
+
+    for seed in range(8):
+        raised = []
+        try:
+            assert_explored(scenario, crash=1, bound=0, samples=4, seed=seed)
+        except SimulationFailure:
+            assert not is_awaited
+        else:
+            assert is_awaited or not raised
