@@ -208,11 +208,13 @@ class TimeBase:
             timestamps of two nodes prove an order only if their scales are equal. Otherwise they are on one axis by
             a guess, which may reject a trace but never accept it.
         period: the nanoseconds after which the format repeats itself, such as a day; 0 if it never does.
+        may_omit_zeros: they are dates or fractions, so the true step may be finer than any of them shows.
     """
 
     resolution: int = 1
     scale: str = ""
     period: int = 0
+    may_omit_zeros: bool = field(default=False, compare=False)
 
 
 @record

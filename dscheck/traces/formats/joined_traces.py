@@ -155,7 +155,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
             replace(made, header=header, notes=(why, *made.notes, *of_files), files=files, spans=kept, **unread)
         )
     notes = (why, *spellings.notes, *differences, *_combined_notes(traces))
-    unread["time_bases"], assumed = joined_time_bases(traces)
+    unread["time_bases"], assumed = joined_time_bases(traces, rotated=rotated)
     notes = tuple(dict.fromkeys((*notes, *assumed)))
     nodes = dict.fromkeys(chain.from_iterable(trace.header.nodes for trace in traces))
     seen = Counter(node for trace in traces for node in nodes_in(trace.events))

@@ -43,6 +43,8 @@ _LEAP_YEAR = "The dates are assumed to be in a leap year. For another, pass --ye
 _NO_WHOLE_DAYS = "The timestamps are read without a date, so it is assumed that no whole day passes between them."
 _ROUNDED = "Timestamps are rounded down to whole {}, the unit of the header, which is assumed to hide no violation."
 _ONE_START = "The files are assumed to begin on the same day, or in the same year if they name the day."
+_FINEST = "Timestamps of {} have fewer digits in some rotations, so the missing digits are assumed to be 0."
+_COARSEST = "Timestamps of {} have fewer digits in some files, so all are taken to be as coarse as those."
 _MAX_TIME = (1 << 63) - 1
 _MAX_NODES = 6  # in a note
 _MAX_READINGS = 12
@@ -93,7 +95,7 @@ def timing_of(
     times = times_of(events)[timed]
     spellings: dict[str | None, list[TimeBase]] = {}
     for (node, scale, period), resolution in parser.spellings.items():
-        spellings.setdefault(node, []).append(TimeBase(resolution, scale, period))
+        spellings.setdefault(node, []).append(TimeBase(resolution, scale, period, may_omit_zeros=True))
     every = list(dict.fromkeys(base for bases in spellings.values() for base in bases))
     notes = parser.notes()
     unit: TimeUnit = declared or "ns"
@@ -210,7 +212,8 @@ def _combined(node: str, bases: Sequence[TimeBase], size: int = 1) -> TimeBase:
     # The name makes the scale unique, because two such mixtures are not comparable either.
     scale = scales[0] if len(scales) == 1 else f"{' and '.join(map(scale_name, scales))}{MIXED_AT}{node}"
     resolution = max(base.resolution for base in bases)
-    return TimeBase(max(1, resolution // size), scale, max(base.period for base in bases))
+    period = max(base.period for base in bases)
+    return TimeBase(max(1, resolution // size), scale, period, all(base.may_omit_zeros for base in bases))
 
 
 def scale_name(scale: str) -> str:
@@ -296,7 +299,7 @@ def _in_unit(trace: Trace, unit: TimeUnit) -> Trace:
     return replace(trace, events=events, header=replace(header, unit=unit, **bounds), time_bases=bases, notes=notes)
 
 
-def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tuple[str, ...]]:
+def joined_time_bases(traces: Sequence[Trace], *, rotated: bool) -> tuple[dict[str, TimeBase], tuple[str, ...]]:
     """Return the time bases of a run from those of its files, which have one unit, and notes on what is assumed."""
     of_node: dict[str, list[TimeBase]] = {}
     sources = [
@@ -305,11 +308,19 @@ def joined_time_bases(traces: Sequence[Trace]) -> tuple[dict[str, TimeBase], tup
     for trace, origin in zip(traces, _origins(sources), strict=True):
         for node, base in time_bases_of(trace).items():
             of_node.setdefault(node, []).append(replace(base, scale=base.scale + origin))
+    uneven: dict[str, list[str]] = {}
+    for node, several in of_node.items():
+        if len({base.resolution for base in several}) > 1:
+            is_one_format = rotated and all(base.may_omit_zeros and base.scale == several[0].scale for base in several)
+            uneven.setdefault(_FINEST if is_one_format else _COARSEST, []).append(node)
+            if is_one_format:
+                several[:] = [min(several, key=lambda base: base.resolution)]
     bases = {node: _combined(node, several) for node, several in of_node.items()}
     recorded = {node for trace in traces for node in trace.time_bases}
     bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
     times = [time for source in sources for time in source.times or ()]
     notes = (*_zone_notes(bases), *_calendar_notes(bases, times))
+    notes += tuple(note.format(listed(nodes, _MAX_NODES)) for note, nodes in uneven.items())
     # Over half a period, a file that seems to precede the others may as well lie within or after them.
     periods = [base.period for base in bases.values() if NO_DATE in base.scale or NO_YEAR in base.scale]
     is_long = bool(times) and any(period < 2 * (max(times) - min(times)) for period in periods)

@@ -493,6 +493,9 @@ def test_a_leading_dot_does_not_separate_rotations() -> None:
         ("01022025 02012025", True),
         ("1 old", True),
         ("2024 2025", True),
+        ("2025-03-14T10-00-00.000 2025-03-14T11-00-00.000", False),
+        ("2025-11-02T01:30:00-04:00 2025-11-02T01:10:00-05:00", True),
+        ("2025-03-14.2 2025-03-14.1", True),
     ],
 )
 def test_a_note_gives_the_order_of_rotations_with_unusual_names(tmp_path: Path, dates: str, is_assumed: bool) -> None:
@@ -511,3 +514,24 @@ def test_a_common_source_does_not_order_merged_histories(tmp_path: Path) -> None
         ]
         (tmp_path / f"{node}.jsonl").write_text("".join(json.dumps(one) + "\n" for one in records))
     assert dscheck.verify(str(tmp_path)).exit_code() == 3
+
+
+@pytest.mark.parametrize(
+    ("older", "times", "exit_code"),
+    [
+        ("x.jsonl.1", [f"2025-03-14T10:00:{time}Z" for time in ("00.125", "01.5", "01")], 1),
+        ("x.jsonl.1", [10.125, 11.525, 11.5], 1),
+        ("x.jsonl.1", [1741946400125, 1741946401500, 1741946401], 0),  # Whole seconds omit more than zeros.
+        ("w.jsonl", [f"2025-03-14T10:00:{time}Z" for time in ("00.125", "01.5", "01")], 0),
+    ],
+)
+def test_the_finest_timestamp_of_a_node_counts_in_all_rotations(
+    tmp_path: Path, older: str, times: list[object], exit_code: int
+) -> None:
+    events = [{"node": "b"}, {"node": "a", "kind": "send", "msg": "m"}, {"node": "b", "kind": "recv", "msg": "m"}]
+    lines = [json.dumps({**event, "ts": time}) + "\n" for event, time in zip(events, times, strict=True)]
+    (tmp_path / older).write_text("".join(lines[:2]))
+    (tmp_path / "x.jsonl").write_text(lines[2])
+    result = dscheck.verify(str(tmp_path), merge=True, skew=0)
+    assert result.exit_code() == exit_code
+    assert ("as coarse as" in " ".join(str(result).split())) == (exit_code == 0)
