@@ -6,9 +6,10 @@ trace from being accepted: the violation may be in that line.
 
 import re
 from collections.abc import Callable, Container, Hashable, Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Any
 
+from dscheck.record import mutable
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
@@ -75,7 +76,7 @@ _PAIRS_AFTER_OBJECT = lazy_pattern(r'\{".* (?:role|hold|kind|action)=\w')  # a l
 _STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')
 
 
-@dataclass
+@mutable
 class Outcome:
     """The native fields of the events that the reader made of a message. They do not make two envelopes differ."""
 
