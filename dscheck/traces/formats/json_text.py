@@ -91,8 +91,8 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
     The keys of nested objects, and positions in arrays, are joined by dots.
     """
     surplus = text.count('":') + text.count(" :") + text.count("\t:") - len(parsed)
-    if "\r" in text:
-        surplus += text.count("\r:")
+    if "\r" in text or "\n" in text:
+        surplus += text.count("\r:") + text.count("\n:")
     objects = [parsed]
     while surplus > 0 and objects:
         objects = [value for outer in objects for value in outer.values() if value.__class__ is dict]
@@ -101,8 +101,8 @@ def repeated_keys(text: str, parsed: dict[str, Any]) -> dict[str, tuple[Any, Any
         return {}
     try:
         return dict(_repetitions(_MEMBERS_DECODER.decode(text.strip("\0")), ""))
-    except (ValueError, RecursionError):  # only msgspec can parse it
-        return {}
+    except (ValueError, RecursionError):  # Only msgspec can parse it, so any key may be repeated.
+        return {key: ("…", value) for key, value in parsed.items()}
 
 
 def _repetitions(members: Iterable[tuple[Any, Any]], prefix: str) -> Iterator[tuple[str, tuple[Any, Any]]]:

@@ -59,6 +59,7 @@ _LOSS = KeywordPattern(
 )
 _REPETITION = lazy_pattern(r"(last )?message repeated \d+ time")  # syslog's summary of identical lines
 _COLOURS = "Colour codes are removed, so values that differ only in them are assumed to be equal."
+_UNDECODABLE = r"has bytes that are not UTF-8. They are read as escapes such as \xff, and assumed equal to those."
 _COUNT_NOTE = lazy_pattern(
     r"Skipped ([\d,]+) (?:line that is not an event:|lines that are not events; the first is) (.*)\."
 )
@@ -155,6 +156,8 @@ def with_doubts_of_source(traces: Sequence[Trace], source: Source, *, permitted:
     for line, problem in source.doubts:
         skipped.doubt(line, problem)
     *earlier, last = map(skipped.attach_to, traces)
+    if source.undecodable_line:
+        last = replace(last, notes=(*last.notes, f"{Place(source.name, source.undecodable_line)} {_UNDECODABLE}"))
     written = source.last_text.rstrip("\0")  # A crash may leave zero bytes in place of the rest.
     is_open = written[-1:].strip(" \t\r\"')]}")
     if source.unterminated_line and is_open and not any(note.startswith(_INCOMPLETE) for note in last.notes):

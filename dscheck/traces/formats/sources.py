@@ -81,6 +81,7 @@ class Source:
         last_text: that line.
         doubts: the lines that have a second reading, each with the predicate of a sentence about it.
         has_colours: the text that was consumed had colour codes.
+        undecodable_line: the first line whose bytes are not UTF-8 but were read, or 0.
     """
 
     def __init__(self, name: str, blocks: Iterable[bytes]) -> None:
@@ -89,6 +90,7 @@ class Source:
         self.last_text = ""
         self.doubts: list[tuple[int, str]] = []
         self.has_colours = False
+        self.undecodable_line = 0
         rest = _as_utf_8(name, _decompressed(name, (block for block in blocks if block)))
         first: list[bytes] = []
         held = 0
@@ -185,9 +187,12 @@ class Source:
     def _decoded(self, block: bytes, lines_before: int, errors: str = "strict") -> str:
         self.has_colours |= b"\x1b[" in block
         try:
-            return block.decode("utf-8", errors)
+            return block.decode()
         except UnicodeDecodeError as error:
             line = lines_before + block.count(b"\n", 0, error.start) + 1
+            if errors != "strict":
+                self.undecodable_line = self.undecodable_line or line
+                return block.decode("utf-8", errors)
             column = error.start - block.rfind(b"\n", 0, error.start)
             raise TraceError(
                 Place(self.name, line),

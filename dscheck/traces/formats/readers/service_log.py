@@ -173,6 +173,19 @@ def _is_event(text: str, mapping: FieldMapping, custom: CustomFields) -> bool:
     return is_checked_event(native_record(record), has_spec=False, is_mapped=False)
 
 
+def _has_overwritten_event(record: LogRecord, text: str, mapping: FieldMapping, custom: CustomFields) -> bool:
+    """Return whether a record with repeated keys is no event, but may be one with their other values."""
+    if custom.is_event(record):
+        return False
+    if custom.is_event(type(record)(record | {key: values[0] for key, values in record.conflicts.items()})):
+        return True
+    # `conflicts` holds only two values of a key, which may have more.
+    if custom.event_fields(record):
+        paths = [f"{path}." for rule in mapping.keep for path in rule.paths]
+        return any(path.startswith(f"{key}.") for key in record.conflicts for path in paths)
+    return mapping.is_partial and mapping.keeps(record) and resembles_event(text)
+
+
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
@@ -224,6 +237,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             prefer_date_to_duration(record)
             if may_have_tags(text) or "{'" in text:
                 decoded(record, place)
+        if record.conflicts and _has_overwritten_event(record, text, reader.mapping, custom):
+            skipped.doubt(number, f"may be an event, but gives `{min(record.conflicts)}` two values")
         prefix = custom.envelope_of(number, record, envelope)
         if prefix and has_own_fields(prefix):
             if reader.mapping.is_partial and any(isinstance(value, dict | list) for value in prefix.values()):

@@ -38,6 +38,11 @@ _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take
 _NO_TIME = "The pattern reads no time of an operation, and text outside its groups is not searched for one."
 _PART_OF_LINE = "The pattern matches only a part of each line, and text outside its match is not read."
 _OUTSIDE_GROUPS = "Text outside the groups of the pattern is assumed to hide no violation"
+_SPECIFIC_FIELDS = ("role", "hold", "kind")
+_IN_FREE_GROUPS = "Text in groups that the checks do not compare is assumed to hide no violation"
+# Without a spec, these groups may take any text, and no other note says that it is not read.
+_FREE_GROUPS = ("action", "event", "other", "token", "step", "torn", "observes", "version", "revision", "mod_revision")
+_OF_MESSAGES_AND_OPERATIONS = ("peer", "op", "key", "value")
 _WORD = re.compile(r"\\[A-Za-z]|(\w+)")  # An escape such as `\s` is no part of the next word.
 
 
@@ -86,11 +91,24 @@ def _open_fields(keys: tuple[str, ...], mapping: FieldMapping) -> dict[str, str]
     return {key: field for key, field in fields.items() if is_open(field)}
 
 
+def _occurs(expression: re.Pattern[str], line: str, start: int = 0) -> bool:
+    """Return whether a part of a line matches. Overlapping windows keep the time linear."""
+    starts = range(start, len(line), _SEARCH_LENGTH // 2)
+    return any(expression.search(line, at, at + _SEARCH_LENGTH) for at in starts)
+
+
+def _free_groups(expression: re.Pattern[str], fields: set[str], mapping: FieldMapping) -> list[str]:
+    """Return the groups whose text could hold a second role, lock or message without affecting any check."""
+    if fields.isdisjoint(_SPECIFIC_FIELDS) or not mapping.is_partial:
+        return []
+    names = (*_FREE_GROUPS, *(_OF_MESSAGES_AND_OPERATIONS if fields.isdisjoint(("kind", "f")) else ()))
+    return [name for name in names if name in expression.groupindex and name not in mapping.source_keys]
+
+
 def _matches_again(match: re.Match[str], *, searches: bool) -> bool:
     """Return whether a line has a second match, after the first one or after a carriage return."""
     line = match.string
-    starts = range(max(1, match.end()), len(line), _SEARCH_LENGTH // 2)
-    if searches and any(match.re.search(line, start, start + _SEARCH_LENGTH) for start in starts):
+    if searches and _occurs(match.re, line, max(1, match.end())):
         return True
     return "\r" in line and any(_full_match(match.re, part) for part in line.strip().split("\r")[1:])
 
@@ -117,13 +135,14 @@ def _records(
     skipped = reader.skipped
     stack_traces = StackTraces()
     searches = _describes_part_of_line(expression, source.head)
-    fields = {*expression.groupindex, *reader.mapping.fields}
+    fields = {*expression.groupindex, *(name.partition(".")[0] for name in reader.mapping.fields)}
     detect = reader.mapping.detect
     has_events = not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
     reads_events = detect is None and (has_events or skipped.has_spec)  # Any group may be a variable of a spec.
-    irregular, outside = UnreadText(), UnreadText()
+    irregular, outside, in_free_groups = UnreadText(), UnreadText(), UnreadText()
+    free_groups = [] if skipped.has_spec else _free_groups(expression, fields, reader.mapping)
     literals = {"", *_WORD.findall(expression.pattern)}
-    is_specific = not fields.isdisjoint(("role", "hold", "kind"))
+    is_specific = not fields.isdisjoint(_SPECIFIC_FIELDS)
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
     matched = expression.search if searches else partial(_full_match, expression)
     skipped.is_event = lambda text: bool((match := matched(text)) and custom.is_event(_with_aliases(match)))
@@ -148,8 +167,11 @@ def _records(
         elif match := matched(line):
             if reads_events and _matches_again(match, searches=searches):
                 skipped.doubt(number, "matches the pattern twice, but only the first match is read")
-            if reads_events and not searches and not literals.issuperset(_WORD.findall(rest := _outside_groups(match))):
+            if not (detect or searches or literals.issuperset(_WORD.findall(rest := _outside_groups(match)))):
                 outside.add(source.name, number, rest)
+            for name in free_groups:
+                if len((part := match[name] or "").split(maxsplit=1)) > 1:
+                    in_free_groups.add(source.name, number, part)
             groups = matched_groups(match)  # A field of the collector must not replace a part of the line.
             if reads_events and match.string != line and (whole := expression.fullmatch(line)):
                 for name in (name for name, part in groups.items() if whole[name] not in (None, part)):
@@ -171,7 +193,7 @@ def _records(
                 skipped.doubt(number, IS_OMITTED)
             yield number, record
             continue
-        elif is_specific and expression.search(line[:_SEARCH_LENGTH]):
+        elif is_specific and _occurs(expression, line):
             skipped.add_partial_match(number, line)
         elif number == source.unterminated_line and number > 1 and (is_plain or source.last_text.endswith(line)):
             skipped.add_truncated(number, line)
@@ -185,4 +207,4 @@ def _records(
             )
         custom.pass_over_line(number, prefix)
     unread = _PART_OF_LINE if searches else outside.sentence(_OUTSIDE_GROUPS)
-    notes += filter(None, (unread, irregular.sentence(IRREGULAR_VALUES)))
+    notes += filter(None, (unread, in_free_groups.sentence(_IN_FREE_GROUPS), irregular.sentence(IRREGULAR_VALUES)))

@@ -39,6 +39,7 @@ _PLAIN = (
 )
 _NEXT_PAIR = lazy_pattern(r"\s[\w.]++=")
 _COMPARED = ("key", "value", "result")  # the fields in which 1 differs from "1"
+_COUNTERS = ("seq", "lc", "term", "ts_err")
 _MAX_SHOWN = 60  # characters
 _MAX_DEPTH = 8
 _NOUNS = {"node": "nodes", "lock": "locks", "key": "keys", "group": "groups", "msg": "message ids"}
@@ -63,6 +64,9 @@ def irregular_values(
     """
     if not isinstance(logged, LogRecord):
         return
+    for key in _COUNTERS:
+        if key in logged and isinstance(number := logged[key], str) and number.endswith(",0"):
+            yield f"{key}={number}", _literal(typed(key, number))
     text = str(logged.get(TEXT, ""))
     for key, field in fields.items():
         value = logged.get(key)

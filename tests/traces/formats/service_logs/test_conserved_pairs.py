@@ -7,6 +7,7 @@ from collections import defaultdict
 import pytest
 
 import dscheck
+from dscheck.traces.formats.json_text import repeated_keys
 
 READ = ("node=a kind=invoke f=write key=x value=1", "node=a kind=ok", "node=b kind=invoke f=read key=x")
 PLACES = ("outer", "inner", "pairs", "extra", "attributes", "object", "fields", "span", "envelope")
@@ -152,3 +153,70 @@ def test_text_under_a_level_key_is_quoted_after_a_proper_level(verified):
 @pytest.mark.parametrize("more", [{}, {"src": ["app.py", 1]}])
 def test_a_native_object_named_other_is_compared_with_the_spec(verified, more):
     assert verified(json.dumps({"node": "a", "action": "take", "other": {"x": 1}, **more}), "other")[0] != "accepted"
+
+
+@pytest.fixture
+def verified_text(tmp_path):
+    """Verify a whole log, with the text of a mapping file."""
+
+    def verify(text, rules=None, **options):
+        (log := tmp_path / "a.log").write_bytes(text if isinstance(text, bytes) else text.encode())
+        (mapping := tmp_path / "a.map").write_text(f"{rules}\n")
+        (trace,) = dscheck.verify(log, mapping=rules and mapping, **options).traces
+        return trace.outcome, " ".join(trace.notes)
+
+    return verify
+
+
+@pytest.mark.parametrize(
+    ("line", "rules"),
+    [
+        ('{"level":"info","node":"b","msg":"x","state":"a","state":"leader","state":"running"}', None),
+        ('{"level":"info","node":"b","msg":"x","kind":"recv","kind":"Deployment"}', None),
+        ('{"level":"info","node":"b","msg":"x","lc":1,"lc":null}', None),
+        ("tag=raft node=b role=leader term=1 tag=x tag=y", "keep = tag\n  raft -> true"),
+        ('{"tag":"raft","node":"b","role":"leader","term":1,"tag":"x"}', "keep = tag\n  raft -> true"),
+        ('{"e":{"t":1},"node":"b","role":"leader","term":1,"e":{}}', "keep = tag\nkeep = e.t"),
+    ],
+)
+def test_a_repeated_key_does_not_hide_an_event(verified_text, line, rules):
+    start = "tag=raft node=a role=leader term=1\ntag=raft node=c role=follower term=1\ntag=x tag=y\n"
+    assert verified_text(start, rules)[0] == "accepted"
+    assert verified_text(f"{start}{line}\n", rules)[0] == "unknown"
+
+
+def test_keys_that_cannot_be_examined_may_be_repeated():
+    text = '{"term":1,"term":2,"x":' + "[" * 100_000 + "]" * 100_000 + "}"
+    assert "term" in repeated_keys(text, {"term": 2, "x": []})
+
+
+@pytest.mark.parametrize(
+    ("text", "rules", "options", "words"),
+    [
+        ("a 1\nb 2\na 50 b 3\n", r"pattern = (?<node>\w) (?<ts>\d+).*", {"skew": 0, "order": "total"}, "'b 3'"),
+        ("a 1\na 2 a 1\n", "pattern = (?<n>\\w) (?<x>\\d).*\nnode = n\nvc.a = x", {}, "'a 1'"),
+        (
+            "a leader 1 x\nb follower 1 c leader 1\n",
+            r"pattern = (?<node>\w) (?<role>\w+) (?<term>\d) (?<event>.*)",
+            {},
+            "'c leader 1'",
+        ),
+        ("a 1\na 2,0\n", r"pattern = (?<node>\w) (?<lc>\S+)", {}, "'lc=2,0'"),
+        ("node=a lc=1\nnode=a lc=2,0\n", None, {}, "'lc=2,0'"),
+        (
+            b"a invoke write \xff\na ok write\nb invoke read\nb ok read \\xff\n",
+            r"pattern = (?<node>\w) (?<kind>\w+) (?<f>\w+) ?(?<value>.+)?",
+            {},
+            "a.log:1 has bytes that are not UTF-8",
+        ),
+    ],
+)
+def test_text_that_is_dropped_or_respelled_is_named(verified_text, text, rules, options, words):
+    outcome, notes = verified_text(text, rules, **options)
+    assert outcome == "accepted"
+    assert words in notes
+
+
+def test_a_partial_match_is_found_at_the_end_of_a_long_line(verified_text):
+    text = "a leader 1\nb follower 1\n" + "-" * 2500 + " c leader 1\n"
+    assert verified_text(text, r"pattern = (?<node>\w) (?<role>\w+) (?<term>\d)", skip_unmatched=True)[0] == "unknown"
