@@ -123,7 +123,7 @@ class Cluster:
         return {name: node.waiting_place() for name, node in self.running.items() if name not in finished}
 
     def may_have_lost_exception(self) -> bool:
-        """Return whether a node may have crashed with an exception that it had not retrieved yet."""
+        """Return whether a node may have crashed with an exception that could still have failed the run."""
         return any(not node.table.alive and node.loop.may_hold_exception() for node in self._incarnations)
 
     def require(self, conditions: list[Condition], kind: str) -> None:

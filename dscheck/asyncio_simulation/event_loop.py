@@ -169,6 +169,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self._woken_tasks: list[asyncio.Task[Any]] = []
         self._due_tasks: list[asyncio.Task[Any]] = []
         self._watched: dict[asyncio.Future[Any], None] = {}
+        self._has_raised = False  # whether any task or watched future has ended with an exception
         self._unannounced = 0  # ready callbacks that a job has added without waking the loop
         self._unannounced_timers: list[asyncio.TimerHandle] = []
         self._stale_deadline = math.inf  # of a timer that a job has cancelled, for which the loop still waits
@@ -214,6 +215,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         for future in candidates:
             if not future.done():
                 continue
+            self._has_raised |= future._exception is not None
             if future._log_traceback or self._failure_in(future._exception) is not None:
                 self._watched[future] = None
             else:
@@ -328,9 +330,12 @@ class SteppedLoop(asyncio.SelectorEventLoop):
                 future.result()
 
     def may_hold_exception(self) -> bool:
-        """Return whether an exception has been raised that could still fail the run if the loop continued."""
-        futures = (*self._tasks, *self._watched)
-        return bool(self.errors) or self.jobs.has_raised or any(future._log_traceback for future in futures)
+        """Return whether an exception has been raised that could still fail the run if the loop continued.
+
+        A retrieved one counts too, because a task group keeps it until the other tasks have ended.
+        """
+        is_unretrieved = any(future._log_traceback for future in (*self._tasks, *self._watched))
+        return bool(self.errors) or self.jobs.has_raised or self._has_raised or is_unretrieved
 
     def dispose(self) -> None:
         """Unwind all tasks now, so that no `finally` block runs later, outside the simulation."""

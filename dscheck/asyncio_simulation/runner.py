@@ -63,7 +63,7 @@ class Run:
         nodes: the names of all nodes, including those that were added during the run.
         servers: the nodes that were declared as servers.
         can_crash: whether any node was added with `restart=True`.
-        may_have_lost_exception: whether a node may have crashed with an exception that it had not retrieved yet.
+        may_have_lost_exception: whether a node may have crashed with an exception that could still have failed the run.
         mixes_origins: whether several hosts have read monotonic clocks that have different origins.
         interleaving: a hash of its options and choices, which does not depend on its random numbers.
         journal: its actions, for the comparison with a repetition.

@@ -1180,3 +1180,33 @@ def test_a_crash_in_a_sample_neither_hides_an_exception_nor_keeps_it_from_being_
             assert not is_awaited
         else:
             assert is_awaited or not raised
+
+
+@pytest.mark.second_tier
+def test_a_crash_in_a_sample_does_not_hide_an_exception_that_a_task_group_holds():
+    async def fail():
+        raise ValueError
+
+    async def clean_up_slowly():
+        try:
+            await asyncio.sleep(5)
+        finally:
+            await asyncio.sleep(1)
+
+    def scenario(world):
+        async def first(_):
+            started.append(True)
+
+        async def second(node):
+            if not started and not node.disk:
+                node.disk["has_run"] = True
+                async with asyncio.TaskGroup() as group:
+                    group.create_task(clean_up_slowly())
+                    group.create_task(fail())
+
+        started = []
+        world.node("a", first)
+        world.node("b", second, restart=True)
+
+    with pytest.raises(SimulationFailure, match="ExceptionGroup"):  # The second sample crashes during the cleanup.
+        assert_explored(scenario, crash=1, bound=0, samples=2, seed=42)
