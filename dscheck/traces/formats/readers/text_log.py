@@ -25,6 +25,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     LoggedLine,
     contradicted_keys,
     has_own_fields,
+    plain_lines,
     system_lines,
 )
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, uninterpreted_text
@@ -60,7 +61,7 @@ def read(
         )
     expression = compiled(pattern, Place(source.name if options.pattern else mapping.file, 0), ())
     reader = MappedReader(source.name, options, text_fields, groups=expression.groupindex)
-    lines = lines or (_whole_lines if reader.mapping.detect is None else system_lines)
+    lines = lines or (_whole_lines if reader.mapping.detect is None else plain_lines)
     notes: list[str] = []
     trace = reader.trace(_records(source, lines, expression, reader, notes), format_name, why)
     operations = kinds_of(trace.events, OPERATION_KINDS)
@@ -147,8 +148,8 @@ def _records(
     matched = expression.search if searches else partial(_full_match, expression)
     skipped.is_event = lambda text: bool((match := matched(text)) and custom.is_event(_with_aliases(match)))
     open_fields = lru_cache(partial(_open_fields, mapping=reader.mapping))
-    is_plain = lines in (_whole_lines, system_lines)
-    for number, prefix, line in lines(source, skipped):
+    is_plain = lines in (_whole_lines, plain_lines)
+    for number, prefix, line in lines(source, skipped) if detect is None else system_lines(source, skipped, lines):
         has_custom = bool(prefix) and has_own_fields(prefix)
         if has_custom and detect is not None:  # A named mapping reads only the text.
             unread = uninterpreted_text({key: value for key, value in prefix.items() if not key.startswith("@")})

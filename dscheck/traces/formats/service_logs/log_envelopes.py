@@ -13,6 +13,7 @@ from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.assumed_readings import IRREGULAR_VALUES
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
+    INVOCATION,
     LEVEL,
     PID,
     TIME,
@@ -124,14 +125,22 @@ def _is_part(line: str, text: str) -> bool:
     return line.removesuffix(text).endswith(("stdout P ", "stderr P "))
 
 
-def system_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
+def system_lines(source: Source, skipped: SkippedLines, lines: LineReader = plain_lines) -> Iterator[LoggedLine]:
     """Yield the lines of a log for a named mapping, which expects them as the server wrote them."""
-    for number, prefix, text in plain_lines(source, skipped):
-        if (syslog := _SYSLOG_PREFIX.match(text)) and (syslog[3] or not _is_own_preamble(text, syslog[1])):
-            writer = {CONTAINER: f"{syslog[1]}/{syslog[2]}", PID: syslog[3]} if syslog[3] else {}
-            yield number, writer | prefix, text[syslog.end() :]
-        else:
+    for number, prefix, text in lines(source, skipped):
+        syslog = _SYSLOG_PREFIX.match(text)
+        if not syslog or (not syslog[3] and _is_own_preamble(text, syslog[1])):
             yield number, prefix, text
+            continue
+        if syslog[3]:
+            writer = f"{syslog[1]}/{syslog[2]}"
+            if (
+                lines is not plain_lines and CONTAINER in prefix
+            ):  # A stream may relay hosts, and hosts may share a name.
+                prefix.update({CONTAINER: f"{prefix[CONTAINER]}/{writer}", PID: syslog[3], INVOCATION: None})
+            prefix.setdefault(CONTAINER, writer)
+            prefix.setdefault(PID, syslog[3])
+        yield number, prefix, text[syslog.end() :]
 
 
 def has_own_fields(envelope: dict[str, Any]) -> bool:

@@ -13,7 +13,7 @@ from dscheck.traces.formats import timestamps
 from dscheck.traces.formats.service_logs.carried_nodes import Entry
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, without_delay
-from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line
+from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line, split_prefix
 from dscheck.traces.formats.service_logs.system_logs import LINE
 from dscheck.traces.formats.timestamps import SECOND, Rewritten, TimeDefaults, Timestamp, parse_date, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -25,6 +25,11 @@ _OFFSET = lazy_pattern(r"(?<=\d) ?[+-]\d\d:?\d\d\Z")
 _FRACTION = lazy_pattern(r"\d[.,]\d")
 _STRUCTURED = lazy_pattern(r"\s*(?:\{|[\w.]+=)")
 _TIME_KEYS = ("ts", "asctime", "@timestamp", "timestamp", "time", "T", "t")
+_LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "L", "v")
+_LINE_KEYS = ("log", "message", "MESSAGE", "msg")
+_MAX_FORWARDERS = 4
+_ANY_TIME = lazy_pattern(r"\d\d:\d\d:\d\d|(?<![\w.-])1\d{9}")
+_OTHER_TIMES = "A timestamp in the middle of a line with a role is assumed to be data, not the time of that role."
 _NOTE = (
     "A log has times in two layouts. Those without a year are assumed to be in that of the others, and those without a "
     "zone in {}."
@@ -34,16 +39,37 @@ _MAX_SUFFIX = 50  # characters after the seconds of a date
 
 
 def with_own_times(entries: Iterator[Entry], notes: list[str]) -> Iterator[Entry]:
-    """Correct the time of collection by the timestamp of a line of JSON or logfmt. A nested one is data."""
+    """Correct the time of collection by the timestamps of a line of JSON or logfmt. Note a role with further ones."""
     for entry in entries:
         collected, line = entry.logged.get(TIME), str(entry.logged.get(LINE, ""))
-        if collected and entry.native.get("ts") == collected and _STRUCTURED.match(line):
-            with suppress(DamagedLine):
-                own = next(filter(None, map(parse_line(line).get, _TIME_KEYS)), "")
-                corrected = without_delay({TIME: collected}, str(own))
-                entry.native["ts"] = corrected[TIME]
-                notes += [note for note in corrected.get(ASSUMPTIONS, ()) if note not in notes]
+        if collected and entry.native.get("ts") == collected:
+            corrected = {TIME: collected}
+            for own in (times := list(_own_times(line))):
+                corrected = without_delay(corrected, own)
+            entry.native["ts"] = corrected[TIME]
+            notes += [note for note in dict.fromkeys(corrected.get(ASSUMPTIONS, ())) if note not in notes]
+            if "role" in entry.native and _OTHER_TIMES not in notes:
+                used = len(times) or bool(leading_time(line))
+                notes += [_OTHER_TIMES] if len(_ANY_TIME.findall(line)) > used else []
         yield entry
+
+
+def _own_times(line: str) -> Iterator[str]:
+    """Yield the timestamps of a record and of the line that it forwards.
+
+    A record with a time and a level comes from a logger, so a timestamp in its message is data.
+    """
+    with suppress(DamagedLine):
+        for _ in range(_MAX_FORWARDERS):
+            if not _STRUCTURED.match(line):
+                return
+            record = parse_line(line)
+            if own := next(filter(None, map(record.get, _TIME_KEYS)), ""):
+                yield str(own)
+                if not record.keys().isdisjoint(_LEVEL_KEYS):
+                    return
+            prefix, line = split_prefix(str(next(filter(None, map(record.get, _LINE_KEYS)), "")))
+            yield from map(str, filter(None, (prefix.get(TIME), leading_time(line))))
 
 
 def with_whole_dates(entries: Iterator[Entry], given: TimeDefaults, notes: list[str]) -> Iterator[Entry]:

@@ -438,3 +438,39 @@ def test_a_custom_time_does_not_hide_the_time_key_of_a_further_line():
     text = journal(MESSAGE="lc=1\nlc=2 time=2030-01-01T00:00:05Z", TS="2030-01-01T00:00:00Z")
     _, first, second = one(text, **WITHOUT_SPEC).events
     assert (second.time - first.time) // 10**9 == 5
+
+
+ACQUIRED = "I1114 22:14:02.000000       1 leaderelection.go:258] successfully acquired lease ns/l"
+IN_JSON = '{"ts":"2023-11-14T22:14:02.000Z","msg":"successfully acquired lease ns/l"}'
+
+
+def exported(*messages):
+    """Return an export of pairs of a stream and a message, which were collected from 22:14:08 on."""
+    start = 1_700_000_048_000
+    return lines(
+        [event(at, timestamp=start + at, logStreamName=name, message=text) for at, (name, text) in enumerate(messages)]
+    )
+
+
+@pytest.mark.parametrize(
+    ("record", "second"),
+    [
+        ({"log": ACQUIRED}, 2),
+        ({"log": IN_JSON}, 2),
+        ({"log": f"2023-11-14T22:14:07.000000001Z stderr F {ACQUIRED}"}, 2),
+        ({"message": ACQUIRED, "timestamp": "2023-11-14T22:14:07.000Z"}, 2),
+        ({"MESSAGE": ACQUIRED, "_HOSTNAME": "a"}, 2),
+        ({"level": "info", "ts": "2023-11-14T22:14:07.000Z", "msg": ACQUIRED}, 7),
+        ({"data": ACQUIRED}, 8),
+    ],
+    ids=range(7),
+)
+def test_a_forwarded_line_corrects_the_time_of_collection(record, second):
+    trace = one(exported(("a", json.dumps(record))))
+    assert (trace.events[0].time // 10**9 % 60, "to be data" in " ".join(trace.notes)) == (second, second != 2)
+
+
+@pytest.mark.parametrize("writers", [[("s", "a"), ("s", "b")], [("a", "localhost"), ("b", "localhost")]])
+def test_a_named_mapping_tells_apart_streams_and_the_hosts_in_syslog_prefixes(writers):
+    trace = one(exported(*((stream, f"Nov 14 22:14:02 {host} ks[7]: {ACQUIRED}") for stream, host in writers)))
+    assert [each.node for each in trace.events] == [f"{stream}/{host}/ks" for stream, host in writers]
