@@ -44,7 +44,7 @@ from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapp
 from dscheck.traces.formats.service_logs.draft_readings import DraftReadings
 from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading, skipped_text
 from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
-from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS
+from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, EnvelopeNotes
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     add_mapped_context,
@@ -137,6 +137,7 @@ class MappedReader:
         self._draft = DraftReadings(self.mapping) if self.mapping.draft_line else None
         self._builder = EventBuilder()
         self._notes: list[str] = []
+        self._envelope_notes = EnvelopeNotes()
         self._header_record: Mapping[str, Any] | None = None
         self._first_without_node: Place | None = None
         self._carried_among_several: list[Place] = []
@@ -166,7 +167,7 @@ class MappedReader:
         entries = self._with_nodes(self._translated(records))
         if self.mapping.detect is not None:
             if "term" not in self.mapping.fields:  # Leaders are compared by their times.
-                entries = with_own_times(entries, self._notes)
+                entries = with_own_times(entries, self._envelope_notes)
                 entries = with_whole_dates(entries, options.times, self._notes)
             if HELD_BACK in self.mapping.detect:
                 entries = with_held_back_lines(entries, options.times)
@@ -204,6 +205,7 @@ class MappedReader:
             *self._reading.notes(self._node_key),
             *builder.pairing.notes(),
             *timing.notes,
+            *self._envelope_notes,
             *self._notes,
             *self._writers.notes(),
             *self._claims.notes(),
@@ -284,7 +286,7 @@ class MappedReader:
         for line, logged in records:
             outcome = logged.pop(OUTCOME) if isinstance(logged.get(OUTCOME), Outcome) else None
             if isinstance(logged.get(ASSUMPTIONS), tuple):  # A logged value is never a tuple.
-                self._notes += [note for note in logged.pop(ASSUMPTIONS) if note not in self._notes]
+                self._envelope_notes.add(logged.pop(ASSUMPTIONS), self._file, line)
             if not logged.keys().isdisjoint(JOURNAL_MARKS) and not self._read_keys.isdisjoint(omitted_fields(logged)):
                 self.skipped.doubt(line, IS_OMITTED)
             if maps_context:

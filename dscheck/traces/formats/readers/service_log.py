@@ -23,6 +23,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     LoggedLine,
     has_own_fields,
     plain_lines,
+    with_syslog_note,
 )
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
@@ -239,7 +240,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
                 decoded(record, place)
         if record.conflicts and _has_overwritten_event(record, text, reader.mapping, custom):
             skipped.doubt(number, f"may be an event, but gives `{min(record.conflicts)}` two values")
-        prefix = custom.envelope_of(number, record, envelope)
+        prefix = with_syslog_note(custom.envelope_of(number, record, envelope), record)
         if prefix and has_own_fields(prefix):
             if reader.mapping.is_partial and any(isinstance(value, dict | list) for value in prefix.values()):
                 prefix = decoded(dict(prefix), place)

@@ -27,9 +27,17 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     has_own_fields,
     plain_lines,
     system_lines,
+    without_delay,
 )
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, uninterpreted_text
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, StackTraces, TextRecord, split_prefix
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    TIME,
+    StackTraces,
+    TextRecord,
+    leading_time,
+    split_prefix,
+)
 from dscheck.traces.formats.service_logs.system_logs import has_role
 from dscheck.traces.formats.skipped_lines import SkippedLines, resembles_event
 from dscheck.traces.formats.sources import Source
@@ -149,6 +157,7 @@ def _records(
     skipped.is_event = lambda text: bool((match := matched(text)) and custom.is_event(_with_aliases(match)))
     open_fields = lru_cache(partial(_open_fields, mapping=reader.mapping))
     is_plain = lines in (_whole_lines, plain_lines)
+    needs_correction = lines is _whole_lines and TIME in reader.mapping.source_keys  # Other readers correct all times.
     for number, prefix, line in lines(source, skipped) if detect is None else system_lines(source, skipped, lines):
         has_custom = bool(prefix) and has_own_fields(prefix)
         if has_custom and detect is not None:  # A named mapping reads only the text.
@@ -159,7 +168,9 @@ def _records(
             custom.pass_over_line(number, prefix)
             continue
         skipped.watch_for_loss(number, line)
-        if stack_traces.includes(text := split_prefix(line)[1], prefix.get(CONTAINER)):
+        text = split_prefix(line)[1]
+        prefix.update(without_delay(prefix, leading_time(text)) if needs_correction else {})
+        if stack_traces.includes(text, prefix.get(CONTAINER)):
             matches = _full_match(expression, line) if reads_events else detect and has_role(reader.mapping, text)
             matches = matches or (reads_events and searches and expression.search(line[:_SEARCH_LENGTH]))
             skipped.add_stack_trace(number, text, matches=bool(matches))

@@ -1,11 +1,11 @@
 """Separates the text that a service wrote from what a container runtime or a log collector wrapped around it."""
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from functools import lru_cache
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
@@ -17,10 +17,12 @@ from dscheck.traces.formats.service_logs.log_lines import (
     LEVEL,
     PID,
     TIME,
+    LogRecord,
     StackTraces,
     additions_to,
     leading_time,
     split_prefix,
+    syslog_time,
 )
 from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event
 from dscheck.traces.formats.sources import Source, plain_text
@@ -40,6 +42,8 @@ _LONG_DELAY = "Lines that seem to be collected early, or 15 minutes late, are as
 _USUAL_READING = "A collector's timestamps that are not plain ISO 8601 are assumed to have their usual reading."
 _END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
 _AHEAD = "Where the timestamp of a line is later than its collector's, the collector's is assumed to be right."
+_REPLACED = "A line's own timestamp is assumed to date its event, and a line without one to be collected at once."
+_WITHIN = "Digits that a collector's timestamp adds to the line's own are assumed not to come from a delay."
 _UNCORRECTED = "Lines are assumed to have been collected without delay, whatever their own timestamps say."
 _MORE_DIGITS = "Digits that a collector's timestamp lacks are taken from the line's own, or else assumed to be 0."
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
@@ -74,6 +78,39 @@ class FurtherLine(dict[str, Any]):
         self.is_dated = is_dated
 
 
+class Difference(NamedTuple):
+    """Two timestamps of one line, how many nanoseconds lie between them, and the note on which of them is used."""
+
+    size: int
+    note: str
+    collected: str
+    written: str
+
+
+class EnvelopeNotes:
+    """Collects the assumptions of the envelopes of a log. A choice between two timestamps gets its largest example."""
+
+    def __init__(self) -> None:
+        self._notes: dict[str, tuple[Difference, Place] | None] = {}
+
+    def add(self, assumptions: Iterable[str | Difference], file: str, line: int) -> None:
+        """Add the assumptions of one line."""
+        for one in assumptions:
+            if isinstance(one, str):
+                self._notes.setdefault(one)
+            elif (largest := self._notes.get(one.note)) is None or one.size > largest[0].size:
+                self._notes[one.note] = (one, Place(file, line))
+
+    def __iter__(self) -> Iterator[str]:
+        for note, example in self._notes.items():
+            if example is None:
+                yield note
+            else:
+                (_, _, collected, written), place = example
+                times = f"{shortened(written)}, collected at {shortened(collected)}"
+                yield f"{note} The largest difference is at {place}: {times}."
+
+
 def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a log file, each of which may have the prefix of a container runtime."""
     for number, line in source.lines(errors="backslashreplace"):
@@ -101,6 +138,12 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
     if not written.isprintable() and not text.startswith("{") and _INVISIBLE.search(written):
         for pair in _BEFORE_INVISIBLE.findall(written):
             skipped.add_about(IRREGULAR_VALUES, number, pair)
+    if TIME in prefix and prefix[TIME] in (None, ""):  # An envelope without a time must not hide that of its line.
+        del prefix[TIME]
+        if not text.startswith("{") and TIME in split_prefix(text)[0]:
+            return _unwrapped(number, envelope | prefix, text, skipped)
+    elif TIME in prefix and TIME in envelope:
+        envelope = envelope | _replacing(envelope, envelope[TIME], prefix[TIME])
     envelope = envelope | prefix
     return number, without_delay(envelope, leading_time(text)) if TIME in envelope else envelope, text
 
@@ -148,7 +191,7 @@ def has_own_fields(envelope: dict[str, Any]) -> bool:
     return any(not key.startswith("@") for key in envelope)
 
 
-def assuming(envelope: dict[str, Any], note: str) -> dict[str, tuple[str, ...]]:
+def assuming(envelope: dict[str, Any], note: str | Difference) -> dict[str, tuple[str | Difference, ...]]:
     """Return the field that adds a note to the assumptions of an envelope."""
     earlier = envelope.get(ASSUMPTIONS)
     return {ASSUMPTIONS: (*earlier, note) if isinstance(earlier, tuple) else (note,)}  # A logged value is no tuple.
@@ -213,6 +256,31 @@ def _parsed(text: str | None) -> Timestamp | None:
     return None
 
 
+def _delay(collected: Timestamp, own: Timestamp) -> int:
+    """Return the nanoseconds from writing to collection. If the scales differ, the shortest that a zone allows."""
+    delay = collected.time - own.time
+    return delay if _have_one_scale(collected, own) else (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
+
+
+def _have_one_scale(one: Timestamp, other: Timestamp) -> bool:
+    return one.scale.removesuffix(IN_LEAP_SECOND) == other.scale.removesuffix(IN_LEAP_SECOND)
+
+
+def _replacing(envelope: dict[str, Any], collected: Any, written: Any) -> dict[str, Any]:
+    """Return the field that notes that the inner of two timestamps is used as it is, unless they are equal."""
+    outer, inner = _parsed(str(collected)), _parsed(str(written))
+    if outer and inner and outer.time == inner.time:
+        return {}
+    size = abs(_delay(outer, inner)) if outer and inner else 0
+    return assuming(envelope, Difference(size, _REPLACED, str(collected), str(written)))
+
+
+def with_syslog_note(envelope: dict[str, Any], record: LogRecord) -> dict[str, Any]:
+    """Add to an envelope that the timestamp of its record replaces the time at which syslog received it."""
+    received = syslog_time(record)
+    return envelope | _replacing(envelope, received, record.own_time) if received else envelope
+
+
 def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, Any]:
     """Move the time of an envelope back to the timestamp of its text, which is earlier if the output was buffered.
 
@@ -224,29 +292,28 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     own, collected = _parsed(written), _correctable(envelope[TIME])
     if own is None or collected is None:
         return envelope | assuming(envelope, _UNCORRECTED)
-    delay = collected.time - own.time
+    delay = _delay(collected, own)
     scale = collected.scale.removesuffix(IN_LEAP_SECOND)
-    if own.scale.removesuffix(IN_LEAP_SECOND) != scale:
-        delay = (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
+    if not _have_one_scale(collected, own):
         envelope = envelope | assuming(envelope, _SHORT_DELAY)
     if own.spelling and not -_MAX_LEAD <= delay < _ZONE_STEP:  # No other note shows how it was read.
         envelope = envelope | assuming(envelope, _LONG_DELAY)
     is_finer = own.resolution < collected.resolution and -delay < collected.resolution  # Runtimes omit zeros.
     if collected.spelling and (is_finer or not -collected.resolution < delay < own.resolution):
         envelope = envelope | assuming(envelope, _USUAL_READING)
+    time, note = envelope[TIME], _WITHIN if delay > 0 else _AHEAD
     with suppress(OverflowError):
         if own.scale.endswith(IN_LEAP_SECOND) and delay > -SECOND:  # It precedes the second that has its number.
-            return envelope | {TIME: _date(Timestamp(collected.time - delay, own.resolution, scale), is_leap=True)}
-        if delay >= own.resolution or is_finer:
+            time, note = _date(Timestamp(collected.time - delay, own.resolution, scale), is_leap=True), _REPLACED
+        elif delay >= own.resolution or is_finer:
             if own.resolution != collected.resolution:
                 envelope = envelope | assuming(envelope, _MORE_DIGITS if is_finer else _END_OF_PERIOD)
-            time = collected.time - delay + own.resolution - 1
-            return envelope | {TIME: _date(Timestamp(time, min(own.resolution, collected.resolution), scale))}
-        if -delay >= collected.resolution:
-            if -delay < SECOND and collected.time % SECOND == 0:
-                return envelope | {TIME: _date(collected._replace(time=collected.time - delay))}
-            return envelope | assuming(envelope, _AHEAD)
-    return envelope
+            last = collected.time - delay + own.resolution - 1
+            time, note = _date(Timestamp(last, min(own.resolution, collected.resolution), scale)), _REPLACED
+        elif collected.resolution <= -delay < SECOND and collected.time % SECOND == 0:
+            time, note = _date(collected._replace(time=collected.time - delay)), _REPLACED
+    noted = assuming(envelope, Difference(abs(delay), note, envelope[TIME], written)) if delay else {}
+    return envelope | noted | {TIME: time}
 
 
 def runtime_time(collected: str, written: Any) -> str | None:

@@ -195,6 +195,12 @@ def leading_time(line: str) -> str | None:
     return _split_syslog(line.strip())[0].get(TIME)
 
 
+def syslog_time(record: LogRecord) -> str | None:
+    """Return the time at which syslog received a line, if the timestamp of its message has replaced that."""
+    before = record.line.partition(record.own_time)[0] if record.own_time else ""
+    return _split_preamble(before)[0].get(TIME) if "]: " in before else None
+
+
 def split_prefix(line: str) -> tuple[dict[str, Any], str]:
     """Split a line into the fields that a container runtime added and the text that the service wrote."""
     fields: dict[str, Any] = {}

@@ -12,7 +12,7 @@ from itertools import chain
 from dscheck.traces.formats import timestamps
 from dscheck.traces.formats.service_logs.carried_nodes import Entry
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, without_delay
+from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, EnvelopeNotes, without_delay
 from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line, split_prefix
 from dscheck.traces.formats.service_logs.system_logs import LINE
 from dscheck.traces.formats.timestamps import SECOND, Rewritten, TimeDefaults, Timestamp, parse_date, parse_unix_time
@@ -38,7 +38,7 @@ _NO_YEARS = "Without --year, years are not read, as klog omits them. The logs ar
 _MAX_SUFFIX = 50  # characters after the seconds of a date
 
 
-def with_own_times(entries: Iterator[Entry], notes: list[str]) -> Iterator[Entry]:
+def with_own_times(entries: Iterator[Entry], notes: EnvelopeNotes) -> Iterator[Entry]:
     """Correct the time of collection by the timestamps of a line of JSON or logfmt. Note a role with further ones."""
     for entry in entries:
         collected, line = entry.logged.get(TIME), str(entry.logged.get(LINE, ""))
@@ -47,10 +47,11 @@ def with_own_times(entries: Iterator[Entry], notes: list[str]) -> Iterator[Entry
             for own in (times := list(_own_times(line))):
                 corrected = without_delay(corrected, own)
             entry.native["ts"] = corrected[TIME]
-            notes += [note for note in dict.fromkeys(corrected.get(ASSUMPTIONS, ())) if note not in notes]
-            if "role" in entry.native and _OTHER_TIMES not in notes:
+            notes.add(corrected.get(ASSUMPTIONS, ()), entry.place.file, entry.place.line)
+            if "role" in entry.native:
                 used = len(times) or bool(leading_time(line))
-                notes += [_OTHER_TIMES] if len(_ANY_TIME.findall(line)) > used else []
+                if len(_ANY_TIME.findall(line)) > used:
+                    notes.add((_OTHER_TIMES,), entry.place.file, entry.place.line)
         yield entry
 
 

@@ -385,3 +385,47 @@ def test_delay_that_is_not_corrected_is_named(written, collected, own, note):
     times = [(f"2024-03-25T10:00:0{second}Z", "") for second in (1, 5)]
     times += [(collected + at if isinstance(collected, int) else collected.format(at), own.format(at)) for at in (2, 3)]
     assert note in notes_of(dscheck.verify(written(collected_lines(*times)), time_zone="UTC"))
+
+
+TWO_TIMES = [
+    lambda collected, own, event: f"{collected} stdout F {own} {event}",
+    lambda collected, own, event: f"{collected} stdout F INFO since {own} {event}",
+    lambda collected, own, event: f"{collected[:26]}Z host app[1]: until {own} {event}",
+    lambda collected, own, event: json.dumps({"log": f"{own} {event}\n", "stream": "stdout", "time": collected}),
+    lambda _, own, event: json.dumps({"__REALTIME_TIMESTAMP": "1709632802590001", "MESSAGE": f"{own} {event}"}),
+]
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("layout", TWO_TIMES)
+def test_choice_between_two_timestamps_of_a_line_is_shown(written, layout):
+    generator = random.Random(0)
+    for digits in (0, 1, 3, 9):
+        second = generator.choice(["09:00:02", "10:00:01", "10:00:02", "10:00:03", "11:00:02"])
+        own = f"2024-03-05T{second}" + ".512345678"[: digits + 1].rstrip(".") + "Z"
+        line = layout("2024-03-05T10:00:02.590001001Z", own, "node=a role=leader term=1")
+        shown = f"difference is at a.log:1: '{own}', collected at '2024-03-05T10:00:02.590001"
+        assert shown in notes_of(dscheck.verify(written(f"{line}\n")))
+
+
+def test_largest_correction_is_shown(written):
+    times = [(f"2024-03-05T10:00:1{at}.0Z", f"2024-03-05T10:00:0{own}.0Z") for at, own in enumerate((1, 2, 2, 6))]
+    assert re.findall(r"difference is at (\S+):", notes_of(dscheck.verify(written(collected_lines(*times))))) == [
+        "a.log:3"
+    ]
+
+
+@pytest.mark.parametrize("missing", [None, ""])
+def test_envelope_without_a_time_keeps_that_of_its_line(written, missing):
+    times = [(missing, f"{DAY}10:00:0{second}.0Z") for second in (1, 5, 2, 3)]
+    assert dscheck.verify(written(collected_lines(*times))).outcome == "rejected"
+
+
+def test_pattern_reads_the_corrected_time_of_a_collector(written):
+    lines = [
+        f"2024-03-05T10:00:1{at}.0Z stdout F {DAY}10:00:0{own}.0Z {'aabb'[at]} {at % 2 == 0}\n"
+        for at, own in enumerate((1, 5, 2, 3))
+    ]
+    mapping = 'node = node\nlock = "L"\nhold = hold\nts = @time\n'
+    report = dscheck.verify(written("".join(lines)), pattern=r".* (?P<node>\w) (?P<hold>\w+)", mapping=mapping)
+    assert report.outcome == "rejected"
