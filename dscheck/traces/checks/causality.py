@@ -350,17 +350,31 @@ def _invocations(trace: Trace) -> dict[int, int]:
     """Return the invocation of each completion that has one, by their indices."""
     index = columns_of(trace).index
     invocations = {}
-    by_node: dict[str, dict[str | None, int]] = {}
+    by_node: dict[str, dict[object, int]] = {}
+    latest: dict[str, Event] = {}  # the last invocation of each node that records no id
     for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist():
         event = trace.events[at]
         pending = by_node.setdefault(event.node, {})
+        identity: object = recorded_id(event)
+        if identity is None:  # A generated id holds only within its file, and only if the lines are in order.
+            if event.kind == "invoke":
+                latest[event.node] = event
+            last, identity = latest.get(event.node, event), (event.place.file, event.op)
+            is_shuffled = identity in pending and _is_outside(last.place, trace.events[pending[identity]], event)
+            if is_shuffled or identity not in pending:
+                identity = last.place.file, last.op
         if event.kind == "invoke":
-            pending[event.op] = at
-        elif event.op in pending:
-            invocations[at] = pending.pop(event.op)
+            pending[identity] = at
+        elif identity in pending:
+            invocations[at] = pending.pop(identity)
         elif len(pending) == 1 and None in map(recorded_id, (event, trace.events[min(pending.values())])):
             _, invocations[at] = pending.popitem()  # As in a history, the only open operation needs no id.
     return invocations
+
+
+def _is_outside(place: Place, call: Event, end: Event) -> bool:
+    """Return whether a place is in the file of an operation, but not among the lines that it spans."""
+    return place.file == end.place.file and not call.place.line <= place.line <= end.place.line
 
 
 def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:

@@ -1,7 +1,7 @@
 """Chooses the order of a node whose events are in several files.
 
-If all events record `seq` and no number repeats, that is the order. Otherwise the logs are merged by timestamp, or else
-by file. If the numbers do not count up along that order, a depth-first search finds the nearest in which they do.
+If all events record `seq` and it shows no restart, that is the order. Otherwise the logs are merged by timestamp, or
+else by file. If the numbers do not count up along that order, a depth-first search finds the nearest in which they do.
 """
 
 from collections.abc import Iterator, Sequence
@@ -56,7 +56,7 @@ def chosen_order(evidence: Evidence, inside: Marks | None, *, gaps: bool) -> tup
     """
     repeats = has_duplicates(evidence.seq[evidence.is_recorded])
     if evidence.is_recorded.all() and not repeats:
-        return np.argsort(evidence.seq), False
+        return np.arange(len(evidence.seq)) if gaps and _restarts_once(evidence) else np.argsort(evidence.seq), False
     is_short = not gaps and _lacks_events(evidence)
     if is_short and not repeats:
         return chosen_order(evidence, inside, gaps=True)[0], False
@@ -84,6 +84,15 @@ def chosen_order(evidence: Evidence, inside: Marks | None, *, gaps: bool) -> tup
     if len(order) and not repeats and (evidence.counts(plain)[2][1:] < 0).any():
         return order, True  # Numbers that do not repeat outweigh timestamps.
     return plain, gave_up or (len(order) > 0 and not _splits_files(evidence, order, plain))
+
+
+def _restarts_once(evidence: Evidence) -> bool:
+    """Return whether a log's rotations and timestamps agree that 1 comes later, and `seq` falls nowhere else."""
+    falls = np.flatnonzero(np.diff(evidence.seq) < 0) + 1
+    if evidence.seq[falls].tolist() != [1] or np.ptp(evidence.log) or not evidence.timed.all():
+        return False
+    times = evidence.times
+    return bool(np.diff(evidence.file)[falls[0] - 1] and times[0] < times[-1] and (times[:-1] <= times[1:]).all())
 
 
 def _lacks_events(evidence: Evidence) -> bool:

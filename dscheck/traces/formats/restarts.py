@@ -13,7 +13,16 @@ from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, times_of
 from dscheck.traces.formats.numbering import lacking_seq
 from dscheck.traces.formats.order_choice import chosen_order, has_duplicates, runs
-from dscheck.traces.formats.order_evidence import BY_CLOCKS, BY_TIME, INTERRUPTED, UNFORCED, UNORDERED, Evidence, audit
+from dscheck.traces.formats.order_evidence import (
+    BY_CLOCKS,
+    BY_TIME,
+    INTERRUPTED,
+    RESTART,
+    UNFORCED,
+    UNORDERED,
+    Evidence,
+    audit,
+)
 
 _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflow
 CLOCKS_RESTART = "Vector clocks restart in another file and are ignored; messages determine the order."
@@ -77,7 +86,10 @@ def resolve_restarts(
         if (lacks_id[:-1] & lacks_id[1:] & is_rotated).any():
             found[INTERRUPTED] = 0
         remarks[name] = {sentence: events[int(own[at])].place for sentence, at in found.items()}
-        if not is_recorded.all() or has_duplicates(numbers):
+        if gaps and RESTART in found:  # The entries that would repeat may be missing.
+            in_order = clocks[own[order]]
+            clocks_restart |= bool((np.maximum.accumulate(in_order)[in_order == 1] > 1).any())
+        if not is_recorded.all() or (np.diff(numbers[order]) <= 0).any():
             seq[own[order]] = _steps(evidence, order, shows_skips=gaps or not is_in_conflict).cumsum()
         if is_recorded.any():
             numbered[name] = [] if is_recorded.all() else (~is_recorded[np.argsort(own)]).tolist()

@@ -535,3 +535,44 @@ def test_the_finest_timestamp_of_a_node_counts_in_all_rotations(
     result = dscheck.verify(str(tmp_path), merge=True, skew=0)
     assert result.exit_code() == exit_code
     assert ("as coarse as" in " ".join(str(result).split())) == (exit_code == 0)
+
+
+@pytest.mark.parametrize("cuts", [(), (4,), (1, 4)])
+def test_a_failure_belongs_to_the_last_write_in_any_rotation(tmp_path: Path, cuts: Events) -> None:
+    records = [
+        {"node": "a", "kind": "invoke", "f": "put", "dot": ["a", 1]},
+        {"node": "c", "kind": "invoke", "f": "get"},
+        {"node": "c", "kind": "ok", "f": "get"},
+        {"node": "a", "kind": "invoke", "f": "put", "dot": ["a", 2]},
+        {"node": "a", "kind": "fail", "f": "put"},
+        {"node": "b", "f": "get", "siblings": [["a", 2]]},
+    ]
+    for age, (start, end) in enumerate(reversed(list(pairwise((0, *cuts, None))))):
+        (tmp_path / f"x.jsonl.{age}").write_text("".join(json.dumps(one) + "\n" for one in records[start:end]))
+    assert dscheck.verify(str(tmp_path), checks="causality").exit_code() == 1
+
+
+@pytest.mark.parametrize(("term", "time", "exit_code"), [(4, 3, 1), (6, 3, 0), (4, 1, 0), (6, 1, 1)])
+def test_seq_restarts_without_repeating_if_rotations_and_timestamps_agree(
+    tmp_path: Path, term: int, time: int, exit_code: int
+) -> None:
+    def line(seq: int, **fields: int) -> str:
+        return json.dumps({"node": "a", "seq": seq, "vc": {"a": seq}, "role": "leader", **fields}) + "\n"
+
+    start = '{"format": "dscheck-trace/1", "gaps": true}\n{"node": "b", "role": "follower", "term": 1}\n'
+    (tmp_path / "x.jsonl.1").write_text(start + line(7, term=5, ts=2))
+    (tmp_path / "x.jsonl").write_text(line(1, term=term, ts=time))
+    assert dscheck.verify(str(tmp_path)).exit_code() == exit_code
+
+
+@pytest.mark.parametrize("layout", ["2 1 3", "1 3 2", "1 4 | 2 3", "1 3 | 2 4"])
+def test_a_failure_belongs_to_the_last_write_of_its_file_by_seq(layout: str) -> None:
+    failed = 1 if "|" in layout else 2
+    files: dict[str, list[dict[str, object]]] = {"z": [{"node": "b", "f": "get", "siblings": [["a", failed]]}]}
+    for name, numbers in zip("xy", layout.split("|"), strict=False):
+        end = {"kind": "fail" if name == "x" else "ok"}
+        files[name] = [
+            {"node": "a", "seq": seq, "f": "put", **({"kind": "invoke", "dot": ["a", seq]} if seq < 3 else end)}
+            for seq in map(int, numbers.split())
+        ]
+    assert dscheck.verify(native_files(**files), checks="causality", merge=True).exit_code() == 1
