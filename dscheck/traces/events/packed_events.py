@@ -143,10 +143,15 @@ class EventColumns:
 
 @record
 class _Names:
-    """The fields without a column that some event has, and the keys of `Event.other`."""
+    """The fields without a column that some event has, and the keys of `Event.other`.
+
+    Attributes:
+        positions: the events that have a field, for those fields that were looked up.
+    """
 
     fields: frozenset[str]
     in_other: frozenset[str]
+    positions: dict[str, Numbers]
 
 
 class _Numbering(dict[Any, int]):
@@ -308,20 +313,22 @@ class PackedEvents(Sequence[Event]):
                 continue
             if more := self._kept_fields(rest):
                 self._more[at] = more
-            if self._unread and self._set_aside is not None:
-                self._set_aside[at] = self._unread_fields(events[at - start])
+            if self._unread and self._set_aside is not None and (unread := self._unread_fields(events[at - start])):
+                self._set_aside[at] = unread
         for name in oversized:  # Only events that a program built can be that large. They keep their exact values.
             for at, event in enumerate(events, start):
                 self._more.setdefault(at, {})[name] = getattr(event, name)
 
     def _unread_fields(self, event: Event) -> dict[str, Any]:
-        return {name: getattr(event, name) for name in self._unread}
+        return {name: value for name in self._unread if (value := getattr(event, name))}
 
     def _kept_fields(self, rest: tuple[Any, ...]) -> dict[str, Any]:
         """Return the fields that have no column, are set, and may be read. Remember the names of variables."""
         self.variable_names.update(*_states(rest))
         more = {}
         for name, value, blank in zip(_REST, rest, _BLANK, strict=True):
+            if value == blank:
+                continue
             kept = _checked_entries(name, value) if name in self._unread else value
             if kept != blank:
                 more[name] = kept
@@ -335,7 +342,7 @@ class PackedEvents(Sequence[Event]):
         if self._unread and (not columns.is_lossless or start + size > MAX_RESTORABLE_EVENTS):
             self._set_aside = None
         if self._unread and self._set_aside is not None:
-            unread = [self._unread_fields(event) if _rest(event) != _BLANK else {} for event in templates.table]
+            unread = list(map(self._unread_fields, templates.table))
             self._set_aside.update(_by_position(start, templates, unread))
         _append(self._row, templates.translated(self._shared.numbers(list(map(_shared, templates.table))), -1))
         _append(self._file, np.full(size, self._files[columns.file], np.int32))
@@ -460,7 +467,7 @@ class PackedEvents(Sequence[Event]):
         other = copy(self)
         other._more = dict(self._more)
         for at, unread in self._set_aside.items():
-            other._more[at] = self._more.get(at, {}) | {name: value for name, value in unread.items() if value}
+            other._more[at] = self._more.get(at, {}) | unread
         other._unread = frozenset()
         other._set_aside = {}
         return other
@@ -480,6 +487,10 @@ class PackedEvents(Sequence[Event]):
 
     def __iter__(self) -> Iterator[Event]:
         return map(self._event, range(len(self)))
+
+    def events_at(self, positions: Iterable[int]) -> Iterator[Event]:
+        """Yield some events. The positions must not be negative."""
+        return map(self._event, positions)
 
     def __eq__(self, other: object) -> bool:
         if not isinstance(other, tuple | PackedEvents):
@@ -615,8 +626,11 @@ class PackedEvents(Sequence[Event]):
             mask: Marks = self._spread([row[at] is not None for row in self._shared.known], bool)
             return mask
         mask = np.zeros(len(self), bool)
-        if attribute in self._names_in_more().fields:
-            mask[[at for at, more in self._more.items() if attribute in more]] = True
+        names = self._names_in_more()
+        if attribute in names.fields:
+            if attribute not in names.positions:
+                names.positions[attribute] = np.array([at for at, more in self._more.items() if attribute in more])
+            mask[names.positions[attribute]] = True
         return mask
 
     def _names_in_more(self) -> _Names:
@@ -624,7 +638,7 @@ class PackedEvents(Sequence[Event]):
         if self._named is None or self._named[0] is not self._more or self._named[1] != len(self):
             fields = frozenset[str]().union(*self._more.values())
             in_other = frozenset[str]().union(*[more["other"] for more in self._more.values() if "other" in more])
-            self._named = (self._more, len(self), _Names(fields, in_other))
+            self._named = (self._more, len(self), _Names(fields, in_other, {}))
         return self._named[2]
 
     def kinds(self) -> tuple[tuple[str, ...], Numbers]:
