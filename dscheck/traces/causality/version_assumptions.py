@@ -81,7 +81,8 @@ class UncoveredFields:
         """Note the vectors of an event that include a write without its context."""
         event, key = self._trace.events[index], self._trace.keys[index]
         vectors = [("vv", event.version), ("vv_context", event.context)]
-        vectors += [("siblings", entry) for entry in event.siblings or () if not isinstance(entry, tuple)]
+        if event.siblings:
+            vectors += [("siblings", entry) for entry in event.siblings if not isinstance(entry, tuple)]
         if index in self._writes.indices and event.dot is not None and event.context is None:
             vectors.append(("vv", read_before(event, event.dot)))
         for field, counts in vectors:
@@ -91,10 +92,14 @@ class UncoveredFields:
     def _is_closed(self, holder: str, key: Key, vector: Mapping[str, int]) -> bool:
         """Return whether a vector includes the contexts of its writes. On a cycle of contexts, one does not."""
         last = self._last_closed.get((holder, key), {})
-        for entry in vector.items() - last.items() if dominates(vector, last) else vector.items():
-            count = self._writes.count_up_to(key, entry)
-            if count and not dominates(vector, self._read_so_far[key, entry[0]][count - 1]):
-                return False
+        if vector == last:
+            return True
+        checked = last if dominates(vector, last) else {}
+        for replica, number in vector.items():
+            if number != checked.get(replica):
+                count = self._writes.count_up_to(key, (replica, number))
+                if count and not dominates(vector, self._read_so_far[key, replica][count - 1]):
+                    return False
         self._last_closed[holder, key] = vector
         return True
 

@@ -48,7 +48,8 @@ class VersionedEvents:
         failed = self._at_either_end(kinds_of(recorded, ("fail",)))
         is_ignored = failed & (is_named_write | ~self._at_either_end(marks_of(recorded, "function")))
         marked = np.logical_or.reduce([marks_of(recorded, field) for field in VERSION_FIELDS]) & ~is_ignored
-        self.events: dict[int, Event] = {at: recorded[at] for at in columns.index[marked[columns.index]].tolist()}
+        versioned = columns.index[marked[columns.index]].tolist()
+        self.events: dict[int, Event] = dict(zip(versioned, recorded.events_at(versioned), strict=True))
         self._share_fields()
         self.keys: dict[int, Key] = {index: frozen(event.key) for index, event in self.events.items()}
 

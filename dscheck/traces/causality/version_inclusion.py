@@ -59,15 +59,14 @@ class IncludedWrites:
         """Check that every write included in the versions of an event exists and did not happen later."""
         event, key = self._trace.events[index], self._trace.keys[index]
         written, past = self._writes.dots.get(key, ()), self._past[event.node, key]
-        dots = [*filter(None, [event.dot]), *sibling_dots(event)]
-        entries = version_entries(event)
-        for entry in dict.fromkeys((*greatest_entries(entries).items(), *entries)):
+        dots = sibling_dots(event) if event.dot is None else [event.dot, *sibling_dots(event)]
+        for entry in _greatest_first(version_entries(event)):
             replica, number = entry
             if number and entry not in written and (fault := self._unwritten_fault(event, key, entry, dots)):
                 return fault
             if number > past.get(replica, 0) and (later := self._later_write(index, entry, past)):
                 return self._order_fault(index, entry, *later)
-        return self._context_fault(index, dots, past)
+        return self._context_fault(index, dots, past) if dots else None
 
     def without_context(self, key: Key, siblings: Iterable[Version]) -> list[Dot]:
         """Return the dots of those siblings whose writes are missing, and whose contexts no message records."""
@@ -191,6 +190,13 @@ class IncludedWrites:
                 placed_write = trace.row[at], write
                 last[event.node, point] = max(last.get((event.node, point), placed_write), placed_write)
             yield tuple(dict.fromkeys(write for _, write in last.values()))
+
+
+def _greatest_first(entries: Sequence[Dot]) -> Iterable[Dot]:
+    """Return the distinct entries, beginning with the greatest of each replica."""
+    if len(dict(entries)) == len(entries):  # No replica has several.
+        return entries
+    return dict.fromkeys((*greatest_entries(entries).items(), *entries))
 
 
 def _field_with(event: Event, entry: Dot) -> str:

@@ -7,6 +7,7 @@ that says anything else is not covered by the rules, and an acceptance names it 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from enum import Enum
+from functools import lru_cache
 from itertools import compress, product
 
 from dscheck.traces.causality.versions import Version, at_most
@@ -191,7 +192,7 @@ def returns_context(event: Event) -> bool:
     if event.dot is None:
         return names_a_read(event.function)
     is_unknown = event.function is not None and event.kind not in ("send", "recv") and not names_a_write(event.function)
-    return Version(event.context).knows(event.dot) and (is_unknown or names_a_read(event.function))
+    return (is_unknown or names_a_read(event.function)) and Version(event.context).knows(event.dot)
 
 
 def is_write(event: Event, seen: Mapping[str, int]) -> bool:
@@ -210,11 +211,13 @@ def nonzero(version: Mapping[str, int]) -> frozenset[tuple[str, int]]:
     return frozenset((node, count) for node, count in version.items() if count)
 
 
+@lru_cache
 def names_a_write(function: str | None) -> bool:
     """Return whether `f` denotes a write."""
     return (function or "").lstrip(":").casefold() in WRITES
 
 
+@lru_cache
 def names_a_read(function: str | None) -> bool:
     """Return whether `f` denotes a read."""
     return (function or "").lstrip(":").casefold() in _READS

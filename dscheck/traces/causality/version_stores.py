@@ -106,13 +106,13 @@ class Stores:
         self._learn_contexts(store, key, versions, event)
         return sent
 
-    def fault(self, index: int, sent: HeldVersions | None) -> Fault | None:
+    def fault(self, index: int, store: Store, sent: HeldVersions | None) -> Fault | None:
         """Check the versions of an event against those that its node held and received, and update its store.
 
         Args:
             sent: the versions of its key that the event delivers, if they are recorded.
         """
-        event, key, store = self._trace.events[index], self._trace.keys[index], self.at(index)
+        event, key = self._trace.events[index], self._trace.keys[index]
         version = self._writes.version_of(key, event)
         if version is not None and (fault := self._delivery_fault(index, version, sent)):
             return fault
@@ -121,10 +121,10 @@ class Stores:
         own = () if version is None else (version,)
         if event.siblings is not None:
             held = self._writes.siblings_of(key, event)
-            fault = self._siblings_fault(index, version, held, sent)
+            fault = self._siblings_fault(index, store, version, held, sent)
         else:
             held = own
-            fault = None if version is None else self._single_version_fault(index, version)
+            fault = None if version is None else self._single_version_fault(index, store, version)
         if fault is not None:
             return fault
         self._learn_contexts(store, key, own, event)
@@ -164,11 +164,11 @@ class Stores:
         return None
 
     def _siblings_fault(
-        self, index: int, version: Version | None, stored: Sequence[Version], sent: HeldVersions | None
+        self, index: int, store: Store, version: Version | None, stored: Sequence[Version], sent: HeldVersions | None
     ) -> Fault | None:
         """Check the siblings of an event, which then replace what its node had seen."""
         trace, writes = self._trace, self._writes
-        event, key, store = trace.events[index], trace.keys[index], self.at(index)
+        event, key = trace.events[index], trace.keys[index]
         is_write = index in writes.indices
         is_part_of_write = trace.other_end(index) in writes.indices or (
             event.kind != "recv" and names_a_write(event.function)
@@ -224,9 +224,9 @@ class Stores:
         is_returned = not writes or (written is not None and at_most(written, Version(event.context)))
         return event.context if is_returned and version_of(event) is None else None
 
-    def _single_version_fault(self, index: int, version: Version) -> Fault | None:
+    def _single_version_fault(self, index: int, store: Store, version: Version) -> Fault | None:
         """Check the version of an event without siblings, and add it to what its node has seen."""
-        event, key, store = self._trace.events[index], self._trace.keys[index], self.at(index)
+        event, key = self._trace.events[index], self._trace.keys[index]
         is_read = names_a_read(event.function)
         if event.dot is None and index not in self._writes.indices:
             fault = self._lone_vector_fault(event, version, store)
@@ -258,8 +258,11 @@ class Stores:
     def _learn_contexts(self, store: Store, key: Key, versions: Iterable[Version], cause: Event) -> None:
         """Note the `vv` of an event and what the writers of some dots had read. A plain write must dominate these."""
         if key in self._writes.plainly_written:
-            for vector in filter(None, (*(version.vector for version in versions if version.dot), cause.version)):
-                _include(store.contexts, Version(vector), cause)
+            for version in versions:
+                if version.dot and version.vector:
+                    _include(store.contexts, Version(version.vector), cause)
+            if cause.version:
+                _include(store.contexts, Version(cause.version), cause)
 
 
 def _adds_version(stored: Iterable[Version], got: Iterable[HeldVersions]) -> bool:
@@ -275,14 +278,14 @@ def _include(
     as_written: Callable[[Version], Version] = lambda version: version,
 ) -> None:
     """Add a version unless another includes it, and drop those that it supersedes."""
-
-    def covers(upper: Version, lower: Version) -> bool:
-        if upper.dot == lower.dot:
-            return dominates(upper.vector, lower.vector)
-        return is_kept(lower, as_written(upper))
-
     for other, _ in maximal_versions:
-        if covers(other, version):
+        if _covers(other, version, as_written):
             return
-    maximal_versions[:] = [pair for pair in maximal_versions if not covers(version, pair[0])]
+    maximal_versions[:] = [pair for pair in maximal_versions if not _covers(version, pair[0], as_written)]
     maximal_versions.append((version, cause))
+
+
+def _covers(upper: Version, lower: Version, as_written: Callable[[Version], Version]) -> bool:
+    if upper.dot == lower.dot:
+        return upper.vector is lower.vector or dominates(upper.vector, lower.vector)
+    return is_kept(lower, as_written(upper))

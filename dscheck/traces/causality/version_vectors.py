@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from itertools import chain
 from typing import NamedTuple
 
+from dscheck.host.interpreter import gc_paused
 from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.version_assumptions import UncoveredFields
 from dscheck.traces.causality.version_events import VersionedEvents
@@ -32,6 +33,7 @@ class VersionResult(NamedTuple):
     assumptions: tuple[Assumption, ...] = ()
 
 
+@gc_paused()
 def check_versions(
     columns: Columns, send_of: Mapping[int, int], before: Before, invocations: Mapping[int, int], *, gaps: bool = False
 ) -> VersionResult:
@@ -66,7 +68,7 @@ def check_versions(
             sent = None  # The versions of different keys are not compared.
         checked += 1
         store = stores.at(index)
-        if fault := write_rules.fault(index, chain(store.seen, store.contexts)) or stores.fault(index, sent):
+        if fault := write_rules.fault(index, chain(store.seen, store.contexts)) or stores.fault(index, store, sent):
             return VersionResult(fault, checked)
         uncovered.note(index, store)
         if fault := included.fault(index):

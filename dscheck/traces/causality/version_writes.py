@@ -8,7 +8,6 @@ from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from itertools import pairwise
-from math import inf
 
 from dscheck.traces.causality.version_events import Key, VersionedEvents
 from dscheck.traces.causality.version_records import (
@@ -60,9 +59,10 @@ class Writes:
         self._note_doubtful_failures()
         self._assign_entries()
         self._sort_writes()
+        self._numbers = {replica: [number for number, _ in writes] for replica, writes in self.numbered.items()}
         self._contexts = {  # before messages stand for writes
-            (key, node): [self._written_as(key, (node, number)).vector for number, _ in writes]
-            for (key, node), writes in self.numbered.items()
+            (key, node): [self._written_as(key, (node, number)).vector for number in numbers]
+            for (key, node), numbers in self._numbers.items()
         }
         if gaps:
             for index, event in trace.events.items():
@@ -71,7 +71,7 @@ class Writes:
 
     def count_up_to(self, key: Key, entry: Dot) -> int:
         """Return how many of the writes in `numbered` an entry of a vector includes."""
-        return bisect_right(self.numbered.get((key, entry[0]), ()), (entry[1], inf))
+        return bisect_right(self._numbers.get((key, entry[0]), ()), entry[1])
 
     def contexts(self, key: Key, replica: str) -> Sequence[Mapping[str, int]]:
         """Return the contexts of the writes of a replica, in the order of `numbered`."""
@@ -79,7 +79,8 @@ class Writes:
 
     def defining_event(self, key: Key, dot: Dot) -> int | None:
         """Return the index of the event that defines the context of a dot."""
-        return self.by_dot.get((key, dot), self.by_entry.get((key, dot)))
+        index = self.by_dot.get((key, dot))
+        return self.by_entry.get((key, dot)) if index is None else index
 
     def written_as(self, key: Key, dot: Dot) -> Version:
         """Return a dot with the context of its write, which is empty if that is missing."""
@@ -104,7 +105,7 @@ class Writes:
     def siblings_of(self, key: Key, event: Event) -> tuple[Version, ...]:
         """Return the siblings of an event. A dot gets the context of its write."""
         siblings = event.siblings or ()
-        return tuple(self.written_as(key, one) if isinstance(one, tuple) else Version(one) for one in siblings)
+        return tuple([self.written_as(key, one) if isinstance(one, tuple) else Version(one) for one in siblings])
 
     def is_known(self, key: Key, version: Version, parts: Sequence[Version]) -> bool:
         """Return whether some versions together include all writes of another, with those of its context."""

@@ -58,7 +58,10 @@ def of_key(event: Event) -> str:
 
 def dominates(upper: Mapping[str, int], lower: Mapping[str, int]) -> bool:
     """Return whether no entry of the vector `lower` exceeds that of `upper`."""
-    return Version(upper).includes(lower)
+    for node, count in lower.items():  # noqa: SIM110  (`all` with a generator takes twice as long)
+        if count > upper.get(node, 0):
+            return False
+    return True
 
 
 def merged(vectors: Iterable[Mapping[str, int]]) -> dict[str, int]:

@@ -338,10 +338,11 @@ def _before(
     is_completion = kinds_of(trace.events, ("ok", "info"))
 
     def before(event: int, write: int) -> bool:
-        if order.causal.before(event, write):
-            return True
         start = invocations.get(write, write)
-        return event < start if is_total else not is_completion[start] and order.before(event, start)
+        if is_total or is_completion[start]:
+            return (is_total and event < start) or order.causal.before(event, write)
+        # The known order includes the causal one.
+        return order.before(event, start) or (start != write and order.causal.before(event, write))
 
     return before
 
