@@ -177,13 +177,15 @@ def system_lines(source: Source, skipped: SkippedLines, lines: LineReader = plai
             continue
         if syslog[3]:
             writer = f"{syslog[1]}/{syslog[2]}"
-            if (
-                lines is not plain_lines and CONTAINER in prefix
-            ):  # A stream may relay hosts, and hosts may share a name.
+            # A stream may relay hosts, and hosts may share a name.
+            if lines is not plain_lines and CONTAINER in prefix:
                 prefix.update({CONTAINER: f"{prefix[CONTAINER]}/{writer}", PID: syslog[3], INVOCATION: None})
             prefix.setdefault(CONTAINER, writer)
             prefix.setdefault(PID, syslog[3])
-        yield number, prefix, text[syslog.end() :]
+        message = text[syslog.end() :]
+        if TIME in prefix:  # Syslog too only says when it received the line.
+            prefix.update(without_delay(prefix, leading_time(message)))
+        yield number, prefix, message
 
 
 def has_own_fields(envelope: dict[str, Any]) -> bool:

@@ -474,3 +474,11 @@ def test_a_forwarded_line_corrects_the_time_of_collection(record, second):
 def test_a_named_mapping_tells_apart_streams_and_the_hosts_in_syslog_prefixes(writers):
     trace = one(exported(*((stream, f"Nov 14 22:14:02 {host} ks[7]: {ACQUIRED}") for stream, host in writers)))
     assert [each.node for each in trace.events] == [f"{stream}/{host}/ks" for stream, host in writers]
+
+
+@pytest.mark.parametrize("tag", ["a ks", "a ks[7]", "a ks@1[7]", "a (ks)[7]", "debug ks[7]"])
+@pytest.mark.parametrize(
+    "line", [ACQUIRED, "2023-11-14 22:14:02,000 INFO: no action. I am (a), a secondary"], ids=[0, 1]
+)
+def test_the_timestamp_after_any_syslog_prefix_corrects_the_time_of_collection(tag, line):
+    assert one(exported(("a", f"Nov 14 22:14:07 {tag}: {line}"))).events[0].time // 10**9 % 60 == 2
