@@ -60,6 +60,7 @@ _DOCKER_ERRORS = '"stream":"stderr"'
 _NODE = lazy_pattern(r"""\bnode(?:_id|_name)?(?:=|["']: ?)["']?([^\s"',}]+)""")
 _INVISIBLE = lazy_pattern(r"[^\S \t\r\n]|\0")  # These end a value like a space, but may be a part of it.
 _BEFORE_INVISIBLE = lazy_pattern(rf"(?<!\S)[^\s=]++=[^\s\0]*+(?:{_INVISIBLE.pattern})")
+_WITH_EXPONENT = re.compile(r"1\.(\d{9})(\d{0,9})\d*+e\+09\s")
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
@@ -145,7 +146,7 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
     elif TIME in prefix and TIME in envelope:
         envelope = envelope | _replacing(envelope, envelope[TIME], prefix[TIME])
     envelope = envelope | prefix
-    return number, without_delay(envelope, leading_time(text)) if TIME in envelope else envelope, text
+    return number, without_delay(envelope, written_time(text)) if TIME in envelope else envelope, text
 
 
 def contradicted_keys(envelope: dict[str, Any], inner: dict[str, Any]) -> list[str]:
@@ -184,7 +185,7 @@ def system_lines(source: Source, skipped: SkippedLines, lines: LineReader = plai
             prefix.setdefault(PID, syslog[3])
         message = text[syslog.end() :]
         if TIME in prefix:  # Syslog too only says when it received the line.
-            prefix.update(without_delay(prefix, leading_time(message)))
+            prefix.update(without_delay(prefix, written_time(message)))
         yield number, prefix, message
 
 
@@ -230,7 +231,7 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
         _, fields, text = _unwrapped(
             number, {key: envelope[key] for key in envelope if key not in custom} | time, line, skipped
         )
-        is_dated = is_dated or bool(custom and leading_time(text))
+        is_dated = is_dated or bool(custom and written_time(text))
         yield number, FurtherLine(fields, custom, is_dated=is_dated) if custom else fields, text
 
 
@@ -239,17 +240,24 @@ def _further_times(time: str | None, lines: list[str]) -> Iterator[dict[str, str
 
     A collector that joins lines gives the message the time of the first. The others keep their distance from it.
     """
-    written = leading_time(lines[0]) if time and len(lines) > 1 else None
+    written = written_time(lines[0]) if time and len(lines) > 1 else None
     first, latest = _parsed(written), _correctable(time) if time and written else None
     start = first and _parsed(without_delay({TIME: time}, written)[TIME])
     field: dict[str, str] = {}
     for line in lines[1:]:
-        if first and start and latest and (own := _parsed(leading_time(line))) and own.scale == first.scale:
+        if first and start and latest and (own := _parsed(written_time(line))) and own.scale == first.scale:
             moment = start.time - start.time % first.resolution + own.time - first.time
             if moment > latest.time:
                 with suppress(OverflowError):
                     field = {TIME: _date(latest := latest._replace(time=moment))}
         yield field
+
+
+def written_time(line: str) -> str | None:
+    """Like `leading_time`, but also find a Unix time with an exponent, as zap writes it, and return it without one."""
+    if match := _WITH_EXPONENT.match(line):
+        return f"1{match[1]}.{match[2]}".removesuffix(".")
+    return leading_time(line)
 
 
 def _parsed(text: str | None) -> Timestamp | None:

@@ -12,7 +12,7 @@ from itertools import chain
 from dscheck.traces.formats import timestamps
 from dscheck.traces.formats.service_logs.carried_nodes import Entry
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, EnvelopeNotes, without_delay
+from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, EnvelopeNotes, without_delay, written_time
 from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line, split_prefix
 from dscheck.traces.formats.service_logs.system_logs import LINE
 from dscheck.traces.formats.timestamps import SECOND, Rewritten, TimeDefaults, Timestamp, parse_date, parse_unix_time
@@ -28,7 +28,7 @@ _TIME_KEYS = ("ts", "asctime", "@timestamp", "timestamp", "time", "T", "t")
 _LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "L", "v")
 _LINE_KEYS = ("log", "message", "MESSAGE", "msg")
 _MAX_FORWARDERS = 4
-_ANY_TIME = lazy_pattern(r"\d\d:\d\d:\d\d|(?<![\w.-])1\d{9}")
+_ANY_TIME = lazy_pattern(r"\d\d:\d\d:\d\d|(?<![\w.-])1(?:\d{9}|\.\d{9,}e\+09)")
 _OTHER_TIMES = "A timestamp in the middle of a line with a role is assumed to be data, not the time of that role."
 _NOTE = (
     "A log has times in two layouts. Those without a year are assumed to be in that of the others, and those without a "
@@ -49,7 +49,7 @@ def with_own_times(entries: Iterator[Entry], notes: EnvelopeNotes) -> Iterator[E
             entry.native["ts"] = corrected[TIME]
             notes.add(corrected.get(ASSUMPTIONS, ()), entry.place.file, entry.place.line)
             if "role" in entry.native:
-                used = len(times) or bool(leading_time(line))
+                used = len(times) or bool(written_time(line))
                 if len(_ANY_TIME.findall(line)) > used:
                     notes.add((_OTHER_TIMES,), entry.place.file, entry.place.line)
         yield entry
@@ -70,7 +70,7 @@ def _own_times(line: str) -> Iterator[str]:
                 if not record.keys().isdisjoint(_LEVEL_KEYS):
                     return
             prefix, line = split_prefix(str(next(filter(None, map(record.get, _LINE_KEYS)), "")))
-            yield from map(str, filter(None, (prefix.get(TIME), leading_time(line))))
+            yield from map(str, filter(None, (prefix.get(TIME), written_time(line))))
 
 
 def with_whole_dates(entries: Iterator[Entry], given: TimeDefaults, notes: list[str]) -> Iterator[Entry]:

@@ -482,3 +482,18 @@ def test_a_named_mapping_tells_apart_streams_and_the_hosts_in_syslog_prefixes(wr
 )
 def test_the_timestamp_after_any_syslog_prefix_corrects_the_time_of_collection(tag, line):
     assert one(exported(("a", f"Nov 14 22:14:07 {tag}: {line}"))).events[0].time // 10**9 % 60 == 2
+
+
+@pytest.mark.parametrize(
+    ("line", "second"),
+    [
+        ("1.7000000421e+09\tINFO\tsuccessfully acquired lease ns/l", 2),
+        ("Nov 14 22:14:07 a ks[7]: 1.7000000421234567e+09\tINFO\tsuccessfully acquired lease ns/l", 2),
+        ('1.7000000421e+09\tINFO\tx\t{"role": "leader"}', 2),
+        ('Nov 14 22:14:07 a ks: {"ts":1.7000000421e+09,"msg":"successfully acquired lease ns/l"}', 7),
+    ],
+    ids=range(4),
+)
+def test_a_unix_time_with_an_exponent_corrects_the_time_of_collection(line, second):
+    trace = one(exported(("a", line)))
+    assert (trace.events[0].time // 10**9 % 60, "to be data" in " ".join(trace.notes)) == (second, second != 2)
