@@ -98,12 +98,14 @@ class MappingLine:
         path: the first key of its path, or empty.
         fits: it has matched at least one record.
         dropped: for a rule, the first distinct values of which it could make nothing.
-        caught: for a translation that matches any word, the first distinct values that no earlier line matched.
+        caught: for a translation, the first distinct values that it took.
         drop_count: the number of records with such a value.
         first_drop: the location of the first.
         drops_null: for a rule, it has found a null, which it treats as absent.
         retyped: for a rule, the first string that became a number, a Boolean or null although that may change it.
-        with_comma: for a rule, the first text such as `2,0` whose translation differs from that of `2`.
+        paths: for a rule, the keys of each of its paths and the function that follows them.
+        miss_count: the number of records in which one found nothing although its source appears to be there.
+        first_miss: the text and location of the first.
         invalid_json: for a rule, a string that its path enters, and that only begins like JSON or a Python dict.
         times: for a rule, the zone and the year that `date` adds where it returns a number.
         incomplete_date: the first date that they leave open.
@@ -125,7 +127,9 @@ class MappingLine:
     first_drop: Place | None = field(default=None, compare=False)
     drops_null: bool = field(default=False, compare=False)
     retyped: str = field(default="", compare=False)
-    with_comma: str = field(default="", compare=False)
+    paths: list[tuple[list[str], Term]] = field(default_factory=list, compare=False)
+    miss_count: int = field(default=0, compare=False)
+    first_miss: str = field(default="", compare=False)
     invalid_json: str = field(default="", compare=False)
     times: TimeDefaults = field(default=NO_DEFAULTS, compare=False)
     incomplete_date: str = field(default="", compare=False)
@@ -340,7 +344,11 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
         names = [json.loads(segment) if segment.startswith('"') else segment for segment in segments]
     except ValueError as error:
         raise TraceError(place, f"invalid path: {shortened(text)} ({error})") from None
+    line.paths.append((names, look_up := _look_up(names, line)))
+    return look_up
 
+
+def _look_up(names: list[str], line: MappingLine) -> Term:
     if len(names) == 1:
         only = names[0]
         return lambda of, _: _member(of, only)

@@ -31,6 +31,7 @@ from dscheck.traces.formats.mapping.expressions import (
     expression,
 )
 from dscheck.traces.formats.mapping.log_pattern import put
+from dscheck.traces.formats.mapping.missed_sources import MissedPaths
 from dscheck.traces.formats.mapping.rules import OBJECT_FIELDS, Rule
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS
 from dscheck.traces.formats.service_logs.log_lines import TEXT
@@ -83,7 +84,7 @@ class FieldMapping:
         rules = [Rule(line.path, None, expression(line.path, Place(self.file, 0), line), (), (line,)) for line in lines]
         return replace(self, rules=(*self.rules, *rules), fields=self.fields.union(names))
 
-    @property
+    @cached_property
     def source_paths(self) -> frozenset[str]:
         """The paths of all rules."""
         return frozenset(path for rule in (*self.rules, *self.keep) for path in rule.paths)
@@ -134,6 +135,8 @@ class FieldMapping:
         node = self._node_in(of, node)
         for rule in reversed(self.keep):
             value = self._outcome(rule, of, node, place)
+            if place is not None and (value is ABSENT or value.__class__ is Dropped):
+                self._account_for_misses([(rule, value)], of, place)
             if value.__class__ is Dropped:
                 if place is not None and not rule.drops_on_purpose:
                     rule.lines[0].drop(value, place)
@@ -146,6 +149,13 @@ class FieldMapping:
             elif value is not ABSENT and value is not None:
                 return value != 0 if rule.table else value is not False
         return None
+
+    def _account_for_misses(self, outcomes: Iterable[tuple[Rule, Any]], of: Mapping[str, Any], place: Place) -> None:
+        """Examine the rules without a value. Those of a named mapping read the whole line."""
+        missed = MissedPaths(of, self.source_paths)
+        for rule, value in outcomes if self.detect is None else ():
+            lacks_entry = value is not ABSENT and rule.drops_on_purpose and "own(" in rule.lines[0].text
+            missed.account(rule.lines[0], place, value if lacks_entry else "")
 
     @cached_property
     def _needs_node_early(self) -> bool:
@@ -194,15 +204,14 @@ class FieldMapping:
         objects = _Objects(native, defaults, of, self.rules[0].lines[0].nodes)
         is_whole = "call" in self.fields or ("call" in defaults and "f" in (*defaults, *self.fields))
         given: dict[str, int] = {}  # the line of the rule that decides each field, and so makes earlier drops harmless
-        drops: list[tuple[str, Rule, Dropped]] = []
+        drops: list[tuple[str, Rule, Any]] = []
         for rule in self.rules:
             if rule.kind is not None and rule.kind not in _kinds_of(native, is_whole):
                 continue
-            if (value := self._outcome(rule, of, node, place)) is ABSENT:
-                continue
+            value = self._outcome(rule, of, node, place)
             is_whole_result = is_whole and rule.name == "value" and rule.gives_result
             name = "result" if is_whole_result else rule.name
-            if value.__class__ is Dropped:
+            if value is ABSENT or value.__class__ is Dropped:
                 drops.append((name, rule, value))
                 continue
             if value is None or (name in given and _has_null(rule, value)):
@@ -223,10 +232,15 @@ class FieldMapping:
                 native[rule.name] = value
                 if rule.name == "node":
                     node = str(value)
-        for name, rule, value in drops:
+        if not (lost := [(rule, value) for name, rule, value in drops if given.get(name, 0) <= rule.line]):
+            return native
+        self._account_for_misses(lost, of, place)
+        for rule, value in lost:
+            if value is ABSENT:
+                continue
             # A skipped line is quoted as unread text, but a sign of life is not skipped.
             is_skipped = rule.lines[0].path == TEXT and EVENT_FIELDS.isdisjoint(native) and not self.allows_crashes
-            if given.get(name, 0) <= rule.line and not rule.drops_on_purpose and not is_skipped:
+            if not rule.drops_on_purpose and not is_skipped:
                 rule.lines[0].drop(value, place)
         return native
 

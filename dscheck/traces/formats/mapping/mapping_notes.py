@@ -9,17 +9,17 @@ from dataclasses import replace
 
 from dscheck.spelling import closest
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER, Place
-from dscheck.traces.formats.mapping.expressions import MAX_VALUES, TIME_FIELDS, MappingLine, pattern_and_value
+from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER
+from dscheck.traces.formats.mapping.caught_values import caught_value_notes, examples
+from dscheck.traces.formats.mapping.expressions import TIME_FIELDS, MappingLine
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.missed_sources import missed_note
 from dscheck.traces.formats.mapping.named_mappings import shipped_lines
-from dscheck.traces.formats.mapping.rules import Rule, plain_spelling, sides_of
+from dscheck.traces.formats.mapping.rules import Rule, sides_of
 from dscheck.traces.formats.service_logs.log_lines import TEXT
-from dscheck.wording import counted, listed
+from dscheck.wording import counted
 
 _MAX_NOTES = 12
-_MAX_EXAMPLES = 8
-_EXAMPLE_LENGTH = 40
 _NEVER_NULL = tuple(f"other.{name}" for name in ("step", "message", "observes", REPORTED_LEADER))
 _ON_PURPOSE = " If that is intended, end the rule with `* -> null`."
 _GROUP = re.compile(r"(?<!\\)([$\\])[1-9](?![\d.])")
@@ -75,17 +75,13 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
 
 
 def _reading_notes(mapping: FieldMapping) -> Iterator[str]:
-    """Yield the values that fell to a catch-all, and the lines that may have been meant otherwise."""
+    """Yield the values that a line may have taken or missed by mistake, and the lines with two readings."""
     for rule in (*mapping.rules, *mapping.keep, *mapping.header_rules):
-        for at, result in rule.catch_alls.items():
-            line = rule.lines[at]
-            # Other values are dropped on purpose.
-            values = _near_misses(rule, line.caught) if result is None else line.caught
-            if values and at > 1:
-                reading = f"these values of `{rule.name}` match only {shortened(line.text)}"
-                yield f"{mapping.file}:{line.number}: {reading}: {_examples(rule, values)}."
-        if text := rule.lines[0].with_comma:
-            yield f"{mapping.file}:{rule.line}: {shortened(text)} is translated as written, not as a whole number."
+        if mapping.detect is None or any(line.text not in shipped_lines() for line in rule.lines):
+            yield from caught_value_notes(rule, mapping.file)
+        if (line := rule.lines[0]).miss_count:
+            subject = f"{mapping.file}:{rule.line}: `{shortened(line.text)[1:-1]}`"
+            yield missed_note(subject, line.miss_count, line.first_miss)
         if (denial := rule.lines[0].denial) is not None:
             shown = shortened(denial) if denial else "an empty value"
             yield f"{mapping.file}:{rule.line}: {shown} counts as true for `keep`."
@@ -93,26 +89,6 @@ def _reading_notes(mapping: FieldMapping) -> Iterator[str]:
         setting = next((number for _, number in mapping.settings if number > rule.line), None)
         if setting and (below := [line.number for line in rule.lines if line.number > setting]):
             yield f"{mapping.file}:{below[0]} translates `{rule.name}` (line {rule.line}), not the setting above it."
-
-
-def _near_misses(rule: Rule, values: Iterable[str]) -> list[str]:
-    """Return the values that a line other than a catch-all would match but for their case, padding or quotes."""
-    lines = (line for at, line in enumerate(rule.lines) if at and at not in rule.catch_alls)
-    matchers = []
-    for pattern, _, is_regular in (pattern_and_value(line.text, Place("", line.number)) for line in lines):
-        lenient = re.compile(pattern.pattern, pattern.flags | re.IGNORECASE)
-        matchers.append(lenient.search if is_regular else lenient.fullmatch)
-    bare = ((value, value.strip().strip("\"'")) for value in values)
-    return [value for value, text in bare if any(match(text) or match(plain_spelling(text)) for match in matchers)]
-
-
-def _examples(rule: Rule, values: Collection[str]) -> str:
-    """List values of a rule, beginning with those that one of its lines may have been meant for."""
-    ordered = dict.fromkeys((*_near_misses(rule, values), *values))
-    quoted = [shortened(value, _EXAMPLE_LENGTH) if value else "an empty value" for value in ordered]
-    distinct = dict.fromkeys(quoted)  # Long values may begin alike. The repetitions are only counted.
-    shown = listed([*distinct, *quoted[len(distinct) :]], min(len(distinct), _MAX_EXAMPLES))
-    return shown + (" at least" if len(values) >= MAX_VALUES else "")
 
 
 def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) -> tuple[MappingLine, ...]:
@@ -132,9 +108,9 @@ def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) ->
 
 def _describe_drops(rule: Rule) -> str:
     line = rule.lines[0]
-    examples = _examples(rule, line.dropped)
+    values = examples(rule, line.dropped)
     problem = "match no translation of" if rule.table else "do not suffice for"
-    return f"{examples} {problem} `{rule.name}` ({counted(line.drop_count, 'record')}, first at {line.first_drop})"
+    return f"{values} {problem} `{rule.name}` ({counted(line.drop_count, 'record')}, first at {line.first_drop})"
 
 
 def mapping_doubts(mapping: FieldMapping) -> Iterator[str]:

@@ -35,8 +35,7 @@ _FREE_ENTRIES = ("vars.", "vars_before.", "args.", "other.", "init.")
 _STATE_FIELDS = ("node", "role", "term", "hold")
 _CONCATENATIONS = (Joined, JoinedWithPoint)
 _MAX_CACHED = 10_000
-_SCALAR_ENDS = (".0", ",0", "ue", "se")  # of the texts that `plain_spelling` may change
-_ANY_WORD = "zqj"  # No pattern names it, so only a catch-all matches it.
+_SCALAR_ENDS = (".0", ",0", "ue", "se")  # of the texts that `_plain_spelling` may change
 _UNCHANGED: Any = object()  # the result of a translation that keeps the value
 
 
@@ -46,7 +45,7 @@ def sides_of(line: MappingLine) -> tuple[str, str]:
     return pattern.strip(), value.strip()
 
 
-def plain_spelling(text: str) -> str:
+def _plain_spelling(text: str) -> str:
     """Return `2` for `2.0` and `true` for `TRUE`, and any other text unchanged."""
     return text.lower() if text.lower() in ("true", "false") else str(typed("msg", text))
 
@@ -112,7 +111,8 @@ class Rule:
         return self.name in _COMPARED_FIELDS or self.name.startswith(_FREE_ENTRIES)
 
     @cached_property
-    def _holds_strings(self) -> bool:
+    def holds_strings(self) -> bool:
+        """Whether its field may hold any string."""
         return self.holds_any_value or self.name in (*NAME_FIELDS, "group", "keep") or self.name.startswith("set.")
 
     @cached_property
@@ -132,7 +132,7 @@ class Rule:
         Another plain spelling is chosen if an earlier line matches only that, and no line matches only the written one.
         """
         trimmed = [Text(part.strip()) if isinstance(part, Text) else part for part in parts]
-        plains = [plain_spelling(part) if isinstance(part, Text) else part for part in trimmed]
+        plains = [_plain_spelling(part) if isinstance(part, Text) else part for part in trimmed]
         pairs = list(zip(trimmed, plains, strict=True))
         plain = "".join(_unquoted(read) if isinstance(part, Text) else read for part, read in pairs)
         lines = self._wildcards if plains == trimmed else self._specific
@@ -146,14 +146,12 @@ class Rule:
             return text
         earlier = takewhile(lambda line: line(text, "") is ABSENT, self.table)
         is_meant = any(line in lines and line(plain, "") is not ABSENT for line in earlier)
-        result = self._result_of(text)
+        result = self.result_of(text)
         keeps_text = self.name in TIME_FIELDS or (self.holds_any_value and self.name != "key")
         is_number = bool(numbers) and not (keeps_text and any(number in result for number in numbers))
-        if is_number and has_comma and not is_meant and result not in (text, self._result_of(plain)):
-            self.lines[0].with_comma = self.lines[0].with_comma or str(text)
         return plain if is_meant or (is_number and not has_comma) else text
 
-    def _result_of(self, text: str) -> str:
+    def result_of(self, text: str) -> str:
         """Return the translation of a text as text, or an empty string, without accounting for it."""
         results = (translated(text, text) for translated in self.table)
         return as_text(next((one for one in results if one is not ABSENT), ""))
@@ -161,14 +159,6 @@ class Rule:
     @cached_property
     def _specific(self) -> list[Callable[[str, Any], Any]]:
         return [translated for translated in self.table if translated("", "") is ABSENT]
-
-    @cached_property
-    def catch_alls(self) -> dict[int, Any]:
-        """The translations that match any word, by index in `lines`, with their results for one such word."""
-        results = ((at, translated(_ANY_WORD, _ANY_WORD)) for at, translated in enumerate(self.table, 1))
-        # A number or a time that passes through is not a spelling of a word, and `kind` and `hold` are validated.
-        has_words = self._holds_strings and not self.holds_any_value
-        return {at: one for at, one in results if one is not ABSENT and (has_words or _ANY_WORD not in as_text(one))}
 
     def value(self, of: Mapping[str, Any], node: str) -> Any:
         """Return the value of the rule for a record, or ABSENT."""
@@ -187,7 +177,7 @@ class Rule:
             value = self._translated(value)
         if value.__class__ is JoinedWithPoint:
             return str(value)
-        return ABSENT if value.__class__ is Text and not self._holds_strings and not value.strip() else value
+        return ABSENT if value.__class__ is Text and not self.holds_strings and not value.strip() else value
 
     def _of_null(self, null: Any) -> Any:
         """Only a line `null -> …` translates null. As a text, it also reaches a field that holds any value."""
@@ -227,7 +217,7 @@ class Rule:
         for at, translated in enumerate(self.table, 1):
             if (result := translated(text, _UNCHANGED)) is not ABSENT:
                 self.lines[at].fits = True
-                if at in self.catch_alls and len(self.lines[at].caught) < MAX_VALUES:
+                if len(self.lines[at].caught) < MAX_VALUES:
                     self.lines[at].caught[str(text)] = None
                 return result
         return Dropped(text)
@@ -247,7 +237,7 @@ class Rule:
             return None
         is_joined = isinstance(value, Joined)
         is_text = isinstance(value, Text) and (self.holds_any_value or not is_joined)
-        read = typed(self.name, text := str(value), written_as_text=is_text or not self._holds_strings)
+        read = typed(self.name, text := str(value), written_as_text=is_text or not self.holds_strings)
         # `Spellings` compares the fractions that a record holds in the same way.
         may_differ = is_joined or (read.__class__ is int and text != str(read))
         if may_differ and self.name in _COMPARED_FIELDS and not isinstance(read, str | list | tuple | dict):

@@ -28,6 +28,7 @@ from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
+from dscheck.traces.formats.mapping.missed_sources import MissedGroups
 from dscheck.traces.formats.readers.json_lines import (
     FORMAT,
     FORMAT_FAMILY,
@@ -242,20 +243,25 @@ class _Execution:
         self.spellings = Spellings(mapping.sources)
         self._last: dict[str, int] = {}
         self._last_text = ""
+        self._has_given_pattern = bool(options.pattern or mapping.pattern)
         self._value_notes: tuple[str, ...] = ()
 
     def events(self, expression: re.Pattern[str], text: str, line: int) -> Iterator[Event]:
         start = 0
+        missed = MissedGroups(expression, self.mapping.sources)
         for match in expression.finditer(text):
             if match.end() == match.start():
                 continue
             self._between(text, start, match.start(), line)
             line += text.count("\n", start, match.start())
+            if self._has_given_pattern:
+                missed.add(match[0], match.groupdict(), self.file, line)
             yield self._event(match.groupdict(), line)
             start = match.start()
             line += text.count("\n", start, match.end())
             start = match.end()
         self._between(text, start, len(text), line)
+        self._value_notes = (*self._value_notes, *missed.notes())
 
     def _between(self, text: str, start: int, end: int, line: int) -> None:
         left = text[start:end]

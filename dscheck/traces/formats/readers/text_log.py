@@ -13,6 +13,7 @@ from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import SYNONYMS, compiled, matched_groups, text_fields
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
+from dscheck.traces.formats.mapping.missed_sources import MissedGroups
 from dscheck.traces.formats.readers.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
@@ -150,6 +151,7 @@ def _records(
     reads_events = detect is None and (has_events or skipped.has_spec)  # Any group may be a variable of a spec.
     irregular, outside, in_free_groups = UnreadText(), UnreadText(), UnreadText()
     free_groups = [] if skipped.has_spec else _free_groups(expression, fields, reader.mapping)
+    missed = MissedGroups(expression, reader.mapping.sources)
     literals = {"", *_WORD.findall(expression.pattern)}
     is_specific = not fields.isdisjoint(_SPECIFIC_FIELDS)
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
@@ -185,6 +187,7 @@ def _records(
                 if len((part := match[name] or "").split(maxsplit=1)) > 1:
                     in_free_groups.add(source.name, number, part)
             groups = matched_groups(match)  # A field of the collector must not replace a part of the line.
+            missed.add(line, groups, source.name, number)
             if reads_events and match.string != line and (whole := expression.fullmatch(line)):
                 for name in (name for name, part in groups.items() if whole[name] not in (None, part)):
                     irregular.add(source.name, number, f"{name}={whole[name]}", shortened(groups[name]))
@@ -220,3 +223,4 @@ def _records(
         custom.pass_over_line(number, prefix)
     unread = _PART_OF_LINE if searches else outside.sentence(_OUTSIDE_GROUPS)
     notes += filter(None, (unread, in_free_groups.sentence(_IN_FREE_GROUPS), irregular.sentence(IRREGULAR_VALUES)))
+    notes += missed.notes()
