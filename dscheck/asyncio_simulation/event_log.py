@@ -18,6 +18,7 @@ Record = dict[str, Any]
 Describe = Callable[[bytes], Mapping[str, Any] | None]
 Frame = Callable[[bytes], int]
 CRASH_EFFECT = "(crashed)"  # the action that keeps the end of a role or a lock from being a step of the spec
+EXCLUSION_FIELDS = {"role", "term", "lock", "hold"}
 _MAX_LABEL_BYTES = 24
 
 
@@ -71,12 +72,13 @@ class EventLog:
         own = [event for event in self.records if event["node"] == host.name]
         self.add(host, action="crash")
         self.digested += [{"node": host.name, **end} for end in (*_releases(own), *_resignations(own, ()))]
-        if not self._needs_messages:
-            own = [_variables_as_fields(event) | event for event in own]
-        uses = [event for event in own if event.get("hold") is not None]
-        action = {"action": CRASH_EFFECT} if self._needs_messages else {}
-        ends = (*_releases(uses), *_resignations(own, GROUP_NAMES))
-        self.records += [{"node": host.name, **action, **end} for end in ends]
+        # With a spec, the checks see a message only if its own fields are about a role or a lock.
+        seen = [event for event in own if not (self._needs_messages and _is_plain_message(event))]
+        ends = _ends([_variables_as_fields(event) | event for event in seen])
+        if self._needs_messages:  # What only variables began ends in variables, which a saved trace leaves to its spec.
+            of_fields = _ends(own)
+            ends = [{"action": CRASH_EFFECT, **(end if end in of_fields else {"vars": end})} for end in ends]
+        self.records += [{"node": host.name, **end} for end in ends]
         self.add(host, action="recover")
 
     def message_sent(self, source: Host, target: Host, data: bytes) -> tuple[str, ...]:
@@ -127,6 +129,16 @@ def is_simulated_id(message_id: object) -> bool:
     """Return whether a message id has the form that `EventLog.message_sent` gives it."""
     _, mark, number = str(message_id).rpartition("#")
     return bool(mark) and number.isdecimal()
+
+
+def _is_plain_message(event: Record) -> bool:
+    return event.get("kind") in ("send", "recv") and EXCLUSION_FIELDS.isdisjoint(event)
+
+
+def _ends(events: list[Record]) -> list[Record]:
+    """Return the events that end the locks and roles of a node."""
+    uses = [event for event in events if event.get("hold") is not None]
+    return [*_releases(uses), *_resignations(events, GROUP_NAMES)]
 
 
 def _releases(events: list[Record]) -> list[Record]:

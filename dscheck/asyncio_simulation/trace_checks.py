@@ -6,15 +6,15 @@ schedules agree on these, so verdicts are cached.
 
 import pickle
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from hashlib import sha256
 from itertools import filterfalse
 
-from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, Record, is_simulated_id
+from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record, is_simulated_id
 from dscheck.record import record
-from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion
+from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion, single_leader
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.snapshots import Snapshots
@@ -33,7 +33,7 @@ _STATE_FIELDS = {"vars", "vars_before"}
 _SPEC_FIELDS = {"action", *_STATE_FIELDS}
 _STEP_FIELDS = {"node", "args", *_SPEC_FIELDS}
 _MESSAGE_FIELDS = {"kind", "msg", "peer", "message"}
-_EXCLUSION_FIELDS = {"role", "term", "lock", "hold"}
+_CLAIM_OF_CHECK = {single_leader.CHECK: "role", mutual_exclusion.CHECK: "hold"}
 _INJECTED_ACTIONS = ("crash", "recover", CRASH_EFFECT)
 _CLOCK_FIELDS = {"lc", "vc", "hlc", "vv", "dot", "vv_context", "siblings"}
 _FIELDS_WITH_GAPS = {"seq", *_MESSAGE_FIELDS, *_CLOCK_FIELDS}  # They would refer to the omitted messages.
@@ -42,6 +42,10 @@ _UNCLOCKED_MESSAGES = (
     "Record each send and recv with `kind`, `msg` and its clock."
 )
 _UNMATCHED_MESSAGES = "A send and a recv that the nodes record are not matched by `msg` unless they have clocks."
+_PARTLY_READ_VARIABLES = (
+    "With a spec, a role or a lock in `vars` may go unchecked on a message, and in a run that records only steps "
+    "of the spec. Record it as a field, as in `node.record(role=...)`."
+)
 _NO_EVENT = "no run recorded an event for it"
 _NAME = "run"
 
@@ -56,12 +60,17 @@ class Verdict:
 
 def _is_protocol_step(event: Record) -> bool:
     """Return whether an event shows the code's behaviour. The crashes that the simulation injects do not."""
-    has_state = not _STATE_FIELDS.isdisjoint(event)
+    has_state = not _STATE_FIELDS.isdisjoint(event) and event.get("action") != CRASH_EFFECT
     return event.get("kind") == "send" or has_state or event.get("action") not in (None, *_INJECTED_ACTIONS)
 
 
 def _is_message(event: Record) -> bool:
     return event.get("kind") in ("send", "recv")
+
+
+def _has_variable(event: Record, names: Collection[str]) -> bool:
+    states = (event.get(field) for field in _STATE_FIELDS)
+    return any(name in state for state in states if isinstance(state, Mapping) for name in names)
 
 
 def _clocked_messages(records: list[Record]) -> set[str]:
@@ -77,7 +86,7 @@ def _without_messages(records: list[Record], kept: set[str], claims: set[str]) -
     for event in records:
         if not _is_message(event) or str(event.get("msg")) in kept:
             yield event
-        elif event.keys() & _EXCLUSION_FIELDS:
+        elif event.keys() & EXCLUSION_FIELDS:
             yield {name: value for name, value in event.items() if name not in _MESSAGE_FIELDS}
         elif not claims.isdisjoint(map(str.lower, event)):
             yield {name: value for name, value in event.items() if name not in _FIELDS_WITH_GAPS}
@@ -85,7 +94,7 @@ def _without_messages(records: list[Record], kept: set[str], claims: set[str]) -
 
 def _uncompared_fields(event: Record, *, has_spec: bool) -> set[str]:
     """Return the fields of an event that only conformance could check, if it does not see the event."""
-    others = event.keys() - _MESSAGE_FIELDS - _EXCLUSION_FIELDS - {"node"}
+    others = event.keys() - _MESSAGE_FIELDS - EXCLUSION_FIELDS - {"node"}
     if event.get("kind") == "recv":
         return others
     if event.get("kind") == "send" and not has_spec:
@@ -128,6 +137,7 @@ class TraceChecks:
         self.snapshots = Snapshots()
         self._initial = UNSET if options.initial is UNSET else self.snapshots.of(options.initial)
         self._example: Record | None = None  # an event that was passed to the built-in checks
+        self._requested_claims = [claim for check, claim in _CLAIM_OF_CHECK.items() if check in options.checks]
         required = list(options.checks)
         if self.has_spec:
             required.append(CONFORMANCE)
@@ -144,11 +154,13 @@ class TraceChecks:
             if verdict != Verdict():
                 return verdict
         # Without a spec, variables can name a role or a lock. Those of a message need not, so they demand no check.
-        claims = {REPORTED_LEADER, *_EXCLUSION_FIELDS, *(() if self.has_spec else _STATE_FIELDS)}
+        claims = {REPORTED_LEADER, *EXCLUSION_FIELDS, *(() if self.has_spec else _STATE_FIELDS)}
         local = list(_without_messages(records, clocked, claims))
         is_step = partial(self._is_step, has_conditions=has_conditions)
         if self.options.checks == (CONFORMANCE,) or all(map(is_step, local)):
             return Verdict()
+        if self.has_spec and any(_has_variable(event, _CLAIM_OF_CHECK.values()) for event in records):
+            self._assumptions[_PARTLY_READ_VARIABLES] = _PARTLY_READ_VARIABLES
         self._example = next(filterfalse(is_step, _without_messages(records, clocked, set())), self._example)
         # The checks distrust a trace of one node, but here the others are known to have recorded nothing.
         others = [] if all("f" in event for event in local) else [{"node": "network", "action": "start"}]
@@ -168,6 +180,8 @@ class TraceChecks:
 
     def _is_step(self, event: Record, *, has_conditions: bool) -> bool:
         """Return whether an event needs no check other than conformance."""
+        if _has_variable(event, self._requested_claims):
+            return False
         is_label = _STATE_FIELDS.isdisjoint(event) and (has_conditions or event.get("action") in ("crash", "recover"))
         return event.keys() <= _STEP_FIELDS and (self.has_spec or is_label)
 
@@ -247,7 +261,8 @@ class TraceChecks:
     def _built_in(self, trace: Trace) -> Verdict:
         checks = tuple(name for name in self.options.checks if name != CONFORMANCE)
         options = VerifyOptions(checks=checks, with_order=False, timeout=self.options.timeout)
-        report = verify([replace(trace, header=replace(trace.header, spec=None))], options)
+        other = {**trace.header.other, "hidden": [], "ignore": []}  # Conformance has used them.
+        report = verify([replace(trace, header=replace(trace.header, spec=None, other=other))], options)
         if report.interrupted:
             raise KeyboardInterrupt
         if report.errors:

@@ -1210,3 +1210,59 @@ def test_a_crash_in_a_sample_does_not_hide_an_exception_that_a_task_group_holds(
 
     with pytest.raises(SimulationFailure, match="ExceptionGroup"):  # The second sample crashes during the cleanup.
         assert_explored(scenario, crash=1, bound=0, samples=2, seed=42)
+
+
+HOLDS, RELEASES = ({"lock": "L", "hold": hold} for hold in (True, False))
+PAIR = """protocol Pair
+process N[2]:
+    var role: follower | leader = follower
+    var hold: bool = false
+    var lock: L | M = L
+    action flip:
+        role = leader if role == follower else follower
+        hold = not hold
+faults:
+    crash up to 1 of N
+    recover up to 1 of N
+"""
+
+
+def explore_pair(tmp_path, first, second, **options):
+    """Let two nodes record the events that `first` and `second` return, one per second, and none after a crash."""
+
+    async def main(events, node):
+        is_restarted, node.disk["started"] = bool(node.disk), True
+        for event in () if is_restarted else events():
+            if event:
+                node.record(**event)
+            await asyncio.sleep(1)
+
+    def scenario(world):
+        world.node("N[0]", partial(main, first), restart=True)
+        world.node("N[1]", partial(main, second))
+
+    (tmp_path / "pair.dsc").write_text(PAIR)
+    return assert_explored(scenario, tmp_path / "pair.dsc", samples=0, **options)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("begin", "end"), [({"role": "leader"}, {"role": "follower"}), (HOLDS, RELEASES)])
+@pytest.mark.parametrize("others", [[], [*operation("write", 1, 1), *operation("read", None, 1)]])
+def test_a_crash_ends_a_role_or_a_lock_in_the_variables_of_a_spec(tmp_path, begin, end, others):
+    turn = [{"action": "flip", "vars": variables} for variables in (begin, end)]
+    result = explore_pair(tmp_path, lambda: turn, lambda: [None, None, *turn, *others], crash=1)
+    assert len(result.checks) == (3 if others else 1)
+    assert ("may go unchecked" in str(result)) == bool(others)
+    assert "there is no spec" not in str(result)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("check", "claim"), [("single-leader", {"role": "leader"}), ("mutual-exclusion", HOLDS)])
+def test_a_named_check_reads_the_variables_of_a_spec_in_every_run(tmp_path, check, claim):
+    flip = [{"action": "flip", "vars": claim}]
+
+    def second():
+        return operation("read", None, None) if time.time() == 1_700_000_000 else flip
+
+    with pytest.raises(SimulationFailure, match=f"rejected by {check}"):
+        explore_pair(tmp_path, lambda: flip, second, skew=1, checks=check)
