@@ -251,7 +251,9 @@ _LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII
 _USUAL_READINGS = {
     "exponent": "is assumed not to be rounded",
     "period": "is assumed to be before that midnight or New Year, and not to follow a pause",
+    "digits": "has digits below a nanosecond, whose rounding is assumed to hide no violation",
 }
+_BELOW_NANOSECOND = re.compile(r"[.,]\d{9}0*[1-9]")
 _MONTHS = 12
 _ROUNDED_FROM = 10**11  # spreadsheets round larger numbers and write them with an exponent
 _MAX_DIGITS = 40
@@ -478,7 +480,10 @@ class TimestampParser:
                 self._must_be("integers", is_unix_time=unix_unit(whole) is not None)
             return whole
         size = NANOSECONDS[unit or unix_unit(whole) or "s"]
-        time = int((Decimal(text.replace(",", ".")) * size).to_integral_value())
+        exact = Decimal(text.replace(",", ".")) * size
+        time = int(exact.to_integral_value())
+        if time != exact:
+            self._first_open.setdefault("digits", text)
         if abs(time) > _MAX_SECONDS * SECOND:
             raise TimestampError(f"too large for the unit {unit or 's'}", "use one format for all timestamps")
         is_unix_time = time // SECOND in UNIX_SECONDS
@@ -519,6 +524,8 @@ class TimestampParser:
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
+        if found.resolution == 1 and _BELOW_NANOSECOND.search(text):
+            self._first_open.setdefault("digits", text)
         return found._replace(spelling=found.spelling + order) if order else found
 
     def _unwrapped(self, found: Timestamp, text: str) -> Timestamp:

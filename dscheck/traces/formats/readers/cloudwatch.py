@@ -300,7 +300,7 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
         if may_hold_event(skipped.translated(own)) and not may_hold_event(skipped.translated(wrapper["log"])):
             return line, envelope, text
     if written := wrapper.get("time"):
-        if time := runtime_time(envelope[TIME], written):
+        if time := runtime_time(envelope, written):
             envelope[_RUNTIME_TIME] = time
         else:
             unread["time"] = written

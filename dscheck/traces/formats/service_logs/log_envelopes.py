@@ -26,7 +26,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
 )
 from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event
 from dscheck.traces.formats.sources import Source, plain_text
-from dscheck.traces.formats.timestamps import IN_LEAP_SECOND, LOCAL, SECOND, Timestamp, parse_date, parse_unix_time
+from dscheck.traces.formats.timestamps import DAY, IN_LEAP_SECOND, LOCAL, SECOND, Timestamp, parse_date, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 LoggedLine = tuple[int, dict[str, Any], str]  # the line number, the fields of the envelope, and the text
@@ -63,6 +63,7 @@ _BEFORE_INVISIBLE = lazy_pattern(rf"(?<!\S)[^\s=]++=[^\s\0]*+(?:{_INVISIBLE.patt
 _WITH_EXPONENT = re.compile(r"1\.(\d{9})(\d{0,9})\d*+e\+09\s")
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
+_MEAN_YEAR = 146_097 * DAY // 400
 _MAX_LEAD = 60 * SECOND  # by which the clock of a service may be ahead of its collector's
 
 
@@ -226,7 +227,7 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
             lines.insert(0, NO_MESSAGE)
     yield _unwrapped(number, envelope, lines[0], skipped)
     is_dated = False
-    for line, time in zip(lines[1:], _further_times(envelope.get(TIME), lines), strict=True):
+    for line, time in zip(lines[1:], _further_times(envelope, lines), strict=True):
         custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
         _, fields, text = _unwrapped(
             number, {key: envelope[key] for key in envelope if key not in custom} | time, line, skipped
@@ -235,21 +236,28 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
         yield number, FurtherLine(fields, custom, is_dated=is_dated) if custom else fields, text
 
 
-def _further_times(time: str | None, lines: list[str]) -> Iterator[dict[str, str]]:
+def _further_times(envelope: dict[str, Any], lines: list[str]) -> Iterator[dict[str, Any]]:
     """Yield the time of each line after the first, if its timestamp is later than the time of the message.
 
     A collector that joins lines gives the message the time of the first. The others keep their distance from it.
     """
+    time = envelope.get(TIME, "")
     written = written_time(lines[0]) if time and len(lines) > 1 else None
-    first, latest = _parsed(written), _correctable(time) if time and written else None
+    latest = collected = _correctable(time) if written else None
+    year = _EPOCH.year + (collected.time if collected else 0) // _MEAN_YEAR  # It only decides on the leap day.
+    first = _parsed(written, year)
     start = first and _parsed(without_delay({TIME: time}, written)[TIME])
-    field: dict[str, str] = {}
+    field: dict[str, Any] = {}
     for line in lines[1:]:
-        if first and start and latest and (own := _parsed(written_time(line))) and own.scale == first.scale:
+        own = _parsed(text := written_time(line), year) if first else None
+        if first and start and latest and collected and own and (own.scale, own.period) == (first.scale, first.period):
             moment = start.time - start.time % first.resolution + own.time - first.time
+            if 0 < own.period < 2 * (first.time - own.time):  # Midnight or New Year has passed.
+                moment += DAY if own.period == DAY else (365 if year % 4 else 366) * DAY
             if moment > latest.time:
                 with suppress(OverflowError):
-                    field = {TIME: _date(latest := latest._replace(time=moment))}
+                    noted = assuming(envelope, Difference(moment - collected.time, _REPLACED, time, str(text)))
+                    field = noted | {TIME: _date(latest := latest._replace(time=moment))}
         yield field
 
 
@@ -260,9 +268,10 @@ def written_time(line: str) -> str | None:
     return leading_time(line)
 
 
-def _parsed(text: str | None) -> Timestamp | None:
+def _parsed(text: str | None, year: int | None = None) -> Timestamp | None:
     with suppress(ValueError, OverflowError):  # an invalid date
-        return parse_date(text) or parse_unix_time(text) or parse_date(text.partition(" ")[2]) if text else None
+        if text:
+            return parse_date(text, year=year) or parse_unix_time(text) or parse_date(text.partition(" ")[2])
     return None
 
 
@@ -326,15 +335,18 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     return envelope | noted | {TIME: time}
 
 
-def runtime_time(collected: str, written: Any) -> str | None:
+def runtime_time(envelope: dict[str, Any], written: Any) -> str | None:
     """Return the time of a line that a container runtime has dated too, or None if the two cannot be compared.
 
-    The runtime's time is preferred, unless the collector's only adds digits to it.
+    The runtime's time is preferred, unless the collector's only adds digits to it. That is noted in the envelope.
     """
+    collected: str = envelope[TIME]
     outer, inner = _correctable(collected), _correctable(written)
     if outer is None or inner is None or outer.scale != inner.scale:
         return None
     adds_digits = outer.resolution <= inner.resolution and 0 <= outer.time - inner.time < inner.resolution
+    if adds_digits and outer.time > inner.time:
+        envelope.update(assuming(envelope, Difference(outer.time - inner.time, _WITHIN, collected, written)))
     return collected if adds_digits else str(written)
 
 

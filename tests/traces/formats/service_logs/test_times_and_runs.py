@@ -429,3 +429,44 @@ def test_pattern_reads_the_corrected_time_of_a_collector(written):
     mapping = 'node = node\nlock = "L"\nhold = hold\nts = @time\n'
     report = dscheck.verify(written("".join(lines)), pattern=r".* (?P<node>\w) (?P<hold>\w+)", mapping=mapping)
     assert report.outcome == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("collected", "first", "second"),
+    [
+        ("2025-02-28T23:59:58Z", "Feb 28 23:59:58", "Mar  1 00:00:08"),
+        ("2024-02-28T23:59:58Z", "Feb 28 23:59:58", "Feb 29 00:00:08"),
+        ("2024-12-31T23:59:58Z", "Dec 31 23:59:58", "Jan  1 00:00:08"),
+        ("2025-12-31T23:59:58Z", "Dec 31 23:59:58", "Jan  1 00:00:08"),
+        ("2025-03-05T23:59:58Z", "23:59:58", "00:00:08"),
+    ],
+)
+def test_further_line_keeps_its_distance_over_midnight(written, collected, first, second):
+    start = int(datetime.fromisoformat(collected).timestamp())
+    entry = {"__REALTIME_TIMESTAMP": f"{start}000000", "MESSAGE": section("a", first, second)}
+    trace = dscheck.read_trace(*written([entry]))
+    assert [event.time // 10**9 - start for event in trace.events] == [0, 10]
+    assert f"'{second}', collected at" in " ".join(trace.notes)
+
+
+def test_digits_that_cloudwatch_adds_to_a_runtime_are_shown(written):
+    line = {"log": "node=a role=leader term=1\n", "stream": "stdout", "time": "2024-03-05T10:00:02.5Z"}
+    export = {"events": [{"timestamp": 1709632802590, "logStreamName": "a", "message": json.dumps(line)}]}
+    assert "02.5Z', collected at '2024-03-05T10:00:02.590" in notes_of(dscheck.verify(written([export])))
+
+
+@pytest.mark.parametrize(
+    ("layout", "unit", "is_noted"),
+    [
+        ("2.{}", "ns", True),
+        ("2.000000000{}", None, True),
+        (DAY + "10:00:02.000000000{}Z", None, True),
+        ("2.00{}0", "us", False),
+        (DAY + "10:00:02.00000000{}0Z", None, False),
+    ],
+)
+def test_digits_below_a_nanosecond_are_named(written, layout, unit, is_noted):
+    sent = {"node": "a", "kind": "send", "msg": "m", "ts": layout.format(4)}
+    files = written([sent, sent | {"node": "b", "kind": "recv", "ts": layout.format(2)}])
+    report = dscheck.verify(files, time_unit=unit, skew=0)
+    assert ("below a nanosecond" in notes_of(report)) if is_noted else report.outcome == "rejected"
