@@ -49,6 +49,7 @@ from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.input_files import group_rotations
 from dscheck.wording import counted
 
 CHECK = "causality"
@@ -352,18 +353,19 @@ def _invocations(trace: Trace) -> dict[int, int]:
     index = columns_of(trace).index
     invocations = {}
     by_node: dict[str, dict[object, int]] = {}
-    latest: dict[str, Event] = {}  # the last invocation of each node that records no id
-    for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist():
-        event = trace.events[at]
+    latest: dict[object, object] = {}  # the last invocation without an id, of each node and of each node in a log
+    events = {at: trace.events[at] for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist()}
+    files = list(dict.fromkeys(event.place.file for event in events.values()))
+    log_of = {files[at]: log for log, rotations in enumerate(group_rotations(files)) for at in rotations}
+    for at, event in events.items():
         pending = by_node.setdefault(event.node, {})
         identity: object = recorded_id(event)
-        if identity is None:  # A generated id holds only within its file, and only if the lines are in order.
+        if identity is None:  # A generated id follows the lines of one file, so it need not name the last invocation.
+            identity, in_log = (event.place.file, event.op), (event.node, log_of[event.place.file])
             if event.kind == "invoke":
-                latest[event.node] = event
-            last, identity = latest.get(event.node, event), (event.place.file, event.op)
-            is_shuffled = identity in pending and _is_outside(last.place, trace.events[pending[identity]], event)
-            if is_shuffled or identity not in pending:
-                identity = last.place.file, last.op
+                latest[event.node] = latest[in_log] = identity
+            stays_in_log = identity in pending or (trace.edges.merges_histories and latest.get(in_log) in pending)
+            identity = latest.get(in_log if stays_in_log else event.node)
         if event.kind == "invoke":
             pending[identity] = at
         elif identity in pending:
@@ -371,11 +373,6 @@ def _invocations(trace: Trace) -> dict[int, int]:
         elif len(pending) == 1 and None in map(recorded_id, (event, trace.events[min(pending.values())])):
             _, invocations[at] = pending.popitem()  # As in a history, the only open operation needs no id.
     return invocations
-
-
-def _is_outside(place: Place, call: Event, end: Event) -> bool:
-    """Return whether a place is in the file of an operation, but not among the lines that it spans."""
-    return place.file == end.place.file and not call.place.line <= place.line <= end.place.line
 
 
 def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:

@@ -576,3 +576,31 @@ def test_a_failure_belongs_to_the_last_write_of_its_file_by_seq(layout: str) -> 
             for seq in map(int, numbers.split())
         ]
     assert dscheck.verify(native_files(**files), checks="causality", merge=True).exit_code() == 1
+
+
+@pytest.mark.parametrize("layout", ["one line", "src", "sort", "op"])
+@pytest.mark.parametrize("read", [1, 2])
+def test_a_failure_belongs_to_the_last_write_whatever_its_line(tmp_path: Path, layout: str, read: int) -> None:
+    records: list[dict[str, object]] = [{"format": "dscheck-trace/1", "sort": "time" if layout == "sort" else None}]
+    for seq in (2, 1, 3) if layout in ("one line", "src") else (1, 2, 3):
+        fields = {"src": {"src": ["f", seq]}, "sort": {"ts": (2, 1, 3)[seq - 1]}, "op": {"op": f"a#{2 - seq % 2}"}}
+        end = {"kind": "invoke", "dot": ["a", seq]} if seq < 3 else {"kind": "fail"}
+        records.append({"node": "a", "seq": seq, "f": "put", **end, **fields.get(layout, {})})
+    records.append({"node": "b", "f": "get", "siblings": [["a", read]], "ts": 4})
+    (tmp_path / "x.json").write_text(json.dumps(records, indent=None if layout == "one line" else 1))
+    assert dscheck.verify(str(tmp_path), checks="causality").exit_code() == (read == 2)
+
+
+@pytest.mark.parametrize(
+    ("failed", "files"), [(2, {"x.log.1": "2", "x.log": "13"}), (1, {"x.log.1": "1", "x.log": "3", "y.log": "24"})]
+)
+def test_rotations_pair_their_writes_as_one_file(tmp_path: Path, failed: int, files: dict[str, str]) -> None:
+    ends = {3: {"kind": "fail"}, 4: {"kind": "ok"}}
+    for name, numbers in files.items():
+        records = (
+            {"node": "a", "seq": seq, "f": "put", **ends.get(seq, {"kind": "invoke", "dot": ["a", seq]})}
+            for seq in map(int, numbers)
+        )
+        (tmp_path / name).write_text("".join(json.dumps(one) + "\n" for one in records))
+    (tmp_path / "z.log").write_text(json.dumps({"node": "b", "f": "get", "siblings": [["a", failed]]}) + "\n")
+    assert dscheck.verify(str(tmp_path), checks="causality", merge=True).exit_code() == 1
