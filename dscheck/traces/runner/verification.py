@@ -78,6 +78,10 @@ if TYPE_CHECKING:
     from dscheck.traces.runner.specs import TraceSpecs
 
 _CONFORMANCE_FIELDS = frozenset({"variables", "before", "other"})
+_READ_WITHOUT_SPEC = (
+    "Some files were read before the spec was known, so their skipped lines and the order of their simultaneous events "
+    "are assumed not to matter to it. Pass --spec to examine them."
+)
 
 
 def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: Observer = quiet) -> TraceReport:
@@ -127,6 +131,7 @@ class _Verification:
         self._results: list[TraceResult] = []
         self._separate_logs: dict[str | int, list[SeparateRun]] = {}
         self._errors: list[Unreadable] = []
+        self._read_without_spec: set[str] = set()  # the files whose reading a spec would affect
         self._interrupted = False
 
     def run(self, sources: Sequence[str | Trace]) -> TraceReport:
@@ -156,11 +161,11 @@ class _Verification:
 
     def _verify_runs(self, runs: Runs, sources: Sequence[str | Trace]) -> None:
         for run in runs.of(sources, lambda source: self._read(source, runs.reading), self._limits.enforced):
-            trace = run.trace
-            if trace.files and self._errors:
-                note = f"{self._errors[0].file} cannot be read, so events may be missing."
-                trace = replace(trace, header=replace(trace.header, gaps=True), notes=(*trace.notes, note))
             try:
+                trace = self._read_for_spec(run.trace, sources, runs.reading)
+                if trace.files and self._errors:
+                    note = f"{self._errors[0].file} cannot be read, so events may be missing."
+                    trace = replace(trace, header=replace(trace.header, gaps=True), notes=(*trace.notes, note))
                 result = self._verify_trace(trace, run.file)
                 if runs.reading.merge is None and len(trace.files or (run.file,)) < len(sources):
                     self._remember_separate_run(trace, run.file, runs.reading)
@@ -168,18 +173,40 @@ class _Verification:
             except TraceError as error:
                 self._report_unreadable(error)
             except (LimitReached, MemoryError) as cause:
-                self._results.append(_result(trace, run.file, (self._limits.finding(INPUT, cause),)))
+                self._results.append(_result(run.trace, run.file, (self._limits.finding(INPUT, cause),)))
             except Exception as error:  # noqa: BLE001 - the other traces can still be verified
                 self._report_internal_error(error, run.file)
             if self._interrupted:
                 return
+
+    def _read_for_spec(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace:
+        """Read a run again if one of its files names a spec, which decides what the events of the others are."""
+        if trace.header.spec is None or self._read_without_spec.isdisjoint(trace.files):
+            return trace
+        own = [source for source in sources if _name_of(source) in trace.files]
+        if all(isinstance(source, Trace) or _is_on_disk(source) for source in own):
+            runs = self._runs_in(own, replace(reading, unread=frozenset()), merge=reading.merge)
+            if len(runs) == 1:
+                return runs[0].trace
+        return replace(trace, notes=(*trace.notes, _READ_WITHOUT_SPEC))
+
+    def _runs_in(self, sources: Sequence[str | Trace], reading: ReadOptions, *, merge: bool | None) -> list[Part]:
+        """Read sources again, and group them."""
+
+        def read(source: str | Trace) -> Sequence[Trace]:
+            if isinstance(source, Trace):
+                return (_to_join(source),)
+            return read_traces([source], self._options.format, reading)
+
+        with self._limits.enforced():
+            return list(Runs(replace(reading, merge=merge), len(sources), raised).of(sources, read))
 
     def _remember_separate_run(self, trace: Trace, file: str, reading: ReadOptions) -> None:
         """Keep what is needed to check the trace of the next result together with others."""
         words = words_of(trace, self._options)
         outline = outline_of(with_promoted_variables(trace, words), words)
         files = trace.files or (file,)
-        is_on_disk = all(name in reading.files and name != STANDARD_INPUT and Path(name).is_file() for name in files)
+        is_on_disk = all(name in reading.files and _is_on_disk(name) for name in files)
         position = len(self._results)
         log = file if file in reading.files or trace.execution_of else position  # Traces in memory may share a name.
         sources = files if is_on_disk else (replace(trace, execution_of=file if log == file else ""),)
@@ -203,19 +230,11 @@ class _Verification:
         The executions of a log may be restarts within that run, or parts of different runs. An acceptance must hold
         for both readings, since a write of one run could explain a read of the next.
         """
-
-        def read(source: str | Trace) -> Sequence[Trace]:
-            if isinstance(source, Trace):
-                return (_to_join(source),)
-            return read_traces([source], self._options.format, reading)
-
-        def runs_in(sources: Sequence[str | Trace], *, merge: bool | None) -> list[Part]:
-            with self._limits.enforced():
-                return list(Runs(replace(reading, merge=merge), len(sources), raised).of(sources, read))
+        runs_in = partial(self._runs_in, reading=reading)
 
         def verify_merged(sources: Sequence[str | Trace]) -> TraceResult:
             (run,) = runs_in(sources, merge=True)
-            return self._verify_trace(run.trace, run.file)
+            return self._verify_trace(self._read_for_spec(run.trace, sources, replace(reading, merge=True)), run.file)
 
         try:
             whole = verify_merged([source for log in logs for source in sources_of(log)])
@@ -247,7 +266,10 @@ class _Verification:
             return ()
         try:
             with self._limits.enforced(), self._reporting(source, "reading"):
-                return read_traces([source], self._options.format, reading)
+                traces = read_traces([source], self._options.format, reading)
+            if reading.unread and any(trace.format != "native" and trace.header.spec is None for trace in traces):
+                self._read_without_spec.add(source)
+            return traces
         except TraceError as error:
             self._report_unreadable(error)
         except MemoryError:
@@ -516,6 +538,10 @@ def _is_uninterpreted(result: TraceResult) -> bool:
         finding.outcome is TraceOutcome.NOT_ASKED or finding.kind in (MISSING_FIELD, UNPARSED)
         for finding in result.answered
     )
+
+
+def _is_on_disk(name: str) -> bool:
+    return name != STANDARD_INPUT and Path(name).is_file()
 
 
 def _name_of(source: str | Trace) -> str:
