@@ -75,6 +75,7 @@ _MAX_ENDING = 40  # characters
 _MAX_OVERLAP = 1000  # characters of a part of a line that are searched together with the next part
 _PAIRS_AFTER_OBJECT = lazy_pattern(r'\{".* (?:role|hold|kind|action)=\w')  # a line in another layout was appended
 _STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')
+_PYTHON_STRING = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?""")
 
 
 @mutable
@@ -125,13 +126,11 @@ def is_truncated(text: str) -> bool:
     first_key = text[text.find("{") :].partition(":")[0]
     if text.count(first_key) > 1:  # a restarted process may have appended a whole record to the line
         return False
-    outside_strings = _STRING.sub("", text)
-    return outside_strings.count("{") > outside_strings.count("}") and not _hides_end(text)
-
-
-def _hides_end(text: str) -> bool:
-    """Return whether a missing quote makes the closing brace of a complete record look like part of a string."""
-    return text.rstrip().endswith("}") and not _STRING.sub('"', text).rstrip().endswith("}")
+    is_python = first_key.startswith("{'")
+    bare = _PYTHON_STRING.sub('"', text[text.find("{") :]) if is_python else _STRING.sub('"', text)
+    # A missing quote makes the closing brace of a complete record look like part of a string.
+    hides_end = text.rstrip().endswith("}") and not bare.rstrip().endswith("}")
+    return bare.count("{") > bare.count("}") and not hides_end
 
 
 def with_total_count(notes: Iterable[str]) -> tuple[str, ...]:
@@ -199,6 +198,7 @@ class SkippedLines:
         self.first_problem = ""
         self._partial_match = ""
         self._previous_text = ""
+        self._previous_texts: dict[str, str] = {}  # by container
         self._previous_parts: dict[Hashable, list[str]] = {}  # by writer
         self.has_colours = False
         self.has_spec = False
@@ -245,15 +245,17 @@ class SkippedLines:
         """Return whether text seems to give an action that a spec would have to explain."""
         return self.has_spec and _ACTION.search(text) is not None
 
-    def watch_for_loss(self, line: int, text: str) -> None:
+    def watch_for_loss(self, line: int, text: str, container: str = "") -> None:
         """Report a line which says that others were discarded, or which stands for several steps."""
         repetition = _REPETITION.search(text) if "repeated" in text else None
-        repeated = repetition and self.translated(self._previous_text if repetition[1] else text)
+        repeated = repetition and self.translated(
+            f"{self._previous_text}\n{self._previous_texts.get(container, '')}" if repetition[1] else text
+        )
         if _LOSS.search(text.lower()) or (
             repeated and (records_step(repeated) or self.names_action(repeated) or has_event_detail(repeated))
         ):
             self.doubt(line, f"says that lines were lost: {shortened(text)}")
-        self._previous_text = text
+        self._previous_text = self._previous_texts[container] = text
 
     def watch_for_split(
         self, line: int, envelope: dict[str, Any], text: str, *, is_continued: bool, writer: Hashable

@@ -205,7 +205,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         if damaged is not None:
             skipped.add_damaged(*damaged)
             damaged = None
-        skipped.watch_for_loss(number, text)
+        skipped.watch_for_loss(number, text, envelope.get(CONTAINER, ""))
         if "\0" in text and may_hold_event(skipped.translated(text.replace("\0", ""))):
             skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
         if stack_traces.includes(text, envelope.get(CONTAINER)):

@@ -30,7 +30,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     system_lines,
     without_delay,
 )
-from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, uninterpreted_text
+from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, VECTOR_CLOCKS, uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     TIME,
@@ -108,10 +108,10 @@ def _occurs(expression: re.Pattern[str], line: str, start: int = 0) -> bool:
 
 
 def _free_groups(expression: re.Pattern[str], fields: set[str], mapping: FieldMapping) -> list[str]:
-    """Return the groups whose text could hold a second role, lock or message without affecting any check."""
-    if fields.isdisjoint(_SPECIFIC_FIELDS) or not mapping.is_partial:
+    """Return the groups whose text could hold a second role, lock, message or clock without affecting any check."""
+    if fields.isdisjoint((*_SPECIFIC_FIELDS, "lc", *VECTOR_CLOCKS)) or not mapping.is_partial:
         return []
-    names = (*_FREE_GROUPS, *(_OF_MESSAGES_AND_OPERATIONS if fields.isdisjoint(("kind", "f")) else ()))
+    names = (*_FREE_GROUPS, *(_OF_MESSAGES_AND_OPERATIONS if fields.isdisjoint(("kind", "f", "vv")) else ()))
     return [name for name in names if name in expression.groupindex and name not in mapping.source_keys]
 
 
@@ -169,7 +169,7 @@ def _records(
         if not line or line.isspace():
             custom.pass_over_line(number, prefix)
             continue
-        skipped.watch_for_loss(number, line)
+        skipped.watch_for_loss(number, line, prefix.get(CONTAINER, ""))
         text = split_prefix(line)[1]
         prefix.update(without_delay(prefix, leading_time(text)) if needs_correction else {})
         if stack_traces.includes(text, prefix.get(CONTAINER)):

@@ -47,8 +47,8 @@ _LETTER_OR_NUMBER = lazy_pattern(r"([^\W\d_])|0*(\d+)(?:[.,]0++(?![.\d]))?")
 
 
 def is_open(field: str) -> bool:
-    """Return whether a field accepts any text."""
-    return field.partition(".")[0] in (*NAME_FIELDS, *VALUE_FIELDS)
+    """Return whether a field accepts any text, or is a counter, which has several spellings."""
+    return field.partition(".")[0] in (*NAME_FIELDS, *VALUE_FIELDS, *_COUNTERS)
 
 
 def irregular_values(
@@ -64,12 +64,13 @@ def irregular_values(
     """
     if not isinstance(logged, LogRecord):
         return
-    for key in _COUNTERS:
-        if key in logged and isinstance(number := logged[key], str) and number.endswith(",0"):
-            yield f"{key}={number}", _literal(typed(key, number))
     text = str(logged.get(TEXT, ""))
     for key, field in fields.items():
         value = logged.get(key)
+        if field in _COUNTERS:
+            if isinstance(value, str) and value.endswith(",0") and _is_cut(value, number := typed(field, value)):
+                yield f"{key}={value}", _literal(number)
+            continue
         for pair in _pair_of(key).finditer(text) if text else ():
             if not _is_plain(pair, logged, key, field):
                 end = _NEXT_PAIR.search(text, pair.start() + len(f"{key}={value}"), pair.start() + _MAX_SHOWN)

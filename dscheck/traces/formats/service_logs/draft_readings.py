@@ -70,4 +70,7 @@ def _quoted(logged: Mapping[str, Any]) -> str:
     text = message_text(logged)
     keys = (key for key in logged if not key.startswith("@") and not (key in TEXT_KEYS and logged[key] == text))
     pairs = (f"{key}={as_text(logged[key])}" for key in keys)
-    return " ".join([text, *(pair for pair in pairs if pair not in text)]).strip()
+    try:
+        return " ".join([text, *(pair for pair in pairs if pair not in text)]).strip()
+    except RecursionError:  # A value may be nested almost as deeply as the parser allows.
+        return text

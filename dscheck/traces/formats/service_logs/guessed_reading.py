@@ -115,7 +115,8 @@ class GuessedReading:
         nulls = tuple(key for key in logged if logged[key] is None) if None in logged.values() else ()
         keys = tuple(logged)
         levels = [_is_level(key, str(logged[key])) for key in _capitalized_levels(keys)]
-        by_value = (*aliases.values(), *lifted, *levels, nulls, read_zones(native))
+        supplied = tuple(key for key in keys if logged[key].__class__ is Mapped) if self._mapped_keys else ()
+        by_value = (*aliases.values(), *lifted, *levels, nulls, supplied, read_zones(native))
         shape = (keys, *native, *native.get("other", ()), by_value)
         if (example := self._examples.get(shape)) is None:
             # The reader goes on to add the time to an event, but takes a whole operation apart.

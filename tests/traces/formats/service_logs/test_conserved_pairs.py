@@ -8,6 +8,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.formats.json_text import repeated_keys
+from dscheck.traces.formats.service_logs.draft_readings import _quoted
 
 READ = ("node=a kind=invoke f=write key=x value=1", "node=a kind=ok", "node=b kind=invoke f=read key=x")
 PLACES = ("outer", "inner", "pairs", "extra", "attributes", "object", "fields", "span", "envelope")
@@ -220,3 +221,55 @@ def test_text_that_is_dropped_or_respelled_is_named(verified_text, text, rules, 
 def test_a_partial_match_is_found_at_the_end_of_a_long_line(verified_text):
     text = "a leader 1\nb follower 1\n" + "-" * 2500 + " c leader 1\n"
     assert verified_text(text, r"pattern = (?<node>\w) (?<role>\w+) (?<term>\d)", skip_unmatched=True)[0] == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "outcome"),
+    [
+        ("b.csv", "node,action,x\nNode[1],take,1\n", "accepted"),
+        ("b.csv", "node,action,x\nNode[1],take,1\n,,2\n", "unknown"),
+        ("b.log", "node=Node[1] action=take\nlast message repeated 2 times\n", "unknown"),
+        ("b.log", "node=Node[1] action=take\nseen node=Node[1] observes=true x=2\n", "unknown"),
+    ],
+)
+@pytest.mark.second_tier
+def test_the_spec_of_another_file_applies_to_the_reading_of_a_log(tmp_path, name, text, outcome):
+    (tmp_path / "a.dsc").write_text(
+        "protocol P\nprocess Node[2]:\n    var x: 0..3 = 0\n    action take:\n        x = 1\n"
+    )
+    (native := tmp_path / "a.jsonl").write_text(
+        '{"format":"dscheck-trace/1","spec":"a.dsc"}\n{"node":"Node[0]","action":"take"}\n'
+    )
+    (log := tmp_path / name).write_text(text)
+    assert [trace.outcome for trace in dscheck.verify([log, native]).traces] == [outcome]
+
+
+@pytest.mark.parametrize(
+    "end",
+    [
+        "b-1 | kind=recv msg_id=1\na-1 | idle\nb-1 | last message repeated 1 time\n",
+        "b-1 | kind=recv msg_id=1\nb-1 | {'kind': 'recv', 'msg_id': 2, 'text': '{', 'socket': <socket>}\n",
+    ],
+)
+def test_other_text_does_not_hide_a_lost_event(verified_text, end):
+    assert verified_text(f"a-1 | kind=send msg_id=1 peer=b-1\n{end}")[0] == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("text", "rules", "words"),
+    [
+        ("node=a x=1\nnode=a x=2,0\n", "lc = x", "'x=2,0'"),
+        ("a 1\na 2,0\n", "pattern = (?<node>\\w) (?<x>\\S+)\nlc = x", "'x=2,0'"),
+        ("a 1 x\na 2 a 1\n", r"pattern = (?<node>\w) (?<lc>\d) (?<event>.*)", "'a 1'"),
+        ("node=a type=send msg_id=1\nnode=a type=send msg_id=2 kind=recv\n", "kind = type", "'kind=recv'"),
+    ],
+)
+def test_text_beside_a_mapped_field_is_quoted(verified_text, text, rules, words):
+    assert words in verified_text(text, rules)[1]
+
+
+def test_a_draft_quotes_a_record_that_is_too_deep_to_print():
+    nested = []
+    for _ in range(20_000):
+        nested = [nested]
+    assert _quoted({"msg": "elected", "x": nested}) == "elected"
