@@ -66,6 +66,7 @@ def test_a_contradicting_pair_is_never_accepted_silently(verified, seed):
         given = [(places[0], rng.choice(keys[:3]), right), (places[1], key, wrong)]
         outcome, notes = verified(line := line_with(start, rng.sample(given, 2)), variable)
         names = (f"{key}={wrong}", f"{key!r}: {wrong!r}", f"two values to `{key.lower()}`", f"`{key}`; one", "`span`")
+        names += (f"{key}=null",) if wrong is None else ()
         assert outcome != "accepted" or any(name in notes for name in names), line
 
 
