@@ -36,10 +36,7 @@ from dscheck.traces.formats.skipped_lines import with_doubts_of_source
 from dscheck.traces.formats.sources import Source, open_source, source_of
 from dscheck.traces.formats.spans import maps_attributes
 
-_COMPLETE_EXPORT = (
-    "The export is assumed to be complete, although a limit or a filter leaves no sign. A line without its own "
-    "timestamp is assumed to have been collected without delay."
-)
+_COMPLETE_EXPORT = "The export is assumed to be complete, although a limit or a filter leaves no sign."
 _DISJOINT_EXPORTS = "It is assumed that no export of a run repeats a record of another file."
 
 

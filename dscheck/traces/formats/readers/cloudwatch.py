@@ -22,7 +22,9 @@ from dscheck.traces.formats.service_logs.custom_fields import pass_over
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
+    ORIGIN,
     LoggedLine,
+    Origin,
     assuming,
     contradicted_keys,
     date_of_unix_time,
@@ -69,6 +71,8 @@ _OF_WRAPPER = re.compile(
 )
 _PART_MARKS = ("partial_message", "partial_last", "_p", "logtag")
 _RUNTIME_TIME = "@runtime_time"  # in an envelope until it is sorted, the time at which a container wrote the line
+_ORIGIN = Origin("the log stream", "CloudWatch's timestamp")
+_WRAPPER_ORIGIN = _ORIGIN._replace(time="the `time` beside `log`")
 _WRAPPER_MARKS = ("stream", "source", *_PART_MARKS)
 _OF_EVENT = re.compile(r"@?ingestionTime|eventId|@ptr|@log")
 _OF_CELL = re.compile(r"field|value(?:\..*)?")
@@ -137,7 +141,8 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     _watch_ties(ordered, listings, times, source.name, skipped, is_unordered=is_unordered)
     for at in sorted(range(len(ordered)), key=times.__getitem__):
         line, envelope, text = ordered[at]
-        envelope[TIME] = envelope.pop(_RUNTIME_TIME, envelope[TIME])
+        time = envelope.pop(_RUNTIME_TIME, envelope[TIME])
+        envelope.update({TIME: time, ORIGIN: _ORIGIN if time == envelope[TIME] else _WRAPPER_ORIGIN})
         yield from message_lines(line, envelope, text, skipped)
 
 

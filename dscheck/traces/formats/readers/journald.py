@@ -18,7 +18,9 @@ from dscheck.traces.formats.service_logs.custom_fields import field_of_key, pass
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
+    ORIGIN,
     LoggedLine,
+    Origin,
     assuming,
     date_of_unix_time,
     message_lines,
@@ -250,13 +252,16 @@ def omitted_fields(record: dict[str, Any]) -> tuple[str, ...]:
 
 def _origin(entry: Mapping[str, str], file: str, line: int) -> dict[str, Any]:
     """Return the writer and the time of an entry. The host alone would confuse two nodes that share it."""
-    unit = entry.get("_SYSTEMD_USER_UNIT") or entry.get("_SYSTEMD_UNIT", "")
-    service = unit.removesuffix(".service") if unit.endswith(".service") else entry.get("SYSLOG_IDENTIFIER")
-    writer = "/".join(filter(None, (entry.get("_HOSTNAME"), entry.get("CONTAINER_NAME") or service)))
+    unit = "_SYSTEMD_USER_UNIT" if "_SYSTEMD_USER_UNIT" in entry else "_SYSTEMD_UNIT"
+    service = unit if entry.get(unit, "").endswith(".service") else "SYSLOG_IDENTIFIER"
+    keys = [key for key in ("_HOSTNAME", "CONTAINER_NAME" if "CONTAINER_NAME" in entry else service) if key in entry]
+    writer = "/".join(filter(None, (entry[key].removesuffix(".service" if key == unit else "") for key in keys)))
+    clock = "_SOURCE_REALTIME_TIMESTAMP" if "_SOURCE_REALTIME_TIMESTAMP" in entry else "__REALTIME_TIMESTAMP"
     origin: dict[str, Any] = {CONTAINER: writer} if writer else {}
+    origin[ORIGIN] = Origin(" and ".join(f"`{key}`" for key in keys), f"`{clock}`" if clock in entry else "")
     if "_PID" in entry and "CONTAINER_NAME" not in entry:  # the lines of a container come from its runtime
         origin |= {PID: entry["_PID"], INVOCATION: entry.get("_SYSTEMD_INVOCATION_ID")}
-    if time := entry.get("_SOURCE_REALTIME_TIMESTAMP") or entry.get("__REALTIME_TIMESTAMP"):
+    if time := entry.get(clock):
         origin[TIME] = date_of_unix_time(time, "microseconds", Place(file, line))
     return origin
 

@@ -39,12 +39,13 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
 from dscheck.traces.formats.service_logs.assumed_readings import ANNOUNCEMENTS
 from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, Entry, with_carried_nodes
+from dscheck.traces.formats.service_logs.collected_times import noting_collected_times
 from dscheck.traces.formats.service_logs.custom_fields import is_checked_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
 from dscheck.traces.formats.service_logs.draft_readings import DraftReadings
-from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE, GuessedReading, skipped_text
+from dscheck.traces.formats.service_logs.guessed_reading import GuessedReading, skipped_text
 from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
-from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, EnvelopeNotes
+from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, ORIGIN, EnvelopeNotes, Origin
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     add_mapped_context,
@@ -165,9 +166,12 @@ class MappedReader:
         """
         options = self._options
         entries = self._with_nodes(self._translated(records))
+        compares_times = self.mapping.detect is not None and "term" not in self.mapping.fields  # of its leaders
+        if compares_times:
+            entries = with_own_times(entries, self._envelope_notes)
+        entries = noting_collected_times(entries, self.mapping, self._notes)
         if self.mapping.detect is not None:
-            if "term" not in self.mapping.fields:  # Leaders are compared by their times.
-                entries = with_own_times(entries, self._envelope_notes)
+            if compares_times:
                 entries = with_whole_dates(entries, options.times, self._notes)
             if HELD_BACK in self.mapping.detect:
                 entries = with_held_back_lines(entries, options.times)
@@ -207,7 +211,7 @@ class MappedReader:
             *timing.notes,
             *self._envelope_notes,
             *self._notes,
-            *self._writers.notes(),
+            *self._writers.notes(self._reading.name_of),
             *self._claims.notes(),
             *self._ambiguities.notes,
             *self._spellings.notes,
@@ -285,6 +289,7 @@ class MappedReader:
         file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
             outcome = logged.pop(OUTCOME) if isinstance(logged.get(OUTCOME), Outcome) else None
+            origin = logged.pop(ORIGIN) if isinstance(logged.get(ORIGIN), Origin) else None
             if isinstance(logged.get(ASSUMPTIONS), tuple):  # A logged value is never a tuple.
                 self._envelope_notes.add(logged.pop(ASSUMPTIONS), self._file, line)
             if not logged.keys().isdisjoint(JOURNAL_MARKS) and not self._read_keys.isdisjoint(omitted_fields(logged)):
@@ -331,6 +336,8 @@ class MappedReader:
                 self.skipped.doubt(line, problem)
             if outcome and is_checked_event(native, has_spec=self.skipped.has_spec, is_mapped=bool(mapping.rules)):
                 outcome.events.append(native)
+            if origin:
+                self._reading.origins[origin] = None
             yield entry
 
     def _screen(self, entry: Entry) -> bool:
@@ -429,7 +436,7 @@ class MappedReader:
             raise TraceError(decisive[0].place, "the event has no `node`", self._advice())
         self._node_key = key
         if key != "node" and not self._has_chatter:
-            self._notes.append(f"The node is taken from {PARTS_OF_LINE.get(key, f'`{key}`')}.")
+            self._notes.append(f"The node is taken from {self._reading.name_of(key)}.")
         identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS)} if key == FILE else {}
         for name, value in identity.items():  # Another rotation may have another.
             if value is not None:

@@ -1,6 +1,6 @@
 """Describes how a service log was interpreted, so that the user can see a wrong guess."""
 
-from collections.abc import Container, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping
 from functools import lru_cache
 from itertools import compress
 from typing import Any, NamedTuple
@@ -27,6 +27,7 @@ from dscheck.traces.formats.service_logs.assumed_readings import (
 )
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, pair_text
 from dscheck.traces.formats.service_logs.leadership_ends import ending_notes
+from dscheck.traces.formats.service_logs.log_envelopes import Origin
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     LEVEL_KEYS,
@@ -54,14 +55,14 @@ from dscheck.wording import counted, listed
 
 _MAIN_FIELDS = ("node", "role", "term", "group", "lock", "hold", "kind", "f", "key", "value", "msg", "action", "ts")
 _SHOWN_FIELDS = tuple(dict.fromkeys((*_MAIN_FIELDS, *FIELDS, *FIELDS_OF_OPERATIONS)))
-PARTS_OF_LINE = {
+_PARTS_OF_LINE = {
     FILE: "the file name",
     CONTAINER: "the container prefix",
     LOGGER: "the logger name",
     TIME: "the start of the line",
     NESTED_TIME: "`instant` or `t.$date`",
 }
-_NOT_CONTENT = frozenset({*PARTS_OF_LINE, PID, INVOCATION, TEXT, *LEVEL_KEYS})
+_NOT_CONTENT = frozenset({*_PARTS_OF_LINE, PID, INVOCATION, TEXT, *LEVEL_KEYS})
 _PUNCTUATION = " \t,;:()[]{}"  # between pairs
 _REST_IS_HARMLESS = "It is assumed that skipped lines, unchecked fields and message text hide no violation."
 _NO_TERM = "The mapping finds no term, so successive leaders are assumed to have different ones."
@@ -84,9 +85,14 @@ class _Shape(NamedTuple):
 
 
 class GuessedReading:
-    """Divides each record into the fields that were read and the rest."""
+    """Divides each record into the fields that were read and the rest.
+
+    Attributes:
+        origins: those of the events of an export, which the caller adds.
+    """
 
     def __init__(self, mapping: FieldMapping, account: UnreadText, *, has_spec: bool) -> None:
+        self.origins: dict[Origin, None] = {}
         self._account = account
         self._keeps_rest = has_spec and mapping.is_partial
         self._mapping = mapping
@@ -204,13 +210,19 @@ class GuessedReading:
         unused = (key for key in logged if key in suspects or key.startswith("@"))
         return [key for key in unused if key not in read and not _is_level(key, str(logged[key]))]
 
+    def name_of(self, key: str) -> str:
+        """Return the words for the part of the input from which the records have a key."""
+        usual = _PARTS_OF_LINE.get(key, f"`{key}`")
+        names = ({CONTAINER: origin.writer, TIME: origin.time}.get(key) or usual for origin in self.origins)
+        return " or ".join(dict.fromkeys(names)) or usual
+
     def notes(self, node_key: str) -> tuple[str, ...]:
         """Return a note on the source of each field, unless a mapping file gives all, and one on the unread keys."""
         sources: dict[str, dict[str, None]] = {field: {} for field in _SHOWN_FIELDS}
         for logged, native, *_ in self._examples.values():
             for field, key in self._sources(logged, native, node_key).items():
                 sources[field][key] = None
-        notes = [_describe_sources(sources)] if self._examples else []
+        notes = [_describe_sources(sources, self.name_of)] if self._examples else []
         if self._unread_paths and (self._examples or self._has_state):
             text = ", except by conformance if the spec has such a variable or argument" if self._keeps_rest else ""
             notes.append(f"Fields not read: {listed((f'`{key}`' for key in self._unread_paths), _MAX_LISTED)}{text}.")
@@ -298,11 +310,10 @@ def node_notes(trace: Trace) -> Iterator[str]:
         yield f"No role is logged by {names}. It is assumed that none leads since before its log begins."
 
 
-def _describe_sources(sources: Mapping[str, Mapping[str, None]]) -> str:
+def _describe_sources(sources: Mapping[str, Mapping[str, None]], name_of: Callable[[str], str]) -> str:
     by_name = [f"`{field}`" for field, keys in sources.items() if list(keys) == [field]]
     parts = [
-        f"the {'time' if field == 'ts' else field} from "
-        + " or ".join(PARTS_OF_LINE.get(key, f"`{key}`") for key in keys)
+        f"the {'time' if field == 'ts' else field} from " + " or ".join(map(name_of, keys))
         for field, keys in sources.items()
         if keys and list(keys) != [field]
     ]

@@ -36,6 +36,7 @@ IS_PART = "@is_part"  # marks an envelope whose writer's next message continues 
 IS_SPLIT = "@is_split"  # marks the custom fields of any part of a line
 CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may be interleaved
 ASSUMPTIONS = "@assumptions"  # the notes on how the time or the order of an envelope was found
+ORIGIN = "@origin"  # in the envelope of an export, its `Origin`
 
 _SHORT_DELAY = "Lines are assumed to have been collected within 14 minutes, as a zone or date is missing or unread."
 _LONG_DELAY = "Lines that seem to be collected early, or 15 minutes late, are assumed not to be in another zone or day."
@@ -46,6 +47,7 @@ _REPLACED = "A line's own timestamp is assumed to date its event, and a line wit
 _WITHIN = "Digits that a collector's timestamp adds to the line's own are assumed not to come from a delay."
 _UNCORRECTED = "Lines are assumed to have been collected without delay, whatever their own timestamps say."
 _MORE_DIGITS = "Digits that a collector's timestamp lacks are taken from the line's own, or else assumed to be 0."
+_INNER_TIME = "the start of the message or its Docker envelope"
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and the `short` formats of journalctl put before a message. Without a process
 # id they resemble the start of any line, so the server's own timestamp must follow.
@@ -78,6 +80,19 @@ class FurtherLine(dict[str, Any]):
         super().__init__(fields)
         self.custom = custom
         self.is_dated = is_dated
+
+
+class Origin(NamedTuple):
+    """How a note names the sources of the writer and the time of an exported line. Empty if the line supplies them."""
+
+    writer: str
+    time: str
+
+
+class Uncompared(str):
+    """The time at which a line was collected, if no timestamp of the line has confirmed or corrected it."""
+
+    __slots__ = ()
 
 
 class Difference(NamedTuple):
@@ -147,7 +162,19 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
     elif TIME in prefix and TIME in envelope:
         envelope = envelope | _replacing(envelope, envelope[TIME], prefix[TIME])
     envelope = envelope | prefix
-    return number, without_delay(envelope, written_time(text)) if TIME in envelope else envelope, text
+    collected = envelope.get(TIME)
+    if collected is not None:
+        envelope = without_delay(envelope, written_time(text))
+        if (syslog := _syslog_prefix(text)) and not written_time(text[syslog.end() :]):
+            envelope = _uncompared(envelope)
+    if origin := envelope.get(ORIGIN):
+        time = "" if envelope.get(TIME) != collected else _INNER_TIME if TIME in prefix else origin.time
+        envelope[ORIGIN] = Origin("" if CONTAINER in prefix else origin.writer, time)
+    return number, envelope, text
+
+
+def _uncompared(envelope: dict[str, Any]) -> dict[str, Any]:
+    return envelope | {TIME: Uncompared(time)} if isinstance(time := envelope.get(TIME), str) else envelope
 
 
 def contradicted_keys(envelope: dict[str, Any], inner: dict[str, Any]) -> list[str]:
@@ -173,8 +200,7 @@ def _is_part(line: str, text: str) -> bool:
 def system_lines(source: Source, skipped: SkippedLines, lines: LineReader = plain_lines) -> Iterator[LoggedLine]:
     """Yield the lines of a log for a named mapping, which expects them as the server wrote them."""
     for number, prefix, text in lines(source, skipped):
-        syslog = _SYSLOG_PREFIX.match(text)
-        if not syslog or (not syslog[3] and _is_own_preamble(text, syslog[1])):
+        if not (syslog := _syslog_prefix(text)):
             yield number, prefix, text
             continue
         if syslog[3]:
@@ -205,6 +231,11 @@ def named_node(message: LoggedLine) -> str:
     """Return the node that a collected message names plainly, or an empty string."""
     _, envelope, text = message
     return str(envelope.get("node") or (named[1] if (named := _NODE.search(plain_text(text))) else ""))
+
+
+def _syslog_prefix(line: str) -> re.Match[str] | None:
+    match = _SYSLOG_PREFIX.match(line)
+    return match if match and (match[3] or not _is_own_preamble(line, match[1])) else None
 
 
 def _is_own_preamble(line: str, word: str) -> bool:
@@ -307,10 +338,10 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     lacks. A later timestamp only restores the digits that the collector has dropped.
     """
     if envelope.get(TIME) is None or not written:
-        return envelope
+        return _uncompared(envelope)
     own, collected = _parsed(written), _correctable(envelope[TIME])
     if own is None or collected is None:
-        return envelope | assuming(envelope, _UNCORRECTED)
+        return _uncompared(envelope) | assuming(envelope, _UNCORRECTED)
     delay = _delay(collected, own)
     scale = collected.scale.removesuffix(IN_LEAP_SECOND)
     if not _have_one_scale(collected, own):
@@ -320,7 +351,7 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     is_finer = own.resolution < collected.resolution and -delay < collected.resolution  # Runtimes omit zeros.
     if collected.spelling and (is_finer or not -collected.resolution < delay < own.resolution):
         envelope = envelope | assuming(envelope, _USUAL_READING)
-    time, note = envelope[TIME], _WITHIN if delay > 0 else _AHEAD
+    time, note = str(envelope[TIME]), _WITHIN if delay > 0 else _AHEAD
     with suppress(OverflowError):
         if own.scale.endswith(IN_LEAP_SECOND) and delay > -SECOND:  # It precedes the second that has its number.
             time, note = _date(Timestamp(collected.time - delay, own.resolution, scale), is_leap=True), _REPLACED

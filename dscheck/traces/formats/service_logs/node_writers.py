@@ -4,11 +4,10 @@ Another process is assumed to be a restart, and a note says so. Where the node i
 logger or file, signs that the processes run together prevent acceptance.
 """
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from dscheck.traces.events.event import GROUP_SYNONYMS, Place
-from dscheck.traces.formats.service_logs.guessed_reading import PARTS_OF_LINE
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import normalized
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, SYSLOG_TAG, TEXT
@@ -28,10 +27,10 @@ class NodeWriters:
         self._restart = ""
         self._shared_key = ""
 
-    def notes(self) -> Iterator[str]:
-        """Yield what was assumed to be one node."""
+    def notes(self, name_of: Callable[[str], str]) -> Iterator[str]:
+        """Yield what was assumed to be one node. `name_of` describes a key of the records."""
         if key := self._shared_key:
-            yield f"Threads or processes that share {PARTS_OF_LINE.get(key, f'`{key}`')} are assumed to be one node."
+            yield f"Threads or processes that share {name_of(key)} are assumed to be one node."
         if self._restart:
             yield f"{self._restart} They are assumed to come from one node, as after a restart."
 

@@ -497,3 +497,65 @@ def test_the_timestamp_after_any_syslog_prefix_corrects_the_time_of_collection(t
 def test_a_unix_time_with_an_exponent_corrects_the_time_of_collection(line, second):
     trace = one(exported(("a", line)))
     assert (trace.events[0].time // 10**9 % 60, "to be data" in " ".join(trace.notes)) == (second, second != 2)
+
+
+def collected(collector, messages):
+    """Return the messages as a collector stores them, from 22:14:08 on."""
+    times = [f"2023-11-14T22:14:08.{at:03}000001Z" for at in range(len(messages))]
+    pairs = list(zip(times, messages, strict=True))
+    return {
+        "cloudwatch": exported(*(("a", text) for text in messages)),
+        "journald": lines(
+            [
+                {"__REALTIME_TIMESTAMP": f"1700000048{at:03}000", "_HOSTNAME": "a", "MESSAGE": text}
+                for at, text in enumerate(messages)
+            ]
+        ),
+        "cri": "".join(f"{time} stdout F {text}\n" for time, text in pairs),
+        "timestamps": "".join(f"{time} {text}\n" for time, text in pairs),
+        "docker": lines([{"log": f"{text}\n", "stream": "stdout", "time": time} for time, text in pairs]),
+    }[collector]
+
+
+COLLECTORS = ["cloudwatch", "journald", "cri", "timestamps", "docker"]
+DATED = ["2023-11-14T22:14:02.000Z TEXT", '{"ts":"2023-11-14T22:14:02.000Z","msg":"TEXT",FIELDS}']
+UNDATED = ["TEXT", "on the 14th at 22h14m02 TEXT", '{"when":"22:14:02","msg":"TEXT",FIELDS}']
+
+
+@pytest.mark.parametrize("collector", COLLECTORS)
+@pytest.mark.parametrize("text", ["node=a role=leader", "successfully acquired lease ns/l"], ids=["guessed", "named"])
+def test_every_event_that_keeps_the_time_of_collection_is_counted(collector, text):
+    forms = random.Random(collector).sample(2 * [*DATED, *UNDATED], 10)
+    is_named = "lease" in text
+    fields = '"v":0' if is_named else '"node":"a","role":"leader"'
+    messages = [form.replace("TEXT", text if is_named or "{" not in form else "x") for form in forms]
+    trace = one(collected(collector, [ACQUIRED] * is_named + [each.replace("FIELDS", fields) for each in messages]))
+    kept = sorted(each.place.line for each in trace.events if each.time // 10**9 % 60 == 8)
+    (note,) = (note for note in trace.notes if "no delay" in note)
+    assert (len(kept), note.startswith("For 6 events"), f":{kept[0]}: " in note) == (6, True, True)
+
+
+@pytest.mark.parametrize("collector", COLLECTORS)
+@pytest.mark.parametrize(
+    ("start", "is_noted"),
+    [("2023-11-14T22:14:08Z", False), ("Nov 14 22:14:07 a db[7]:", True), ("Nov 14 22:14:07 a db[7]: 22:14:02", False)],
+    ids=["confirmed", "syslog", "after syslog"],
+)
+def test_only_a_timestamp_of_the_service_confirms_the_time_of_collection(collector, start, is_noted):
+    assert ("no delay" in " ".join(one(collected(collector, [f"{start} node=a role=leader"])).notes)) == is_noted
+
+
+@pytest.mark.parametrize(
+    ("collector", "start", "node", "time"),
+    [
+        ("journald", "", "`_HOSTNAME`", "`__REALTIME_TIMESTAMP`"),
+        ("journald", "db-1 | 22:14:02 ", "the container prefix", "the start of the line"),
+        ("cloudwatch", "", "the log stream", "CloudWatch's timestamp"),
+        ("cloudwatch", "22:14:02 ", "the log stream", "the start of the line"),
+    ],
+    ids=range(4),
+)
+def test_the_sources_of_the_node_and_the_time_of_an_export_are_named(collector, start, node, time):
+    notes = one(collected(collector, [f"{start}role=leader"])).notes
+    assert f"Read `role`; the node from {node}; the time from {time}." in notes
+    assert f"Threads or processes that share {node} are assumed to be one node." in notes
