@@ -258,7 +258,7 @@ def _origin(entry: Mapping[str, str], file: str, line: int) -> dict[str, Any]:
     writer = "/".join(filter(None, (entry[key].removesuffix(".service" if key == unit else "") for key in keys)))
     clock = "_SOURCE_REALTIME_TIMESTAMP" if "_SOURCE_REALTIME_TIMESTAMP" in entry else "__REALTIME_TIMESTAMP"
     origin: dict[str, Any] = {CONTAINER: writer} if writer else {}
-    origin[ORIGIN] = Origin(" and ".join(f"`{key}`" for key in keys), f"`{clock}`" if clock in entry else "")
+    origin[ORIGIN] = Origin(" and ".join(f"`{key}`" for key in keys) or None, f"`{clock}`" if clock in entry else "")
     if "_PID" in entry and "CONTAINER_NAME" not in entry:  # the lines of a container come from its runtime
         origin |= {PID: entry["_PID"], INVOCATION: entry.get("_SYSTEMD_INVOCATION_ID")}
     if time := entry.get(clock):

@@ -31,18 +31,19 @@ def noting_collected_times(entries: Iterator[Entry], mapping: FieldMapping, note
         fields = uninterpreted_text(logged, [key for key in logged if key.startswith("@")])
         text = str(logged.get(LINE) or logged.get(TEXT) or fields)
         notes.append(
-            f"For {counted(count, 'event')}, the time is a collector's and was compared with no timestamp of the line, "
-            f"so it is assumed that there was no delay. An example is at {place}: {shortened(text)}"
+            f"For {counted(count, 'event')}, the time is a collector's and was compared with no timestamp that the "
+            f"service wrote, so no delay is assumed. An example is at {place}: {shortened(text)}"
         )
 
 
 def _keeps_time(entry: Entry, mapping: FieldMapping) -> bool:
-    """Return whether an event has the uncompared time of its record, or a part that a rule has cut from it."""
+    """Return whether an event has the uncompared time of its record, or one that a rule has made from it."""
     _, logged, native = entry
     default = "ts" if "ts" in native or "ts" in mapping.fields else "timestamp"
     for field in ("call", "return") if is_operation(native) else (default,):
         if isinstance(time := native.get(field), Uncompared):
             return True
-        if time and time != logged[TIME] and str(time) in logged[TIME] and (TIME, field) in mapping.sources:
+        rules = (rule for rule in mapping.rules if rule.name == field and TIME in rule.paths)
+        if mapping.detect is None and any(rule.value(logged, "") == time for rule in rules):
             return True
     return False

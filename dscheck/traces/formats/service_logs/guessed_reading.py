@@ -213,8 +213,8 @@ class GuessedReading:
     def name_of(self, key: str) -> str:
         """Return the words for the part of the input from which the records have a key."""
         usual = _PARTS_OF_LINE.get(key, f"`{key}`")
-        names = ({CONTAINER: origin.writer, TIME: origin.time}.get(key) or usual for origin in self.origins)
-        return " or ".join(dict.fromkeys(names)) or usual
+        names = ({CONTAINER: origin.writer, TIME: origin.time}.get(key) for origin in self.origins)
+        return " or ".join(dict.fromkeys(name or usual for name in names if name is not None)) or usual
 
     def notes(self, node_key: str) -> tuple[str, ...]:
         """Return a note on the source of each field, unless a mapping file gives all, and one on the unread keys."""

@@ -51,10 +51,12 @@ _INNER_TIME = "the start of the message or its Docker envelope"
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and the `short` formats of journalctl put before a message. Without a process
 # id they resemble the start of any line, so the server's own timestamp must follow.
-_SYSLOG_PREFIX = re.compile(
+_SYSLOG_HEADER = (
     r"(?:(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:|[A-Z][a-z]{2} \d{4}-\d\d-\d\d [\d:]{8} )\S++ (\S++) "
-    r"([^\s\[]+)(?:\[(\d++)\]: |: (?=\d{4}-\d\d-\d\d \d|[IWEF]\d{4} \d|\d++:X ))"
+    r"([^\s\[]+)(?:\[(\d++)\])?: "
 )
+_SYSLOG_PREFIX = re.compile(rf"{_SYSLOG_HEADER}(?(3)|(?=\d{{4}}-\d\d-\d\d \d|[IWEF]\d{{4}} \d|\d++:X ))")
+_RELAYED = re.compile(rf"{_SYSLOG_HEADER}|<\d{{1,3}}>(?:1 \S++|[A-Z][a-z]{{2}} [ \d]\d \S++)")
 _SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
 NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
 _ERRORS = ("stderr P ", "stderr F ")
@@ -83,9 +85,12 @@ class FurtherLine(dict[str, Any]):
 
 
 class Origin(NamedTuple):
-    """How a note names the sources of the writer and the time of an exported line. Empty if the line supplies them."""
+    """How a note names the sources of the writer and the time of an exported line.
 
-    writer: str
+    A name is empty if the line itself is the source, and None if there is no source.
+    """
+
+    writer: str | None
     time: str
 
 
@@ -164,8 +169,8 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
     envelope = envelope | prefix
     collected = envelope.get(TIME)
     if collected is not None:
-        envelope = without_delay(envelope, written_time(text))
-        if (syslog := _syslog_prefix(text)) and not written_time(text[syslog.end() :]):
+        envelope = without_delay(envelope, own := written_time(text))
+        if own and (syslog := _syslog_prefix(text, _RELAYED)) and own in syslog[0]:  # Syslog is a collector too.
             envelope = _uncompared(envelope)
     if origin := envelope.get(ORIGIN):
         time = "" if envelope.get(TIME) != collected else _INNER_TIME if TIME in prefix else origin.time
@@ -233,9 +238,9 @@ def named_node(message: LoggedLine) -> str:
     return str(envelope.get("node") or (named[1] if (named := _NODE.search(plain_text(text))) else ""))
 
 
-def _syslog_prefix(line: str) -> re.Match[str] | None:
-    match = _SYSLOG_PREFIX.match(line)
-    return match if match and (match[3] or not _is_own_preamble(line, match[1])) else None
+def _syslog_prefix(line: str, expression: re.Pattern[str] = _SYSLOG_PREFIX) -> re.Match[str] | None:
+    match = expression.match(line)
+    return match if match and (match[3] or not _is_own_preamble(line, match[1] or "")) else None
 
 
 def _is_own_preamble(line: str, word: str) -> bool:

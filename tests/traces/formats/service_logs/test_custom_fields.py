@@ -559,3 +559,14 @@ def test_the_sources_of_the_node_and_the_time_of_an_export_are_named(collector, 
     notes = one(collected(collector, [f"{start}role=leader"])).notes
     assert f"Read `role`; the node from {node}; the time from {time}." in notes
     assert f"Threads or processes that share {node} are assumed to be one node." in notes
+
+
+@pytest.mark.parametrize("start", ["Nov 14 22:14:08 a db:", "<14>1 2023-11-14T22:14:08Z a db 7 - -"], ids=range(2))
+def test_the_time_in_any_syslog_header_is_a_collectors(start):
+    assert "no delay" in " ".join(one(exported(("a", f"{start} 2023-11-14T22:14:02Z role=leader"))).notes)
+
+
+@pytest.mark.parametrize(("source", "is_noted"), [("@time", True), ('@time + " "', True), ("at", False)])
+def test_a_time_that_a_mapping_makes_from_the_collectors_is_counted(source, is_noted):
+    trace = one(exported(("a", "at=5 role=leader")), "cloudwatch", mapping=f"role = role\nts = {source}\n")
+    assert ("no delay" in " ".join(trace.notes)) == is_noted
