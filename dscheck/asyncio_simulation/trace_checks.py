@@ -34,6 +34,7 @@ _SPEC_FIELDS = {"action", *_STATE_FIELDS}
 _STEP_FIELDS = {"node", "args", *_SPEC_FIELDS}
 _MESSAGE_FIELDS = {"kind", "msg", "peer", "message"}
 _CLAIM_OF_CHECK = {single_leader.CHECK: "role", mutual_exclusion.CHECK: "hold"}
+_CLAIMS = (*_CLAIM_OF_CHECK.values(), "term", REPORTED_LEADER)
 _INJECTED_ACTIONS = ("crash", "recover", CRASH_EFFECT)
 _CLOCK_FIELDS = {"lc", "vc", "hlc", "vv", "dot", "vv_context", "siblings"}
 _FIELDS_WITH_GAPS = {"seq", *_MESSAGE_FIELDS, *_CLOCK_FIELDS}  # They would refer to the omitted messages.
@@ -43,8 +44,8 @@ _UNCLOCKED_MESSAGES = (
 )
 _UNMATCHED_MESSAGES = "A send and a recv that the nodes record are not matched by `msg` unless they have clocks."
 _PARTLY_READ_VARIABLES = (
-    "With a spec, a role or a lock in `vars` may go unchecked on a message, and in a run that records only steps "
-    "of the spec. Record it as a field, as in `node.record(role=...)`."
+    "With a spec, a role, term, reported leader or lock in `vars` may go unchecked on a message, and in a run that "
+    "records only steps of the spec. Record it as a field, as in `node.record(role=...)`."
 )
 _NO_EVENT = "no run recorded an event for it"
 _NAME = "run"
@@ -138,6 +139,7 @@ class TraceChecks:
         self._initial = UNSET if options.initial is UNSET else self.snapshots.of(options.initial)
         self._example: Record | None = None  # an event that was passed to the built-in checks
         self._requested_claims = [claim for check, claim in _CLAIM_OF_CHECK.items() if check in options.checks]
+        self._has_claims = False  # whether the variables of any run had one of `_CLAIMS`
         required = list(options.checks)
         if self.has_spec:
             required.append(CONFORMANCE)
@@ -157,18 +159,21 @@ class TraceChecks:
         claims = {REPORTED_LEADER, *EXCLUSION_FIELDS, *(() if self.has_spec else _STATE_FIELDS)}
         local = list(_without_messages(records, clocked, claims))
         is_step = partial(self._is_step, has_conditions=has_conditions)
-        if self.options.checks == (CONFORMANCE,) or all(map(is_step, local)):
+        has_only_steps = all(map(is_step, local))
+        has_terms = single_leader.CHECK in self.options.checks and any(_has_variable(one, ("term",)) for one in local)
+        if self.options.checks == (CONFORMANCE,) or (has_only_steps and not has_terms):
             return Verdict()
-        if self.has_spec and any(_has_variable(event, _CLAIM_OF_CHECK.values()) for event in records):
-            self._assumptions[_PARTLY_READ_VARIABLES] = _PARTLY_READ_VARIABLES
         self._example = next(filterfalse(is_step, _without_messages(records, clocked, set())), self._example)
         # The checks distrust a trace of one node, but here the others are known to have recorded nothing.
         others = [] if all("f" in event for event in local) else [{"node": "network", "action": "start"}]
-        return self._cached("built-in", self._built_in, [*others, *local])
+        verdict = self._cached("built-in", self._built_in, [*others, *local])
+        # Terms without roles can show a violation. Otherwise such steps leave nothing to decide.
+        return Verdict(failure=verdict.failure) if has_only_steps else verdict
 
     def _note_omissions(self, records: list[Record], clocked: set[str]) -> None:
         """Remember the recorded fields and the messages that no check sees."""
         for event in records:
+            self._has_claims = self._has_claims or _has_variable(event, _CLAIMS)
             self._uncompared |= _uncompared_fields(event, has_spec=self.has_spec) - (
                 _CLOCK_FIELDS if clocked else set()
             )
@@ -203,6 +208,8 @@ class TraceChecks:
     def assumptions(self) -> list[str]:
         """Return what the checks have assumed or left unchecked in some run."""
         lines = list(self._assumptions.values())
+        if self.has_spec and self._has_claims and self.accepted - {CONFORMANCE}:
+            lines.append(_PARTLY_READ_VARIABLES)
         if self._uncompared:
             fields = ", ".join(f"`{name}`" for name in sorted(self._uncompared))
             lines.append(f"recorded{' on a delivery' * self.has_spec}, but compared with no spec: {fields}")

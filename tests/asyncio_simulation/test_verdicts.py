@@ -1266,3 +1266,36 @@ def test_a_named_check_reads_the_variables_of_a_spec_in_every_run(tmp_path, chec
 
     with pytest.raises(SimulationFailure, match=f"rejected by {check}"):
         explore_pair(tmp_path, lambda: flip, second, skew=1, checks=check)
+
+
+TERMS = """protocol Terms
+process N:
+    var term: 0..2 = 0
+    var reported_leader: a | b = a
+    action change(next in 1..2, leader in {a, b}):
+        term = next
+        reported_leader = leader
+"""
+
+
+def explore_terms(tmp_path, states, **options):
+    """Record a leader if the clock is exact, and otherwise only steps of the spec with the variables `states`."""
+
+    async def main(node):
+        if time.time() == 1_700_000_000:
+            node.record(role="leader", term=1)
+            return
+        for state in states:
+            node.record(action="change", vars=state)
+
+    (tmp_path / "terms.dsc").write_text(TERMS)
+    return assert_explored(lambda world: world.node("N", main), tmp_path / "terms.dsc", skew=1, samples=0, **options)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("states", [[{"term": 2}, {"term": 1}], [{"term": 1, "reported_leader": one} for one in "ab"]])
+def test_terms_in_the_variables_of_a_spec_are_checked_or_noted_in_a_run_without_roles(tmp_path, states):
+    with pytest.raises(SimulationFailure, match="rejected by single-leader"):
+        explore_terms(tmp_path, states, checks="single-leader")
+    assert "may go unchecked" in str(explore_terms(tmp_path, states))
+    assert "single-leader" in explore_terms(tmp_path, states[:1], checks="single-leader").checks
