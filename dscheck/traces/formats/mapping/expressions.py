@@ -348,6 +348,11 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
     return look_up
 
 
+def index_of(digits: str) -> int:
+    """Return an index of a list. One that is too long to convert lies beyond every list."""
+    return int(digits.lstrip("0")[:18] or 0)
+
+
 def _look_up(names: list[str], line: MappingLine) -> Term:
     if len(names) == 1:
         only = names[0]
@@ -365,8 +370,8 @@ def _look_up(names: list[str], line: MappingLine) -> Term:
                     line.invalid_json = line.invalid_json or found
             if isinstance(found, dict) and name in found:
                 found = found[name]
-            elif isinstance(found, list) and name.isdecimal() and name.isascii() and int(name[:9]) < len(found):
-                found = found[int(name[:9])]
+            elif isinstance(found, list) and name.isdecimal() and name.isascii() and index_of(name) < len(found):
+                found = found[index_of(name)]
             else:
                 # logfmt has flat keys with dots in them, and ECS mixes them with objects
                 is_nested = isinstance(found, dict) and not found.keys().isdisjoint(dotted)

@@ -11,7 +11,7 @@ from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.mapping.expressions import ABSENT, NULL, MappingLine, as_text, entered
+from dscheck.traces.formats.mapping.expressions import ABSENT, NULL, MappingLine, as_text, entered, index_of
 from dscheck.traces.formats.service_logs.log_fields import Mapped
 from dscheck.wording import counted
 
@@ -57,7 +57,7 @@ class MissedPaths:
             if isinstance(found, dict) and name in found:
                 found = entered(found[name]) if at + 1 < len(names) else found[name]
             elif isinstance(found, list) and name.isdecimal():
-                found = next(iter(found[int(name[:9]) :]), None)
+                found = next(iter(found[index_of(name) :]), None)
             elif isinstance(found, dict) and "#set" not in found:
                 path = "".join(f"{outer}." for outer in names[:at])
                 if path not in self._texts:

@@ -103,7 +103,8 @@ class Rule:
     @property
     def has_lost_null(self) -> bool:
         """Whether a record had null, or was translated to it by another line than a final `* -> null`."""
-        return self.lines[0].drops_null or any(line.fits and sides_of(line)[1] == "null" for line in self.lines[1:-1])
+        lines = zip(self.table[:-1], self.lines[1:], strict=False)
+        return self.lines[0].drops_null or any(one(text, "") is None for one, line in lines for text in line.caught)
 
     @cached_property
     def holds_any_value(self) -> bool:

@@ -153,6 +153,7 @@ class MappedReader:
         node_sources = {rule.lines[0].path for rule in self.mapping.rules if rule.name == "node"}
         self._shared_keys = [key for key in SHARED_KEYS if key in node_sources]
         self._read_keys = self.mapping.source_keys | {"result"}
+        self._stand_ins: dict[str, str] = {}  # a note for each key of the mapping that another one has replaced
         self._unread_times = UnreadTimes()
         self._mentioned: set[str] = set()
         self._message_counts: Counter[tuple[str, str]] = Counter()
@@ -211,6 +212,7 @@ class MappedReader:
             *timing.notes,
             *self._envelope_notes,
             *self._notes,
+            *self._stand_ins.values(),
             *self._writers.notes(self._reading.name_of),
             *self._claims.notes(),
             *self._ambiguities.notes,
@@ -306,6 +308,9 @@ class MappedReader:
             if mapping.mentions:
                 self._mentioned.update(mapping.mentioned_in(str(logged.get(LINE) or message_text(logged))))
             place = Place(self._file, line)
+            for key, other in logged.stand_ins.items() if isinstance(logged, LogRecord) else ():
+                if key not in self._stand_ins:
+                    self._stand_ins[key] = f"{place}: {shortened(other)} is assumed to be the `{key}` of the mapping."
             if not mapping.keeps(logged, place, str(defaults.get("node", ""))):
                 self._header_record = self._header_record or logged
                 self.skipped.add(line)

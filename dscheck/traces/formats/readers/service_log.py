@@ -158,7 +158,7 @@ def _add_envelope(record: LogRecord, envelope: dict[str, Any], mapping: FieldMap
         else:
             record.add_member(key, value, is_text=not is_typed)
     add_known_spellings(record, mapping.source_keys)
-    if mapping.is_partial and lift_nested_fields(record):
+    if mapping.is_partial and lift_nested_fields(record, mapping.source_keys):
         add_known_spellings(record, mapping.source_keys)
 
 
@@ -233,7 +233,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             if str(record.get("format")).startswith(FORMAT_FAMILY) and lines is not _array_elements:
                 remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
                 raise TraceError(place, "the header of a native trace appears inside another log", remedy)
-            if lift_nested_fields(record):
+            if lift_nested_fields(record, mapped_keys):
                 add_known_spellings(record, mapped_keys)
             prefer_date_to_duration(record)
             if may_have_tags(text) or "{'" in text:

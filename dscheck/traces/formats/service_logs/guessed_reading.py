@@ -114,6 +114,8 @@ class GuessedReading:
             self._add_irregular_values(logged, self._in_any_case(self._mapped_open_keys, logged), place)
             self._has_state |= not native.keys().isdisjoint(("role", "term", "hold", "f"))
             unread = dict(self._unread_members(logged.items(), ""))
+            for key in logged.stand_ins.values() if isinstance(logged, LogRecord) else ():
+                unread.pop(key, None)
             self._unread_paths |= dict.fromkeys(unread)
             return _rest(logged, unread, self._mapped_paths) if self._has_state else ""
         aliases = aliases_in(logged)

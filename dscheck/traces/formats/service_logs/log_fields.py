@@ -170,7 +170,7 @@ def field_of_alias(key: str) -> str:
     return next((field for field, aliases in _ALIASES.items() if normalized(key) in aliases), key.lower())
 
 
-def lift_nested_fields(record: LogRecord) -> bool:
+def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozenset()) -> bool:
     """Copy the fields that some loggers put in a nested object to the top level, and return whether any is new."""
     size = len(record)
     objects = []
@@ -180,6 +180,8 @@ def lift_nested_fields(record: LogRecord) -> bool:
             objects.append(nested)
             for name, value in nested.items():
                 if not isinstance(record, TextRecord) or name in record or _fits(name, value):
+                    if name in mapped_keys and name not in FIELDS and record.get(name) is None:
+                        record.stand_ins = {**record.stand_ins, name: f"{key}.{name}"}
                     _lift(record, name, value)  # Otherwise the object is listed as unread.
     for outer in objects:  # Objects further inside add no field, but they may contradict one.
         if isinstance(outer, LogRecord):
@@ -225,6 +227,8 @@ def _as_text(key: str, value: Any) -> str | None:
 def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
     """Copy the value of a key such as `Lock` to the native field or mapped key that differs from it only in case."""
     for key, known in other_spellings(tuple(record), mapped_keys):
+        if known in mapped_keys and record.get(known) is None:
+            record.stand_ins = {**record.stand_ins, known: key}
         record.add_member(known, record[key], is_text=key in record.following)
         if key in record.following:
             record.following = {**record.following, known: record.following.get(known) or record.following[key]}

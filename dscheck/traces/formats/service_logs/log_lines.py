@@ -55,7 +55,8 @@ _OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")
 _DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++", re.IGNORECASE)
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
 _PYTHON_COMMENT = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
-_MAY_BE_ROUNDED = lazy_pattern(r"[\d._]{16}|[\d.][eE][+-]?[\d_]{3}")
+_MAY_BE_ROUNDED = lazy_pattern(r"[\d._]{16}|[\d.][eE][+-]?[\d_]{3}|0[xX]\w{16}")
+_MAX_BITS = 14_284  # Python reads a longer hexadecimal number, but refuses to print its more than 4,300 digits.
 _TRACEBACK_START = "Traceback (most recent call last):"
 _EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
 _STACK_LINE = lazy_pattern(
@@ -76,6 +77,7 @@ class LogRecord(dict[str, Any]):
         conflicts: two of the values of each key that has several.
         overruled: two values of a key that are no conflict, as one is null or they differ only in their types.
         lifted: the keys of the objects whose members were copied to the record.
+        stand_ins: for each key that a mapping reads and the line lacks, the other key whose value it was given.
         following: for each key of a `key=value` pair, the words that may be the rest of its value. Other keys whose
             values were logged without a type are here too.
         written: the text of each value of a pair that may have been changed by reading it.
@@ -92,6 +94,7 @@ class LogRecord(dict[str, Any]):
     written: Mapping[str, str] = NOTHING
     overruled: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - like `conflicts`
     lifted: frozenset[str] = frozenset()
+    stand_ins: Mapping[str, str] = NOTHING
     repeated: Container[str] = ()
     line = ""
     own_time = ""
@@ -376,6 +379,8 @@ class _ExactNumbers(ast.NodeTransformer):
                     return ast.Constant(exact_number(text))
                 except ValueError:  # Python would read every number that is too large as infinity.
                     return ast.Constant(Unserializable(text))
+            case ast.Constant(int(number)) if number.bit_length() > _MAX_BITS:
+                return ast.Constant(Unserializable(hex(number)))
         return self.generic_visit(node)
 
 
