@@ -24,6 +24,7 @@ from dscheck.traces.events.packed_events import kinds_of
 from dscheck.traces.formats.header_fields import (
     GUESSED,
     GUESSED_TYPES,
+    MERGED,
     header_with_field,
     resolve_spec_path,
     with_specs,
@@ -102,6 +103,8 @@ def _moved(trace: Trace, file: str, folder: Path) -> Trace:
         return path_relative_to(folder, resolved) if Path(resolved).is_file() else spec
 
     header = with_specs(header_with_time_bases(trace), named)
+    if trace.edges.merges_histories:
+        header = header_with_field(header, MERGED, True)
     if trace.is_guessed:
         header = header_with_field(header, GUESSED, True)
     elif guesses_types(trace) and kinds_of(trace.events, ("invoke",)).any():

@@ -201,3 +201,24 @@ def test_convert_refuses_a_history_whose_unread_times_contradict_its_lines(folde
     code, _, err = dscheck("convert", "x.log", "--to", "native")
     assert (code, "looks like a time" in err) == (2, True)
     assert dscheck("convert", "x.log", "--to", "native", "--order", "total")[0] == 0
+
+
+def put(seq, kind="invoke", **fields):
+    return {"node": "a", "seq": seq, "f": "put", "kind": kind, "dot": ["a", seq] if seq < 3 else None, **fields}
+
+
+@pytest.mark.parametrize(
+    ("failed", "files"),
+    [
+        (2, {"x.log": [put(2, src=["g", 1]), put(1, src=["f", 1]), put(3, "fail", src=["f", 2])]}),
+        (2, {"x.2.log": [put(2)], "x.1.log": [put(1), put(3, "fail")], "x.log": [{"node": "c", "seq": 1}]}),
+        (1, {"x.log.1": [put(1)], "x.log": [put(3, "fail")], "y.log": [put(2), put(4, "ok")]}),
+    ],
+)
+def test_the_same_write_fails_before_and_after_conversion(folder, dscheck, failed, files):
+    files = {**files, "z.log": [{"node": "b", "f": "get", "siblings": [["a", failed]]}]}
+    for name, records in files.items():
+        Path(name).write_text("".join(json.dumps(one) + "\n" for one in records), "utf-8")
+    assert dscheck("convert", *files, "--merge", "--to", "native", "-o", "whole.jsonl")[0] == 0
+    for inputs in (files, ["whole.jsonl"]):
+        assert dscheck("verify", *inputs, "--merge", "--checks", "causality")[0] == 1

@@ -45,6 +45,7 @@ class Unused(Enum):
     NOT_MERGED = "lacks a version that its node received, which is assumed not to be stored"
     NOT_RETURNED = "lacks a sibling, and is assumed to be that of a writer, because `f` names no read"
     NOT_FAILED = "is a failure that may be that of a recorded write, which is assumed to have happened"
+    SEVERAL_OPEN = "does not say which of several open operations ends, so the latest is assumed, preferably of its log"
     FIRST_COPY = "has copies with different versions, and the first possible one is assumed to have arrived"
     NOT_LONE = "lacks what its node held, and is assumed to be a stale read, because it has a context"
     STALE = "lacks what its node held, and is assumed to be a stale read, because no version names that node"

@@ -49,6 +49,7 @@ from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.formats.header_fields import is_from_merged_logs
 from dscheck.traces.input_files import group_rotations
 from dscheck.wording import counted
 
@@ -297,12 +298,15 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
             alike[got] = sends[0]  # It does not matter whose arrived.
     edges = matching.send_of.followed_by(SendOf.of(copies | alike))
     certain = certain_order(trace)
-    invocations = _invocations(trace)
+    chosen: list[Event] = []
+    invocations = _invocations(trace, chosen)
     before = partial(_before, trace, SendOf.of(copies), invocations)
     checked = partial(check_versions, columns, edges, invocations=invocations, gaps=trace.header.gaps)
     result = checked(before(certain))
     if guessed := [trace.events[got] for got in sorted(copies) if differ[id(matching.candidates[got])]]:
         result = result._replace(assumptions=(*result.assumptions, Unused.FIRST_COPY.assumption("msg", guessed)))
+    if chosen:
+        result = result._replace(assumptions=(*result.assumptions, Unused.SEVERAL_OPEN.assumption("op", chosen)))
     fault = result.fault
     if fault is not None and fault.kind == UNKNOWN_SIBLING and None in matching.ambiguous.values():
         store = next(event for event in trace.events if event.place == fault.core[0].place)
@@ -348,24 +352,33 @@ def _before(
     return before
 
 
-def _invocations(trace: Trace) -> dict[int, int]:
-    """Return the invocation of each completion that has one, by their indices."""
+def _invocations(trace: Trace, chosen: list[Event] | None = None) -> dict[int, int]:
+    """Return the invocation of each completion that has one, by their indices.
+
+    A completion without an id ends the last invocation of its node; in merged logs, that of its own log if it is open.
+    Generated ids are not compared, because they follow the lines of one file.
+
+    Args:
+        chosen: receives the completions without an id that had several open operations to choose from.
+    """
     index = columns_of(trace).index
     invocations = {}
-    by_node: dict[str, dict[object, int]] = {}
-    latest: dict[object, object] = {}  # the last invocation without an id, of each node and of each node in a log
+    by_node: dict[str, dict[int | str, int]] = {}  # the open invocations, by their id or else by their index
+    latest: dict[object, int] = {}  # the last invocation without an id, of each node and of each node in a log
     events = {at: trace.events[at] for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist()}
-    files = list(dict.fromkeys(event.place.file for event in events.values()))
-    log_of = {files[at]: log for log, rotations in enumerate(group_rotations(files)) for at in rotations}
+    files = list(dict.fromkeys((*trace.files, *(event.place.file for event in events.values()))))
+    is_merged = trace.edges.merges_histories or is_from_merged_logs(trace.header)
+    log_of = {files[at]: log for log, rotations in enumerate(group_rotations(files)) for at in rotations if is_merged}
     for at, event in events.items():
         pending = by_node.setdefault(event.node, {})
-        identity: object = recorded_id(event)
-        if identity is None:  # A generated id follows the lines of one file, so it need not name the last invocation.
-            identity, in_log = (event.place.file, event.op), (event.node, log_of[event.place.file])
+        identity: int | str | None = recorded_id(event)
+        if identity is None:
+            in_log = (event.node, log_of.get(event.place.file))
             if event.kind == "invoke":
-                latest[event.node] = latest[in_log] = identity
-            stays_in_log = identity in pending or (trace.edges.merges_histories and latest.get(in_log) in pending)
-            identity = latest.get(in_log if stays_in_log else event.node)
+                latest[event.node] = latest[in_log] = at
+            identity = latest.get(in_log if latest.get(in_log) in pending else event.node, -1)
+            if chosen is not None and identity in pending and len(pending) > 1:
+                chosen.append(event)
         if event.kind == "invoke":
             pending[identity] = at
         elif identity in pending:

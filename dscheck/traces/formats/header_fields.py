@@ -75,6 +75,7 @@ OF_TRACE = {
 }
 GUESSED = "guessed"  # the field in which `dscheck convert` saves `Trace.is_guessed`
 GUESSED_TYPES = "guessed_types"  # that in which it saves that a history comes from a log or a table
+MERGED = "merged"  # that in which it saves `FileEdges.merges_histories`
 UNITS = ("ns", "us", "ms", "s")
 KINDS = OF_TRACE | {name: field.kind for name, field in HEADER_FIELDS.items()}
 
@@ -133,6 +134,11 @@ def has_guessed_types(header: TraceHeader) -> bool:
 def is_from_guessed_log(header: TraceHeader) -> bool:
     """Whether `dscheck convert` wrote the trace from a log whose fields were recognized by their names."""
     return bool(header.other.get(GUESSED))
+
+
+def is_from_merged_logs(header: TraceHeader) -> bool:
+    """Whether `dscheck convert` wrote the trace from several logs with operations."""
+    return bool(header.other.get(MERGED))
 
 
 def has_settings(header: TraceHeader) -> bool:

@@ -14,7 +14,15 @@ from dscheck.traces.events.event import ORDERS, Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.formats.header_fields import GUESSED, GUESSED_TYPES, HEADER_FIELDS, OF_TRACE, UNITS, expected
+from dscheck.traces.formats.header_fields import (
+    GUESSED,
+    GUESSED_TYPES,
+    HEADER_FIELDS,
+    MERGED,
+    OF_TRACE,
+    UNITS,
+    expected,
+)
 from dscheck.traces.formats.readers import itf, json_lines
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
@@ -30,7 +38,7 @@ _CHOICES: dict[str, Collection[str]] = {
 }
 _SETTINGS = (*sorted(json_lines.OF_HEADER), *HEADER_FIELDS)
 # dscheck writes these, or its plugin reads them.
-_DESCRIPTIVE = frozenset({"recorder", "seed", "settings", "ignored", GUESSED, GUESSED_TYPES})
+_DESCRIPTIVE = frozenset({"recorder", "seed", "settings", "ignored", GUESSED, GUESSED_TYPES, MERGED})
 # The names under which users know a setting from the options, or from the inside of another field.
 _MISPLACED = {
     **{name.partition(".")[2]: name for name in json_lines.NESTED_FIELDS if name.startswith("clock.")},

@@ -604,3 +604,15 @@ def test_rotations_pair_their_writes_as_one_file(tmp_path: Path, failed: int, fi
         (tmp_path / name).write_text("".join(json.dumps(one) + "\n" for one in records))
     (tmp_path / "z.log").write_text(json.dumps({"node": "b", "f": "get", "siblings": [["a", failed]]}) + "\n")
     assert dscheck.verify(str(tmp_path), checks="causality", merge=True).exit_code() == 1
+
+
+def put(seq: int, kind: str, op: str | None = None) -> dict[str, object]:
+    return {"node": "a", "seq": seq, "f": "put", "kind": kind, "dot": ["a", seq] if seq < 3 else None, "op": op}
+
+
+@pytest.mark.parametrize("op", [None, "x"])
+def test_an_acceptance_names_a_choice_among_open_operations(op: str | None) -> None:
+    files = native_files(x=[put(1, "invoke", op=op), put(3, "fail", op=op)], y=[put(2, "invoke"), put(4, "ok")])
+    [finding] = dscheck.verify(files, checks="causality", merge=True).traces[0].findings
+    assert finding.outcome.value == "accepted"
+    assert ("several open operations" in finding.reason) == (op is None)

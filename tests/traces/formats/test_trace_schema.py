@@ -12,7 +12,7 @@ import pytest
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.header_fields import GUESSED, GUESSED_TYPES, HEADER_FIELDS
+from dscheck.traces.formats.header_fields import GUESSED, GUESSED_TYPES, HEADER_FIELDS, MERGED
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.readers.json_lines import OF_HEADER
 from dscheck.traces.formats.reading import ReadOptions
@@ -37,7 +37,7 @@ def test_schema_is_valid_and_lists_every_field() -> None:
 
 
 def test_schema_lists_every_header_field_that_is_read() -> None:
-    read = {*OF_HEADER, *HEADER_FIELDS, TIME_BASES, GUESSED, GUESSED_TYPES}
+    read = {*OF_HEADER, *HEADER_FIELDS, TIME_BASES, GUESSED, GUESSED_TYPES, MERGED}
     assert SCHEMA["$defs"]["header"]["properties"].keys() == read
 
 
