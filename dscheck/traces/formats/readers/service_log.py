@@ -153,8 +153,8 @@ def _add_envelope(record: LogRecord, envelope: dict[str, Any], mapping: FieldMap
     record.update((key, value) for key, value in envelope.items() if key.startswith("@"))
     custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
     for key, value in custom.items():
-        if key in record and (not is_typed or key in record.following):  # A forwarder repeats each pair as a string.
-            record.add_default(key, value)
+        if record.get(key) is not None and (not is_typed or key in record.following):
+            record.add_default(key, value)  # A forwarder repeats each pair as a string.
         else:
             record.add_member(key, value, is_text=not is_typed)
     add_known_spellings(record, mapping.source_keys)

@@ -6,9 +6,9 @@ from dataclasses import replace
 from functools import lru_cache, partial
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.event import LOSSY, Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.events.packed_events import REVISION_FIELDS, kinds_of, marks_of
 from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import SYNONYMS, compiled, matched_groups, text_fields
@@ -51,7 +51,7 @@ _OUTSIDE_GROUPS = "Text outside the groups of the pattern is assumed to hide no 
 _SPECIFIC_FIELDS = ("role", "hold", "kind")
 _IN_FREE_GROUPS = "Text in groups that the checks do not compare is assumed to hide no violation"
 # Without a spec, these groups may take any text, and no other note says that it is not read.
-_FREE_GROUPS = ("action", "event", "other", "token", "step", "torn", "observes", "version", "revision", "mod_revision")
+_FREE_GROUPS = ("action", "event", "message", "other", "step", "torn", "observes", LOSSY, *REVISION_FIELDS)
 _OF_MESSAGES_AND_OPERATIONS = ("peer", "op", "key", "value")
 _WORD = re.compile(r"\\[A-Za-z]|(\w+)")  # An escape such as `\s` is no part of the next word.
 

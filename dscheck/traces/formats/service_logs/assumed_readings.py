@@ -88,7 +88,9 @@ def irregular_values(
 def _change(field: str, written: str, is_parsed: bool, is_text: bool) -> str:
     """Return the reading of a string if it is another value. Text without a type may also be the JSON of its value."""
     reading = typed(field, written, written_as_text=is_parsed)
-    if field in _COMPARED or field not in NAME_FIELDS:
+    if not written and field in NAME_FIELDS:  # It may also mean that the name is missing.
+        is_kept = False
+    elif field in _COMPARED or field not in NAME_FIELDS:
         is_kept = reading == written or (is_text and written == written.strip() and not _is_cut(written, reading))
     else:
         is_kept = as_text(reading) == written

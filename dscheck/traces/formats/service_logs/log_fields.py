@@ -230,7 +230,7 @@ def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
         if known in mapped_keys and record.get(known) is None:
             record.stand_ins = {**record.stand_ins, known: key}
         record.add_member(known, record[key], is_text=key in record.following)
-        if key in record.following:
+        if key in record.following and record.keeps(known, record[key]):
             record.following = {**record.following, known: record.following.get(known) or record.following[key]}
         if key in record.written:
             record.written = {known: record.written[key], **record.written}

@@ -129,12 +129,18 @@ class LogRecord(dict[str, Any]):
         elif is_text and own is None and key not in self.following:
             self.following = self.following or {}
             self.following[key] = ""
+        elif not is_text and value is not None and key in self.following and not isinstance(self, TextRecord):
+            del self.following[key]  # The value replaces the null of a pair, and keeps its own type.
         self.add_default(key, value)
 
     def _overrule(self, key: str, one: Any, other: Any) -> None:
         self.overruled = self.overruled or {}
         if None in self.overruled.get(key, (None,)):
             self.overruled[key] = (one, other)
+
+    def keeps(self, key: str, added: Any) -> bool:
+        """Return false if a null was added under a key that has a value, whose type it must not affect."""
+        return added is not None or self[key] is None
 
     def is_untyped(self, key: str) -> bool:
         """Return whether a string under a key is read like the value of a pair."""
@@ -275,7 +281,8 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
         record.prose = (*before.prose, *record.prose)
         for key, value in before.items():
             record.add_member(key, value, is_text=key in before.following)
-        record.following, record.repeated, record.written = before.following, before.repeated, before.written
+        record.following = {key: words for key, words in before.following.items() if record.keeps(key, before[key])}
+        record.repeated, record.written = before.repeated, before.written
         return record
     if text.count("{") != text.count("}") and _OBJECT_MEMBER.search(text):
         raise DamagedLine
@@ -316,6 +323,7 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
         record.prose = [part.removeprefix(rest) for part in record.prose]
     for key, value in reversed(spans):
         record.add_context(key, value)
+        following.setdefault(key, "")
     if spans:  # Values that an inner span or the event has replaced stay unread.
         record.prose = [*record.prose, *(f"{key}={value}" for key, value in spans if value != record[key])]
     return record

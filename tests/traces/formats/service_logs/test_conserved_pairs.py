@@ -274,3 +274,35 @@ def test_a_draft_quotes_a_record_that_is_too_deep_to_print():
     for _ in range(20_000):
         nested = [nested]
     assert _quoted({"msg": "elected", "x": nested}) == "elected"
+
+
+@pytest.mark.parametrize(
+    ("before", "members", "written"),
+    [
+        ("job{value=1}: put", "", 1),
+        ("job{Value=1}: put", "", 1),
+        ("value=None", ',"value":"1"', "1"),
+        ("Value=None", ',"value":"1"', "1"),
+        ("value=None", ',"Value":"1"', "1"),
+        ("value=None", ',"fields":{"value":"1"}', "1"),
+    ],
+)
+@pytest.mark.parametrize("read", [1, "1"])
+def test_the_part_of_a_line_that_gives_a_value_decides_its_type(verified_text, before, members, written, read):
+    write = f'INFO {before} {{"node":"a","kind":"invoke","f":"write","key":"x"{members}}}'
+    lines = (write, *READ[1:], json.dumps({"node": "b", "kind": "ok", "value": read}), "")
+    assert verified_text("\n".join(lines))[0] == ("accepted" if read == written else "rejected")
+
+
+@pytest.mark.parametrize(
+    ("text", "rules", "words"),
+    [
+        ('node=a role=follower term=1\nnode="" role=leader term=1\n', None, "'node=' (a.log:2, read as '')"),
+        ("a follower 1\n leader 1\n", r"pattern = (?<node>\w*) (?<role>\w+) (?<term>\d)", "'node=' (a.log:2, read"),
+        ("a send 1 x\nb recv 1 b recv 1\n", r"pattern = (?<node>\w) (?<kind>\w+) (?<msg>\d) (?<message>.*)", "'b recv"),
+    ],
+)
+def test_empty_names_and_free_text_are_quoted(verified_text, tmp_path, text, rules, words):
+    outcome, notes = verified_text(text, rules)
+    assert outcome == "accepted"
+    assert words in notes.replace(f"{tmp_path}/", "")
