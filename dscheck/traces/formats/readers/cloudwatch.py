@@ -414,6 +414,8 @@ def _check_query(response: dict[str, Any], events: int, skipped: SkippedLines) -
     """Report a query of Logs Insights that did not finish, or that reached its limit."""
     statistics = response.get("statistics")
     matched = statistics.get("recordsMatched") if isinstance(statistics, dict) else None
+    if isinstance(matched, str) and _NUMBER.fullmatch(matched):
+        matched = float(matched)
     if response.get("status", "Complete") != "Complete":
         skipped.doubt(0, f"holds a query whose status is {shortened(str(response['status']))}")
     elif isinstance(matched, int | float) and matched > events:
