@@ -206,7 +206,7 @@ class FieldMapping:
         given: dict[str, int] = {}  # the line of the rule that decides each field, and so makes earlier drops harmless
         drops: list[tuple[str, Rule, Any]] = []
         for rule in self.rules:
-            if rule.kind is not None and rule.kind not in _kinds_of(native, is_whole):
+            if rule.kind is not None and rule.kind not in kinds_of_record(native, is_whole):
                 continue
             value = self._outcome(rule, of, node, place)
             is_whole_result = is_whole and rule.name == "value" and rule.gives_result
@@ -297,7 +297,7 @@ def _has_null(rule: Rule, value: Any) -> bool:
     return value.__class__ is NullText or (value.__class__ is JoinedWithNull and not rule.table)
 
 
-def _kinds_of(native: Mapping[str, Any], is_whole: bool) -> tuple[Any, ...]:
+def kinds_of_record(native: Mapping[str, Any], is_whole: bool) -> tuple[Any, ...]:
     """Return the kinds of event in a record. A whole operation has an invocation and a completion, by default `ok`."""
     return ("invoke", native.get("kind", "ok")) if is_whole else (native.get("kind", "internal"),)
 

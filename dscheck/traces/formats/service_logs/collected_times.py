@@ -5,9 +5,10 @@ the events end up with, whatever their lines look like.
 """
 
 from collections.abc import Iterator
+from contextlib import suppress
 
 from dscheck.traces.errors import shortened
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping, kinds_of_record
 from dscheck.traces.formats.mapping.whole_operations import is_operation
 from dscheck.traces.formats.service_logs.carried_nodes import Entry
 from dscheck.traces.formats.service_logs.log_envelopes import Uncompared
@@ -40,10 +41,14 @@ def _keeps_time(entry: Entry, mapping: FieldMapping) -> bool:
     """Return whether an event has the uncompared time of its record, or one that a rule has made from it."""
     _, logged, native = entry
     default = "ts" if "ts" in native or "ts" in mapping.fields else "timestamp"
-    for field in ("call", "return") if is_operation(native) else (default,):
+    is_whole = is_operation(native)
+    for field in ("call", "return") if is_whole else (default,):
         if isinstance(time := native.get(field), Uncompared):
             return True
         rules = (rule for rule in mapping.rules if rule.name == field and TIME in rule.paths)
-        if mapping.detect is None and any(rule.value(logged, "") == time for rule in rules):
-            return True
+        for rule in rules if mapping.detect is None else ():
+            if rule.kind in (None, *kinds_of_record(native, is_whole)):
+                with suppress(ValueError):  # A rule that fails has not made the time.
+                    if rule.value(logged, str(native.get("node", ""))) == time:
+                        return True
     return False

@@ -570,3 +570,15 @@ def test_the_time_in_any_syslog_header_is_a_collectors(start):
 def test_a_time_that_a_mapping_makes_from_the_collectors_is_counted(source, is_noted):
     trace = one(exported(("a", "at=5 role=leader")), "cloudwatch", mapping=f"role = role\nts = {source}\n")
     assert ("no delay" in " ".join(trace.notes)) == is_noted
+
+
+@pytest.mark.parametrize("source", ["seconds(@time)", "@time"])
+def test_counting_the_collectors_times_applies_no_rule_of_another_kind(source):
+    mapping = f"role = role\nts = at\nsend.ts = {source}\n"
+    notes = one(exported(("a", "at=5 role=leader")), "cloudwatch", mapping=mapping).notes
+    assert f"mapping:3: no record has a value for `send.ts = {source}`." in notes
+
+
+def test_a_quoted_number_of_matches_shows_an_incomplete_query():
+    response = json.loads(results({"@message": "role=leader"})) | {"statistics": {"recordsMatched": "9.0"}}
+    assert "only 1 of the 9" in "".join(one(lines([response])).unparsed)
