@@ -19,6 +19,7 @@ from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
@@ -268,8 +269,10 @@ class TraceChecks:
     def _built_in(self, trace: Trace) -> Verdict:
         checks = tuple(name for name in self.options.checks if name != CONFORMANCE)
         options = VerifyOptions(checks=checks, with_order=False, timeout=self.options.timeout)
-        other = {**trace.header.other, "hidden": [], "ignore": []}  # Conformance has used them.
-        report = verify([replace(trace, header=replace(trace.header, spec=None, other=other))], options)
+        header = replace(trace.header, spec=None)
+        for name in ("hidden", "ignore"):  # Conformance has used them.
+            header = header_with_field(header, name, [])
+        report = verify([replace(trace, header=header)], options)
         if report.interrupted:
             raise KeyboardInterrupt
         if report.errors:
