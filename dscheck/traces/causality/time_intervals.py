@@ -44,7 +44,14 @@ def has_declared_error(trace: Trace) -> Marks:
 def truncated_clocks(trace: Trace) -> Mapping[str, TimeBase]:
     """Return the nodes whose timestamps are truncated: dates and whole seconds. Integers in a finer unit are exact."""
     in_seconds = nodes_in(trace.events) if trace.header.unit == "s" else ()
-    return {**dict.fromkeys(in_seconds, TimeBase()), **trace.time_bases}
+    inexact = {node: base for node, base in trace.time_bases.items() if base != TimeBase()}
+    return {**dict.fromkeys(in_seconds, TimeBase()), **inexact}
+
+
+def unclear_at_ties(trace: Trace, columns: Columns) -> Marks:
+    """Mark the rows that may be later than others with their timestamp: it is truncated, or from a log or table."""
+    nodes = {*truncated_clocks(trace), *trace.time_bases}
+    return np.array([node in nodes for node in columns.nodes], bool)[columns.node]
 
 
 def truncations(trace: Trace, columns: Columns) -> Numbers:

@@ -21,7 +21,7 @@ from dscheck.traces.causality.known_order import (
     is_declared_total,
     known_order,
 )
-from dscheck.traces.causality.time_intervals import FOREVER, Intervals, truncations
+from dscheck.traces.causality.time_intervals import FOREVER, Intervals, unclear_at_ties
 from dscheck.traces.event_descriptions import placed
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Trace
@@ -120,7 +120,7 @@ class _Checker:
         self.relates_nodes = order.causal.relates_nodes()
         unbounded = np.full(len(self._row), FOREVER)
         self._times = order.times or Intervals(-unbounded, unbounded)
-        self._truncations = truncations(trace, order.columns)
+        self._is_unclear = unclear_at_ties(trace, order.columns)
 
     @cached_property
     def _heights(self) -> Numbers:
@@ -210,7 +210,7 @@ class _Checker:
     def _widest(self, section: Section) -> Period:
         """Return the period from the earliest start to the latest end, which a truncated timestamp extends."""
         begins, ends, _ = self._period(section, self._times.earliest, self._times.latest)
-        is_truncated = section.end is not None and bool(self._truncations[self._row[section.end]])
+        is_truncated = section.end is not None and bool(self._is_unclear[self._row[section.end]])
         margin = self._steps_back.get(section.node, 0)
         return Period(begins - margin, ends + margin + is_truncated, section)
 

@@ -112,6 +112,8 @@ def timing_of(
             notes = (*notes, AS_UNIX_TIME.format(" and ".join(units)))
         elif given is None and any(_within(times, NANOSECONDS[name], UNIX_SECONDS).any() for name in TIME_UNITS[1:]):
             notes = (*notes, AS_NANOSECONDS)
+        for name in names if every else ():  # The thread `c (2)` has the dates and fractions of the client `c`.
+            spellings.setdefault(name, [*spellings.get(name.rpartition(" (")[0], ())])
         for code, size, is_unix in _integer_spellings(codes[timed], times, sizes):
             spellings.setdefault(names[code], []).append(TimeBase(size, UTC if is_unix else ""))
     size = NANOSECONDS[unit]
@@ -119,7 +121,7 @@ def timing_of(
         events.numbers("time")[timed] = times * sizes // size
         if (times * sizes % size).any():
             notes = (*notes, _ROUNDED.format(unit))
-    bases = {name: _combined(name, spellings[name], size) for name in names if name in spellings}
+    bases = {name: _combined(name, spellings[name], size) for name in names if spellings.get(name)}
     if any(base.scale.startswith(LOCAL) for base in bases.values()):
         bases = _with_zones_of_nodes(bases, names, codes[timed], times_of(events)[timed] * size)
         notes = (*notes, *_zone_notes(bases))
@@ -262,7 +264,10 @@ def in_common_unit(traces: Sequence[Trace]) -> list[Trace]:
         return list(traces)
     unit = min(units, key=NANOSECONDS.__getitem__)
     timestamps_agree = len({trace.header.unit for trace in traces if time_range(trace)}) < 2
-    return [_in_unit(trace, unit) if _is_convertible(trace, timestamps_agree) else trace for trace in traces]
+    return [
+        _in_unit(trace, unit, timestamps_agree) if _is_convertible(trace, timestamps_agree) else trace
+        for trace in traces
+    ]
 
 
 def _is_convertible(trace: Trace, timestamps_agree: bool) -> bool:
@@ -278,7 +283,8 @@ def _scales(trace: Trace) -> set[str]:
     return {base.scale for base in time_bases_of(trace).values()}
 
 
-def _in_unit(trace: Trace, unit: TimeUnit) -> Trace:
+def _in_unit(trace: Trace, unit: TimeUnit, timestamps_agree: bool) -> Trace:
+    """Convert a file. Exact integers stay exact, unless another file has finer timestamps."""
     header = trace.header
     # Nanoseconds are the default, so next to another unit they may mean that the file does not name its own.
     if header.unit == "ns" and not any(_scales(trace)) and (UNIT_OF_TIME, "ns") not in trace.spellings:
@@ -288,6 +294,12 @@ def _in_unit(trace: Trace, unit: TimeUnit) -> Trace:
         trace = replace(trace, unit_doubt=doubt)
     factor = NANOSECONDS[header.unit] // NANOSECONDS[unit]
     bases = {node: replace(base, resolution=base.resolution * factor) for node, base in time_bases_of(trace).items()}
+    notes = (*trace.notes, f"The files use different units of time, so all are converted to {unit}.")
+    exact = {node for node, base in bases.items() if base == TimeBase(factor) and header.unit != "s"}
+    if timestamps_agree:
+        bases |= dict.fromkeys(exact, TimeBase())
+    elif exact and factor > 1:
+        notes += (f"Each timestamp of {trace.name} stands for a whole {header.unit}, as other files have finer ones.",)
     events = packed(trace.events)
     events.numbers("time")[marks_of(events, "time")] *= factor
     if marks_of(events, "time_error").any():
@@ -295,7 +307,6 @@ def _in_unit(trace: Trace, unit: TimeUnit) -> Trace:
     if lease := header_value(header, "lease"):
         header = header_with_field(header, "lease", lease * factor)
     bounds = {name: value * factor for name in ("skew", "delay_min", "delay_max") if (value := getattr(header, name))}
-    notes = (*trace.notes, f"The files use different units of time, so all are converted to {unit}.")
     return replace(trace, events=events, header=replace(header, unit=unit, **bounds), time_bases=bases, notes=notes)
 
 

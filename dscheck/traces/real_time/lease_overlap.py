@@ -12,7 +12,7 @@ from math import inf
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
-from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, truncations
+from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, unclear_at_ties
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.checker import (
@@ -140,7 +140,7 @@ class _Leases:
         self._locks = locks
         self._order = certain_order(trace)
         self._recorded = recorded_intervals(trace, system.columns, has_declared_error(trace), trace.header.skew or 0)
-        self._is_truncated = truncations(trace, system.columns) > 0
+        self._is_truncated = unclear_at_ties(trace, system.columns)
         self.model = clock_model(trace)
 
     @cached_property

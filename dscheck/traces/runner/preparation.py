@@ -64,7 +64,7 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     if factor == 1:
         return trace
     bases = {node: replace(base, resolution=base.resolution * factor) for node, base in bases.items()}
-    return _map_events(replace(trace, time_bases=bases), lambda event: _rescale(event, factor))
+    return _map_events(replace(trace, time_bases={**trace.time_bases, **bases}), lambda event: _rescale(event, factor))
 
 
 def _unit_may_be_wrong(trace: Trace, *, has_options: bool) -> bool:

@@ -42,6 +42,7 @@ _SHORT_DELAY = "Lines are assumed to have been collected within 14 minutes, as a
 _LONG_DELAY = "Lines that seem to be collected early, or 15 minutes late, are assumed not to be in another zone or day."
 _USUAL_READING = "A collector's timestamps that are not plain ISO 8601 are assumed to have their usual reading."
 _END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
+_START_OF_PERIOD = "A line dated after its collection is assumed to be from the first moment that its timestamp allows."
 _AHEAD = "Where the timestamp of a line is later than its collector's, the collector's is assumed to be right."
 _REPLACED = "A line's own timestamp is assumed to date its event, and a line without one to be collected at once."
 _WITHIN = "Digits that a collector's timestamp adds to the line's own are assumed not to come from a delay."
@@ -293,6 +294,8 @@ def _further_times(envelope: dict[str, Any], lines: list[str]) -> Iterator[dict[
             if moment > latest.time:
                 with suppress(OverflowError):
                     noted = assuming(envelope, Difference(moment - collected.time, _REPLACED, time, str(text)))
+                    if own.resolution > collected.resolution:
+                        noted = assuming(noted, _START_OF_PERIOD)
                     field = noted | {TIME: _date(latest := latest._replace(time=moment))}
         yield field
 
@@ -366,6 +369,8 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
             last = collected.time - delay + own.resolution - 1
             time, note = _date(Timestamp(last, min(own.resolution, collected.resolution), scale)), _REPLACED
         elif collected.resolution <= -delay < SECOND and collected.time % SECOND == 0:
+            if own.resolution > collected.resolution:
+                envelope = envelope | assuming(envelope, _START_OF_PERIOD)
             time, note = _date(collected._replace(time=collected.time - delay)), _REPLACED
     noted = assuming(envelope, Difference(abs(delay), note, envelope[TIME], written)) if delay else {}
     return envelope | noted | {TIME: time}

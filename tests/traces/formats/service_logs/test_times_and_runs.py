@@ -470,3 +470,52 @@ def test_digits_below_a_nanosecond_are_named(written, layout, unit, is_noted):
     files = written([sent, sent | {"node": "b", "kind": "recv", "ts": layout.format(2)}])
     report = dscheck.verify(files, time_unit=unit, skew=0)
     assert ("below a nanosecond" in notes_of(report)) if is_noted else report.outcome == "rejected"
+
+
+@pytest.mark.parametrize("layout", ["log", "json", "header"])
+@pytest.mark.parametrize(
+    ("times", "bounds"), [((5, 5, 7, 9), {"skew": 0, "delay_min": "500us"}), ((5, 15, 18, 7), {"drift_ppm": 1})]
+)
+def test_plain_integers_are_exact_in_every_format(written, layout, times, bounds):
+    steps = zip("abba", ("send", "recv") * 2, "mmrr", times, strict=True)
+    events = [dict(zip(("node", "kind", "msg", "ts"), step, strict=True)) for step in steps]
+    files = {
+        "log": ["".join(" ".join(f"{key}={value}" for key, value in one.items()) + "\n" for one in events)],
+        "json": [events],
+        "header": [
+            [HEADER | {"clock": {"unit": "ms"}}, *events],
+            [HEADER | {"clock": {"unit": "us"}, "delay": {"min": 1}}, {"node": "c", "kind": "recv", "msg": "m"}],
+        ],
+    }
+    assert dscheck.verify(written(*files[layout]), time_unit="ms", **bounds).outcome == "rejected"
+
+
+def test_equal_integers_of_a_log_do_not_show_that_sections_touch(written):
+    lines = (f"node={'aabb'[at]} lock=L hold={at % 2 == 0} ts={time}\n" for at, time in enumerate((1, 5, 5, 8)))
+    assert dscheck.verify(written("".join(lines)), time_unit="ms", skew=0).outcome == "unknown"
+
+
+def test_period_of_integers_that_are_merged_with_finer_ones_is_named(written):
+    files = written("node,kind,msg,ts (us)\na,send,m,2500\n", "node,kind,msg,ts (ms)\nb,recv,m,2\n")
+    assert "of b.log stands for a whole ms" in notes_of(dscheck.verify(files, format="csv", skew=0))
+
+
+@pytest.mark.parametrize(
+    ("collected", "message"),
+    [
+        (1_900_000, section("a", DAY + "10:00:01Z", DAY + "10:00:05Z")),
+        (1_000_000, DAY + "10:00:01.5Z INFO node=a role=leader term=1"),
+    ],
+)
+def test_zeros_added_to_a_later_timestamp_are_named(written, collected, message):
+    entry = {"__REALTIME_TIMESTAMP": str(1709632800_000_000 + collected), "MESSAGE": message}
+    assert "the first moment that" in notes_of(dscheck.verify(written([entry])))
+
+
+@pytest.mark.parametrize("reader", ["c", "d"])
+def test_thread_keeps_the_period_of_dates_among_unix_times(written, reader):
+    times = [1709632800 * 10**9 + tenths * 10**8 for tenths in (1, 2, 11, 35)]
+    rows = [("a", "write", 1, *times[:2]), ("a", "write", 2, *times[2:])]
+    rows += [(node, "read", 1, f"{DAY}10:00:0{at}Z", f"{DAY}10:00:09Z") for node, at in (("c", 1), (reader, 3))]
+    table = "node,f,value,call,return\n" + "".join(",".join(map(str, row)) + "\n" for row in rows)
+    assert dscheck.verify(written(table), format="csv", model="register").outcome == "unknown"
