@@ -22,6 +22,12 @@ EXCLUSION_FIELDS = {"role", "term", "lock", "hold"}
 _MAX_LABEL_BYTES = 24
 
 
+class SimulatedId(str):
+    """The id of a message that the simulation has carried. One that a node records may have the same form."""
+
+    __slots__ = ()
+
+
 class EventLog:
     """Collects events, and decodes the bytes that nodes send into messages.
 
@@ -89,7 +95,7 @@ class EventLog:
         fields = self._decode(data)
         if fields is None:
             return ()
-        message_id = f"{fields['message']}#{len(self.digested)}"
+        message_id = SimulatedId(f"{fields['message']}#{len(self.digested)}")
         self.add(source, kind="send", msg=message_id, peer=target.name, **fields)
         return (message_id,)
 
@@ -123,12 +129,6 @@ class EventLog:
         if not isinstance(fields, Mapping) or not fields.get("message") or fields.keys() - {"message", "args"}:
             escape(f'a message that `world.describe` maps to {fields!r} and not to {{"message": ..., "args": ...}}')
         return self.snapshot(dict(fields))
-
-
-def is_simulated_id(message_id: object) -> bool:
-    """Return whether a message id has the form that `EventLog.message_sent` gives it."""
-    _, mark, number = str(message_id).rpartition("#")
-    return bool(mark) and number.isdecimal()
 
 
 def _is_plain_message(event: Record) -> bool:

@@ -45,14 +45,13 @@ class RunLimits:
 
     def describe_faults(self, injected: set[str]) -> str:
         """List the faults that are enabled, and mark those that no run injected."""
-        names = list(_FAULTS)
-        if self.cut:
-            names.append("cut_for")
         parts = []
-        for name in names:
+        for name in _FAULTS:
             if value := getattr(self, name):
                 remark = " (never injected)" if name in COUNTED_FAULTS and name not in injected else ""
                 parts.append(f"{name}={value}{remark}")
+        if self.cut:
+            parts.append(f"cut_for={self.cut_for}")
         return ", ".join(parts) or "reordering only"
 
     def describe_missing_faults(self, traffic: set[str]) -> str:

@@ -12,7 +12,7 @@ from functools import partial
 from hashlib import sha256
 from itertools import filterfalse
 
-from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record, is_simulated_id
+from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record, SimulatedId
 from dscheck.record import record
 from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion, single_leader
 from dscheck.traces.events.confused_values import ConfusedValues
@@ -44,6 +44,8 @@ _UNCLOCKED_MESSAGES = (
     "Record each send and recv with `kind`, `msg` and its clock."
 )
 _UNMATCHED_MESSAGES = "A send and a recv that the nodes record are not matched by `msg` unless they have clocks."
+_ORDER_FIELDS = {"seq", "ts", "ts_err"}
+_UNORDERED_SENDS = "With a spec, the `seq`, `ts` and `ts_err` of a send may go unchecked."
 _PARTLY_READ_VARIABLES = (
     "With a spec, a role, term, reported leader or lock in `vars` may go unchecked on a message, and in a run that "
     "records only steps of the spec. Record it as a field, as in `node.record(role=...)`."
@@ -100,7 +102,7 @@ def _uncompared_fields(event: Record, *, has_spec: bool) -> set[str]:
     if event.get("kind") == "recv":
         return others
     if event.get("kind") == "send" and not has_spec:
-        return others - {"args"} if is_simulated_id(event.get("msg")) else others
+        return others - {"args"} if isinstance(event.get("msg"), SimulatedId) else others
     return set() if has_spec or event.get("action") in ("crash", "recover") else event.keys() & _SPEC_FIELDS
 
 
@@ -178,10 +180,12 @@ class TraceChecks:
             self._uncompared |= _uncompared_fields(event, has_spec=self.has_spec) - (
                 _CLOCK_FIELDS if clocked else set()
             )
+            if self.has_spec and event.get("kind") == "send" and not _ORDER_FIELDS.isdisjoint(event):
+                self._assumptions[_UNORDERED_SENDS] = _UNORDERED_SENDS
         omitted = [event.get("msg") for event in filter(_is_message, records) if str(event.get("msg")) not in clocked]
         if omitted and not all(map(_CLOCK_FIELDS.isdisjoint, records)):
             self._assumptions[_UNCLOCKED_MESSAGES] = _UNCLOCKED_MESSAGES
-        if not all(name is None or is_simulated_id(name) for name in omitted):
+        if not all(name is None or isinstance(name, SimulatedId) for name in omitted):
             self._assumptions[_UNMATCHED_MESSAGES] = _UNMATCHED_MESSAGES
 
     def _is_step(self, event: Record, *, has_conditions: bool) -> bool:
@@ -233,7 +237,9 @@ class TraceChecks:
         confused = ConfusedValues(self._initial)
         records = records.copy()
         for index, event in enumerate(records):
-            if "f" in event and (marks := confused.examine(event["f"], event.get("key"), event.get("value"))):
+            if isinstance(event.get("msg"), SimulatedId):  # The reader takes no subclass of `str`.
+                records[index] = {**event, "msg": str(event["msg"])}
+            elif "f" in event and (marks := confused.examine(event["f"], event.get("key"), event.get("value"))):
                 records[index] = {**event, **marks}
         trace, *later = read_records([header, *records], _NAME, ReadOptions())
         if later:

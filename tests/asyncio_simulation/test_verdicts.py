@@ -763,6 +763,8 @@ def explore_records(records, **options):
         ([LEADER, {"action": "add", "vars": {"n": 3}}], {}, "compared with no spec: `action`, `vars`"),
         ([{"action": "add"}, {"kind": "recv", "vars": {"n": 3}}], {"spec": "counting.dsc"}, "no spec: `vars`"),
         ([LEADER, {"kind": "recv", "msg": "never sent"}], {}, "not matched by `msg`"),
+        ([LEADER, {"kind": "recv", "msg": "request#2"}], {}, "not matched by `msg`"),
+        ([LEADER, {"kind": "send", "msg": "request#1", "args": {"n": 1}}], {}, "compared with no spec: `args`"),
         ([LEADER, {"kind": "send", "vc": {"Counter": 3}}], {}, "compared with no spec: `vc`"),
         ([{"action": "add"}], {"spec": "counting.dsc", "check": "sweep"}, "Only its first member"),
         (ADDITION, {"model": "counting.dsc"}, "not checked along a history: `small`"),
@@ -1299,3 +1301,27 @@ def test_terms_in_the_variables_of_a_spec_are_checked_or_noted_in_a_run_without_
         explore_terms(tmp_path, states, checks="single-leader")
     assert "may go unchecked" in str(explore_terms(tmp_path, states))
     assert "single-leader" in explore_terms(tmp_path, states[:1], checks="single-leader").checks
+
+
+PING_TO_SELF = """protocol Pings
+message Ping
+process Counter:
+    action go:
+        send Ping to self
+    on Ping:
+        pass
+"""
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("fields", [{}, {"seq": 9}, {"ts": 1}, {"ts": 1, "ts_err": 1}])
+def test_a_pass_states_that_a_spec_does_not_check_the_time_or_number_of_a_send(tmp_path, fields):
+    (tmp_path / "ping.dsc").write_text(PING_TO_SELF)
+    send = {"kind": "send", "message": "Ping", "peer": "Counter", **fields}
+    result = explore_records([{"action": "go", "ts": 9, "ts_err": 1}, send], spec=tmp_path / "ping.dsc")
+    assert "clock-bounds" in result.checks
+    assert ("of a send may go unchecked" in str(result)) == bool(fields)
+
+
+def test_a_pass_states_the_length_of_a_cut_even_if_it_is_zero():
+    assert "cut_for=0" in str(explore_records([], cut=1, cut_for=0))
