@@ -5,6 +5,7 @@ native format uses them too, so conversion between the two is lossless.
 """
 
 import json
+from contextlib import suppress
 from typing import Any
 
 from dscheck.traces.events.recorded_values import Map, Record, Tuple, Unserializable, plain
@@ -50,6 +51,14 @@ def has_tags(value: Any) -> bool:
                 return True
             pending += part.values() if part.__class__ is dict else part
     return False
+
+
+def decoded_if_valid(value: Any) -> Any:
+    """Decode the tags in a logged value that has any. A log may use their names for something else."""
+    if value.__class__ in (list, dict) and has_tags(value):
+        with suppress(ValueError, RecursionError):
+            return decode(value)
+    return value
 
 
 def _decode_tagged(tag: str, inner: Any, *, hashable: bool) -> Any:

@@ -15,12 +15,14 @@ from typing import Any
 from dscheck.record import mutable
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import REPORTED_LEADER, Place
+from dscheck.traces.events.recorded_values import Map
 from dscheck.traces.formats.clock_parsing import clock_in_text
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.service_logs.log_fields import Mapped
 from dscheck.traces.formats.service_logs.log_lines import FILE, LogRecord, TextRecord, nested_object
+from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,
     UTC,
@@ -152,7 +154,10 @@ def as_text(value: Any) -> str:
     """Return a string unchanged, and any other value as JSON with sorted keys. A whole number has no exponent."""
     if value.__class__ is float and value.is_integer() and abs(value) <= _LARGEST_ID:
         return f"{int(value)}.0"
-    return str(value) if value.__class__ is int else value if isinstance(value, str) else _ENCODER.encode(value)
+    try:
+        return str(value) if value.__class__ is int else value if isinstance(value, str) else _ENCODER.encode(value)
+    except TypeError:  # The default reading of a record has decoded a set or a map.
+        return _ENCODER.encode(encode(value))
 
 
 def expression(text: str, place: Place, line: MappingLine, name: str = "") -> Term:
@@ -310,7 +315,11 @@ def _decoded(text: str) -> Any:
 def entered(value: Any) -> Any:
     """Return a value as the object or list in which a path continues, if it is or holds one."""
     value = _decoded(value) if isinstance(value, str) else value
-    match value:  # Python's tuples and its dicts with other keys than strings have tags.
+    match value:  # Python's tuples and its dicts with other keys than strings have tags, unless they were decoded.
+        case tuple():
+            return list(value)
+        case Map():
+            return {as_text(key): element for key, element in value.items()}
         case {"#tup": list(elements), **rest} if not rest:
             return elements
         case {"#map": list(pairs), **rest} if not rest and all(isinstance(p, list) and len(p) == 2 for p in pairs):

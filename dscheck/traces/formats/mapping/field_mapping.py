@@ -17,7 +17,7 @@ from typing import Any, Literal
 from dscheck.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import REPORTED_LEADER, OrderKind, Place, TraceHeader
-from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.fields import FIELDS, typed
 from dscheck.traces.formats.header_fields import check_setting, constant, header_with
 from dscheck.traces.formats.mapping.expressions import (
     ABSENT,
@@ -33,12 +33,15 @@ from dscheck.traces.formats.mapping.expressions import (
 from dscheck.traces.formats.mapping.log_pattern import put
 from dscheck.traces.formats.mapping.missed_sources import MissedPaths
 from dscheck.traces.formats.mapping.rules import OBJECT_FIELDS, Rule
+from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS
 from dscheck.traces.formats.service_logs.log_lines import TEXT
+from dscheck.traces.formats.tagged_values import decoded_if_valid
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
 _DENIALS = frozenset({"", "no", "n", "f", "off", "none", "nil", "null", "na", "n/a", "nan"})
+_NOT_OTHER = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *OBJECT_FIELDS, "timestamp"})
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
 
 
@@ -70,11 +73,11 @@ class FieldMapping:
     settings: tuple[tuple[str, int], ...] = ()
     draft_line: int = 0
 
-    @property
+    @cached_property
     def source_keys(self) -> frozenset[str]:
         """The keys of a record at which the paths of the rules begin."""
-        rules = (*self.rules, *self.keep)
-        return frozenset(rule.lines[0].path for rule in rules)
+        lines = [rule.lines[0] for rule in (*self.rules, *self.keep)]
+        return frozenset(key for line in lines for key in (line.path, *(names[0] for names, _ in line.paths)))
 
     def with_groups(self, groups: Iterable[str]) -> "FieldMapping":
         """Return the mapping with a rule such as `lock = lock` for each such group of a pattern that it never uses."""
@@ -266,7 +269,7 @@ class FieldMapping:
                 read = typed("value", text := str(value))
                 value = read if rule.holds_any_value or isinstance(read, str | int | float) else text
             check_setting(rule.name, value, Place(self.file, rule.line))
-            found[rule.name] = value
+            found[rule.name] = decoded_if_valid(value) if rule.holds_any_value else value
         return header_with(known, found | {"order": order} if order else found, self.file)
 
     @property
@@ -321,6 +324,8 @@ class _Objects:
             self._entries[name] = {}
             self._store(name, self._native.get(name, {}))
         self._entries[name][key] = value
+        if name == "other" and key not in _NOT_OTHER:  # A column or a group of this name would take precedence.
+            self._native.pop(key, None)
         put(self._native, path, value)
 
     def set_object(self, name: str, value: Any) -> None:

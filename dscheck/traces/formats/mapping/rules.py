@@ -27,6 +27,7 @@ from dscheck.traces.formats.mapping.expressions import (
     paths_in,
     split_at_arrow,
 )
+from dscheck.traces.formats.tagged_values import decoded_if_valid
 from dscheck.traces.formats.timestamps import Seconds
 
 OBJECT_FIELDS = ("vars", "vars_before", "args", "vc", "vv", "other")
@@ -110,6 +111,10 @@ class Rule:
     def holds_any_value(self) -> bool:
         """Whether its field has no type of its own, so that null and an empty string may be values."""
         return self.name in _COMPARED_FIELDS or self.name.startswith(_FREE_ENTRIES)
+
+    @cached_property
+    def _may_have_tags(self) -> bool:
+        return self.name == "args" or (self.holds_any_value and not self.name.startswith("other."))
 
     @cached_property
     def holds_strings(self) -> bool:
@@ -232,8 +237,10 @@ class Rule:
 
     def typed(self, value: Any) -> Any:
         """Convert a value to the type of the field. Remember a text that may change in doing so."""
+        if value.__class__ is dict and self.name in ("vars", "vars_before", "args"):
+            return {name: decoded_if_valid(entry) for name, entry in value.items()}
         if value.__class__ is not str and not isinstance(value, Text):
-            return value
+            return decoded_if_valid(value) if self._may_have_tags else value
         if value.__class__ is NullText:
             return None
         is_joined = isinstance(value, Joined)

@@ -129,9 +129,10 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
         return _BY_NAME[mapping.format], f"{mapping.format}, as {mapping.file} says"
     pattern = options.pattern or mapping.pattern
     wrappers = [otlp.NAME, jaeger.NAME] if maps_attributes(mapping) and pattern is None else []
+    sources = [rule.lines[0].path for rule in (*mapping.rules, *mapping.keep)]
     for name, keys in _EXPORT_KEYS.items():
         # Other rules and patterns describe the records of the export, rather than the messages in them.
-        if mapping.detect is not None or (pattern is None and not any(map(keys.fullmatch, mapping.source_keys))):
+        if mapping.detect is not None or (pattern is None and not any(map(keys.fullmatch, sources))):
             wrappers.append(name)
     for name in wrappers if mapping.rules else ():
         if (evidence := _BY_NAME[name].looks_like(source.head, source.name)) is not None:

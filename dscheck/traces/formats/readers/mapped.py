@@ -285,7 +285,7 @@ class MappedReader:
         """Translate the records to native fields, and skip those that are not events."""
         mapping = self.mapping
         uses_defaults = mapping.is_partial
-        maps_context = uses_defaults and self._has_chatter and not mapping.fields.isdisjoint(_CONTEXT_FIELDS)
+        maps_context = uses_defaults and self._has_chatter and any(one.name in _CONTEXT_FIELDS for one in mapping.rules)
         mapped_keys = mapping.source_keys
         translates_values = any(rule.table and rule.name in ("key", "value", "result") for rule in mapping.rules)
         file_node = node_of_file(self._file, self._options.files)

@@ -56,7 +56,7 @@ from dscheck.traces.formats.skipped_lines import (
     resembles_event,
 )
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.tagged_values import may_have_tags
+from dscheck.traces.formats.tagged_values import decoded_if_valid, may_have_tags
 
 NAME = "log"
 JSON = "ndjson"
@@ -162,6 +162,13 @@ def _add_envelope(record: LogRecord, envelope: dict[str, Any], mapping: FieldMap
         add_known_spellings(record, mapping.source_keys)
 
 
+def _decoded(record: dict[str, Any], place: Place) -> dict[str, Any]:
+    """Decode the tagged values of a record in place, including the result of a whole operation, and return it."""
+    if "result" in record:
+        record["result"] = decoded_if_valid(record["result"])
+    return decoded(record, place)
+
+
 def _is_event(text: str, mapping: FieldMapping, custom: CustomFields) -> bool:
     """Return whether a line that no file holds in one piece would be an event."""
     try:
@@ -237,13 +244,13 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
                 add_known_spellings(record, mapped_keys)
             prefer_date_to_duration(record)
             if may_have_tags(text) or "{'" in text:
-                decoded(record, place)
+                _decoded(record, place)
         if record.conflicts and _has_overwritten_event(record, text, reader.mapping, custom):
             skipped.doubt(number, f"may be an event, but gives `{min(record.conflicts)}` two values")
         prefix = with_syslog_note(custom.envelope_of(number, record, envelope), record)
         if prefix and has_own_fields(prefix):
             if reader.mapping.is_partial and any(isinstance(value, dict | list) for value in prefix.values()):
-                prefix = decoded(dict(prefix), place)
+                prefix = _decoded(dict(prefix), place)
             _add_envelope(record, prefix, reader.mapping, is_typed=lines is plain_lines)
             custom.check_merged(number, record, prefix)
         else:

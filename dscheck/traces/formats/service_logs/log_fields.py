@@ -139,23 +139,24 @@ class Mapped(str):
     __slots__ = ()
 
 
-def add_mapped_context(
-    record: dict[str, Any], text_of: Callable[[str, Mapping[str, Any]], str], mapped_keys: Container[str]
-) -> None:
+def add_mapped_context(record: dict[str, Any], text_of: Callable[..., str], mapped_keys: Container[str]) -> None:
     """Add the mapped `call`, `f`, `kind` and `role` to a record if the meaning of its other keys depends on them."""
     terms = _alias_candidates(tuple(record)).get("term", ())
     has_epoch = any(key.lower() in _TERM_ONLY_WITH_ROLE for key in terms)
-    if has_epoch and "role" not in record and (role := text_of("role", record)):
-        record["role"] = Mapped(role)
+    if has_epoch and "role" not in record:
+        logged = kind if (kind := _kind_of(record)) in KINDS else "internal"
+        if role := text_of("role", record, text_of("kind", record, logged).lower() or logged):
+            record["role"] = Mapped(role)
     has_id = any(key != "msg" for key in _alias_candidates(tuple(record)).get("msg", ()))
     has_result = "result" in record and "result" not in mapped_keys
-    if has_result and "call" not in record and (call := text_of("call", record)):
+    has_return = "return" in record and "return" not in mapped_keys
+    if (has_result or has_return) and "call" not in record and (call := text_of("call", record)):
         record["call"] = Mapped(call)
-    is_timed = "call" in record and (str(record["call"])[:1].isdecimal() or resembles_time(record["call"]))
+    is_timed = "call" in record and (str(record["call"]).lstrip("-")[:1].isdecimal() or resembles_time(record["call"]))
     if is_timed and "f" not in record and (name := text_of("f", record)):
         record["f"] = Mapped(name)
     if "kind" not in record and (has_id or has_result):
-        kind = text_of("kind", record).lower()
+        kind = text_of("kind", record, "internal").lower()
         if (has_id and kind in _MESSAGE_KINDS) or (has_result and kind == "ok" and "value" not in record):
             record["kind"] = Mapped(kind)
 
