@@ -13,6 +13,7 @@ from itertools import compress, product
 from dscheck.traces.causality.versions import Version, at_most
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Dot, Event
+from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.wording import counted
@@ -88,19 +89,24 @@ def doubtful_failures(
 
     At the node of the failure, such a write has no completion, and has the same id or is open while the failure has no
     invocation. Elsewhere it has the same key, and either the same version or no completion. A failure without an
-    invocation may also belong to a write of its version at its own node.
+    invocation may also belong to a write at its own node that has its version or its id, that ended with `info`, or
+    that has an id at only one end.
     """
     if not failures:
         return
-    paired = {*invocations, *invocations.values()}
-    ids, waiting = set(), set()
+    other_end = {**invocations, **{call: end for end, call in invocations.items()}}
+    ids, all_ids, waiting = set(), set(), set()
     writers: dict[tuple[Hashable, Hashable], set[str]] = {}  # by key and version; None stands for any
     for at in writes:
         write = events[at]
-        is_loose = at not in paired and write.kind != "ok"
+        is_loose = at not in other_end and write.kind != "ok"
         if is_loose and write.op is not None:
             ids.add((write.node, write.op))
-        if is_loose and write.kind == "invoke":
+        ends = (write, events[other_end[at]]) if at in other_end else (write,)
+        named = {(write.node, recorded_id(one)) for one in ends}
+        all_ids |= named - {(write.node, None)}
+        is_unsettled = at in other_end and (len(named) > 1 or any(one.kind == "info" for one in ends))
+        if is_unsettled or (is_loose and write.kind == "invoke"):
             waiting.add(write.node)
         for name in product((frozen(write.key), None), (*_version_names(write), *[None] * is_loose)):
             writers.setdefault(name, set()).add(write.node)
@@ -114,7 +120,8 @@ def doubtful_failures(
             for name in names
             for node in writers.get((frozen(end.key), name), ())
         )
-        if is_recorded or (failure.node, failure.op) in ids or (is_lone and failure.node in waiting):
+        own_id = (failure.node, failure.op)
+        if is_recorded or own_id in ids or (is_lone and (failure.node in waiting or own_id in all_ids)):
             yield failure
 
 

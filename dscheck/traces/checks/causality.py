@@ -4,6 +4,7 @@ Even without clocks, it checks that messages form no cycle, that no sequence num
 that the file has the order that its header declares.
 """
 
+from collections import Counter
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -38,7 +39,7 @@ from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders,
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_inclusion import UNRECORDED
-from dscheck.traces.causality.version_records import VERSION_FIELDS, Unused, unknown_functions
+from dscheck.traces.causality.version_records import VERSION_FIELDS, Unused, names_a_read, unknown_functions
 from dscheck.traces.causality.version_vectors import VersionResult, check_versions
 from dscheck.traces.causality.versions import UNKNOWN_SIBLING
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
@@ -355,37 +356,52 @@ def _before(
 def _invocations(trace: Trace, chosen: list[Event] | None = None) -> dict[int, int]:
     """Return the invocation of each completion that has one, by their indices.
 
-    A completion without an id ends the last invocation of its node; in merged logs, that of its own log if it is open.
-    Generated ids are not compared, because they follow the lines of one file.
+    A completion ends the last invocation of its node with the same id, or likewise without one; in merged logs, that of
+    its own log if it is open. Generated ids are not compared, because they follow the lines of one file. As in a
+    history, the only open operation needs an id at just one end. Unless it is a failed write, it still prefers a later
+    completion with its own id and log.
 
     Args:
-        chosen: receives the completions without an id that had several open operations to choose from.
+        chosen: receives the completions that had several open operations to choose from.
     """
     index = columns_of(trace).index
-    invocations = {}
+    completions: dict[int, int] = {}
     by_node: dict[str, dict[int | str, int]] = {}  # the open invocations, by their id or else by their index
-    latest: dict[object, int] = {}  # the last invocation without an id, of each node and of each node in a log
+    latest: dict[object, int] = {}  # the last invocation with an id or None, of each node and of each node in a log
+    settled = {-1}  # failed writes, and the invocations that have a completion with their id in their log
+    sharing: Counter[object] = Counter()  # the number of invocations without any completion, by node and id
     events = {at: trace.events[at] for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist()}
     files = list(dict.fromkeys((*trace.files, *(event.place.file for event in events.values()))))
     is_merged = trace.edges.merges_histories or is_from_merged_logs(trace.header)
     log_of = {files[at]: log for log, rotations in enumerate(group_rotations(files)) for at in rotations if is_merged}
     for at, event in events.items():
-        pending = by_node.setdefault(event.node, {})
-        identity: int | str | None = recorded_id(event)
-        if identity is None:
-            in_log = (event.node, log_of.get(event.place.file))
-            if event.kind == "invoke":
-                latest[event.node] = latest[in_log] = at
-            identity = latest.get(in_log if latest.get(in_log) in pending else event.node, -1)
-            if chosen is not None and identity in pending and len(pending) > 1:
-                chosen.append(event)
+        pending, name = by_node.setdefault(event.node, {}), recorded_id(event)
+        at_node, in_log = (event.node, name), (event.node, name, log_of.get(event.place.file))
         if event.kind == "invoke":
-            pending[identity] = at
-        elif identity in pending:
-            invocations[at] = pending.pop(identity)
-        elif len(pending) == 1 and None in map(recorded_id, (event, trace.events[min(pending.values())])):
-            _, invocations[at] = pending.popitem()  # As in a history, the only open operation needs no id.
-    return invocations
+            latest[at_node] = latest[in_log] = pending[at if name is None else name] = at
+            sharing[at_node] += 1
+            continue
+        own, last = latest.get(in_log, -1), latest.get(at_node, -1)
+        has_choice = name is None and len(pending) > 1
+        has_other = bool(pending) if name is None else name in pending
+        if own not in settled and not (own in completions and has_other):
+            call = own
+        elif last >= 0 and last not in completions:
+            call = last
+        elif len(pending) == 1 and None in (name, recorded_id(events[min(pending.values())])):
+            [call] = pending.values()
+        else:
+            continue
+        if call == own or (event.kind == "fail" and not names_a_read(events[call].function)):
+            settled.add(call)
+        call_name = recorded_id(events[call])
+        if pending.get(identity := call if call_name is None else call_name) == call:
+            del pending[identity]
+        if chosen is not None and (has_choice or sharing[event.node, call_name] > 1):
+            chosen.append(event)
+        sharing[event.node, call_name] -= call not in completions
+        completions[call] = at
+    return {end: call for call, end in completions.items()}
 
 
 def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:

@@ -36,6 +36,7 @@ from dscheck.traces.exclusion.sections import (
     overlaps_by_causes,
 )
 from dscheck.traces.finding import TraceOutcome, Witness
+from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.time_formatting import format_timeline, format_timestamp
 from dscheck.wording import counted
 
@@ -228,22 +229,30 @@ class _Checker:
 
 
 def lines_overlap(trace: Trace, first: Section, second: Section) -> bool:
-    """Whether one file has the start of each section before the end of the other, as far as they are recorded."""
+    """Whether one log has the start of each section before the end of the other, as far as they are recorded."""
     pairs = [
         (trace.events[start].place, trace.events[end].place)
         for start, end in ((first.start, second.end), (second.start, first.end))
         if start is not None and end is not None
     ]
-    is_one_file = len({place.file for pair in pairs for place in pair}) == 1
+    files = {place.file for pair in pairs for place in pair}
+    if len(files) != 1 and not (files and trace.edges.is_one_log and files.issubset(trace.files)):
+        return False
     direction = -1 if _is_reversed(trace, first) or _is_reversed(trace, second) else 1
-    return is_one_file and all(direction * (end.line - start.line) > 0 for start, end in pairs)
+    return all(
+        direction * (end.line - start.line) > 0
+        if start.file == end.file
+        else trace.files.index(start.file) < trace.files.index(end.file)
+        for start, end in pairs
+    )
 
 
 def _is_reversed(trace: Trace, section: Section) -> bool:
     """Whether a section ends on an earlier line than it begins, as in a log with the newest line first."""
     if section.start is None or section.end is None:
         return False
-    return trace.events[section.end].place.line < trace.events[section.start].place.line
+    start, end = trace.events[section.start].place, trace.events[section.end].place
+    return end.line < start.line if start.file == end.file else NEWEST_FIRST in trace.notes
 
 
 def _lacks_timestamp(trace: Trace, overlap: Overlap) -> bool:

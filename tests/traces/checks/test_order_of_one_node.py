@@ -616,3 +616,61 @@ def test_an_acceptance_names_a_choice_among_open_operations(op: str | None) -> N
     [finding] = dscheck.verify(files, checks="causality", merge=True).traces[0].findings
     assert finding.outcome.value == "accepted"
     assert ("several open operations" in finding.reason) == (op is None)
+
+
+def after_a_write(steps: str) -> dict[str, list[dict[str, object]]]:
+    """Return logs in which b reads the dot of the step `put`. A step is `LOG:KIND:OP`."""
+    files: dict[str, list[dict[str, object]]] = {
+        "w": [{"node": "a", "seq": 1, "f": "put", "dot": ["a", 1]}],
+        "z": [{"node": "b", "f": "get", "siblings": [["a", 2]]}],
+    }
+    calls = {"put": {"kind": "invoke", "f": "put", "dot": ["a", 2]}, "get": {"kind": "invoke", "f": "get"}}
+    for seq, (log, kind, op) in enumerate((step.split(":") for step in steps.split()), 2):
+        files.setdefault(log, []).append({"node": "a", "seq": seq, "op": op or None, **calls.get(kind, {"kind": kind})})
+    return files
+
+
+@pytest.mark.parametrize(
+    ("steps", "exit_code", "assumption"),
+    [
+        ("x:get:1 y:put:1 x:ok:1 y:fail:1", 1, ""),
+        ("y:put:1 x:get:1 y:fail:1 x:ok:1", 1, ""),
+        ("x:get:1 y:put:1 x:fail:1 y:ok:1", 0, "several open operations"),
+        ("x:get:1 x:put:1 x:ok:1 x:fail:1", 0, "several open operations"),
+        ("x:put:1 x:ok: x:fail:1", 1, ""),
+        ("x:put:1 x:ok: x:get: x:fail:1", 1, ""),
+        ("x:put: x:ok:1 x:fail:", 1, ""),
+        ("x:put: y:ok: x:fail:", 1, ""),
+        ("x:put:1 y:ok:1 y:get:1 x:fail:1", 0, ""),
+        ("y:put:1 y:get: x:info:1 y:fail:1", 1, ""),
+        ("x:put: x:fail:1 x:ok:", 1, ""),
+        ("x:put: x:ok:1 x:get:2 x:fail: x:ok:2", 0, "may be that of a recorded write"),
+        ("x:put:1 y:get:1 x:fail:", 0, "several open operations"),
+        ("x:put: x:ok:1 x:get:2 x:fail:", 0, ""),
+        ("x:put:1 x:ok: x:get:1 x:fail:1", 0, ""),
+        ("x:get:1 x:get:1 x:ok:1 x:put:2 x:fail:", 1, ""),
+        ("x:put:1 x:ok:1 x:fail:1", 0, "may be that of a recorded write"),
+        ("x:put:1 x:info:1 x:fail:1", 0, "may be that of a recorded write"),
+        ("x:put: x:info: x:fail:", 0, "may be that of a recorded write"),
+        ("x:put: x:ok:1 x:fail:1", 0, "may be that of a recorded write"),
+    ],
+)
+def test_a_write_keeps_its_own_completion(steps: str, exit_code: int, assumption: str) -> None:
+    result = dscheck.verify(native_files(**after_a_write(steps)), checks="causality", merge=True)
+    [finding] = result.traces[0].findings
+    assert result.exit_code() == exit_code
+    assert assumption in finding.reason if assumption else "assumed" not in finding.reason
+
+
+@pytest.mark.parametrize("cut", [1, 2, 3])
+@pytest.mark.parametrize(("nodes", "exit_code"), [("abab", 3), ("aabb", 0)])
+def test_interleaved_lines_of_touching_sections_count_across_rotations(
+    tmp_path: Path, cut: int, nodes: str, exit_code: int
+) -> None:
+    lines = [
+        json.dumps({"node": node, "lock": "L", "hold": node not in nodes[:at], "ts": time}) + "\n"
+        for at, (node, time) in enumerate(zip(nodes, (1, 2, 2, 3), strict=True))
+    ]
+    (tmp_path / "x.jsonl.1").write_text("".join(lines[:cut]))
+    (tmp_path / "x.jsonl").write_text("".join(lines[cut:]))
+    assert dscheck.verify(str(tmp_path)).exit_code() == exit_code
