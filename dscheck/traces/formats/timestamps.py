@@ -55,9 +55,11 @@ _DATE_PATTERNS = (
     _TIME,
     rf"(?=\d\d?:\d\d[AP]M){_MINUTES}",  # zerolog's console
 )
+# An offset that no zone has, or two digits after a space, may be a level or a process id.
+_PLAIN_OFFSET = r"[+-](?:0\d|1[0-4]):?(?:00|30|45)|(?<! )[+-](?:0\d|1[0-4])"
 _PLAIN = (
     rf"{_YEAR}-(?P<month>\d\d)-(?P<day>\d\d)[T ](?P<hour>[01]\d|2[0-3]):(?P<minute>[0-5]\d):(?P<second>[0-5]\d)"
-    rf"{_FRACTION}(?: ?(?P<zone>Z|UTC|[+-]\d\d(?::?\d\d)?))?"
+    rf"{_FRACTION}(?: ?(?P<zone>Z|UTC|{_PLAIN_OFFSET}))?"
 )
 _FORMS = (_PLAIN, *_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
 _VALUES = re.compile(r"[\d .,]+|[A-Z][a-z]{2}|\A[A-Z]")  # numbers, months, weekdays and the level of klog
@@ -212,8 +214,11 @@ def _start_of_minute(
     local += timedelta(minutes=minutes)
     seconds = int((local - _EPOCH).total_seconds())
     name = written_zone or default_zone
-    if written_zone and default_zone and may_abbreviate(written_zone, default_zone, local):
-        name = default_zone
+    folds = []  # An abbreviation may tell the two passes through the repeated hour apart.
+    if written_zone and default_zone:
+        folds = [fold for fold in (0, 1) if may_abbreviate(written_zone, default_zone, local.replace(fold=fold))]
+    if folds:
+        name, local = default_zone, local.replace(fold=folds[0])
     if name in ("MSK", "(MSK)") and local.year in _MOSCOW_CHANGES:
         name = "Europe/Moscow"
     zone = zone_named(name) if name else None
@@ -222,7 +227,7 @@ def _start_of_minute(
     offset = None if zone is None else zone.utcoffset(local if is_dated else None)
     if zone is None or offset is None:
         return seconds, f"{LOCAL} ({name})" if name else LOCAL
-    is_repeated = offset != zone.utcoffset(local.replace(fold=1))
+    is_repeated = len(folds) != 1 and offset != zone.utcoffset(local.replace(fold=1))
     return seconds - int(offset.total_seconds()), _REPEATED if is_repeated else UTC
 
 

@@ -384,7 +384,7 @@ def read_zones(native: Mapping[str, Any]) -> tuple[str, ...]:
     """Return the keys such as `tz` whose zone is in the timestamp. They stay fields, as a spec may name them."""
     if not _has_zone(tuple(other := native.get("other", {}))):
         return ()
-    words = f"{native.get('ts', native.get('timestamp'))} "
+    words = f"{native.get('call', native.get('ts', native.get('timestamp')))} "  # Only `call` dates a whole operation.
     return tuple(key for key in other if normalized(key) in ZONE_KEYS and f" {other[key]} " in words)
 
 

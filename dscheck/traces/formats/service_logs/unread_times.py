@@ -23,12 +23,13 @@ _UNIX_TIME = re.compile(r"(?<![\w.])([12]\d{9,18}(?:\.\d{1,9})?)(?![\w.-])")
 _NUMBER = lazy_pattern(r"(\d{1,30}(?:\.\d{1,30})?)")
 _FIRST_WORD_NUMBER = lazy_pattern(rf"\A(?:[A-Za-z]*+ ?[\[(] *+)?\+?{_NUMBER.pattern}")  # [  12.345], INFO[0003]
 _TIME_KEY = lazy_pattern(
-    r"time|clock|stamp|date|tick|elapsed|mono|nano|micro|milli|instant|(?:\A|_)(?:t|ts|at|when|now|[num]?s)\Z",
+    r"time(?!out)|clock|stamp|(?<!candi)date|tick(?!et)|elapsed|mono|nano|micro|milli|instant"
+    r"|(?:\A|_)(?:t|ts|at|when|now|[num]?s)\Z",
     re.IGNORECASE,
 )
 _YEAR_OR_HALF_OF_DAY = r"(?:(?:19|20)\d\d|(?i:[ap]\.? ?m|vorm|nachm))\b|[上下]午|午[前後]|오[전후]"
-_OFFSET = r"(?:[+\u2212\u2013]\s?|-|(?:plus|minus) |offset \+?-?)\d[\d:]*+"
-_UNIT = r"(?:(?:[nµum]?s|milli|micro|nano)(?:ec|sec)?(?:ond)?s?)"
+_OFFSET = r"(?:[+\u2010-\u2014\u2212\uff0b\uff0d]\s?|-|(?:plus|minus) |offset \+?-?)\d[\d:]*+"
+_UNIT = r"(?:(?:[nµ\u03bcum]?s|milli|micro|nano)(?:ec|sec)?(?:ond)?s?|(?:min(?:ute)?|hour|hr)s?|h)"
 _ZONE = rf"DST|Daylight|S[ou]mmer\w*|{ZONE_PATTERN}"
 _CLOCK = r"(?<![^\WT])(?<![.:+-])(?:[+-]?\d\d?:\d\d[\d:.]*+|1\d{9}(?:\d{3})*+\b)"
 _BEFORE_TIME = lazy_pattern(rf"(?:(?<![\w.\[-])({_YEAR_OR_HALF_OF_DAY})|(?<![\w.-])([+-]\d\d:?\d\d))\W*+\Z")

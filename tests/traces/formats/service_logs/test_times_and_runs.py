@@ -519,3 +519,40 @@ def test_thread_keeps_the_period_of_dates_among_unix_times(written, reader):
     rows += [(node, "read", 1, f"{DAY}10:00:0{at}Z", f"{DAY}10:00:09Z") for node, at in (("c", 1), (reader, 3))]
     table = "node,f,value,call,return\n" + "".join(",".join(map(str, row)) + "\n" for row in rows)
     assert dscheck.verify(written(table), format="csv", model="register").outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("suffix", "is_shown"), [(" -20", True), (" -10", True), ("-1234", True), ("-10", False), (" +0545", False)]
+)
+def test_offset_that_may_be_another_number_is_shown(written, suffix, is_shown):
+    log = section("a", f"{DAY}10:00:00{suffix}", f"{DAY}10:00:09{suffix}")
+    assert ("is read as" in notes_of(dscheck.verify(written(log)))) == is_shown
+
+
+@pytest.mark.parametrize(("acquired", "expected"), [("01:05:00 CST", "rejected"), ("01:15:00 CST", "accepted")])
+def test_abbreviation_settles_the_repeated_hour(written, acquired, expected):
+    day = "2024-11-03 "
+    log = section("a", day + "01:50:00 CDT", day + "01:10:00 CST") + section("b", day + acquired, day + "02:00:00 CST")
+    assert dscheck.verify(written(log), time_zone="America/Chicago").outcome == expected
+
+
+@pytest.mark.parametrize("text", ["\u03bcs", "min", "hours", "\u20110530", "\uff0b0530"])
+def test_unread_unit_or_offset_is_quoted(written, text):
+    log = f"node=a kind=send msg=m ts=5\nnode=b kind=recv msg=m ts=7 {text}\n"
+    assert f"'{text}' at a.log:2 is assumed to have no bearing" in notes_of(dscheck.verify(written(log), skew=0))
+
+
+@pytest.mark.parametrize(
+    ("key", "expected"),
+    [("timeout", "accepted"), ("candidate", "accepted"), ("ticket", "accepted"), ("uptime", "unknown")],
+)
+def test_word_that_only_contains_a_name_of_time_is_no_clock(written, key, expected):
+    steps = zip("aabb", ("invoke", "ok") * 2, ["write"] * 2 + ["read"] * 2, (5, 9, 5, 5), strict=True)
+    log = "".join(f"node={node} kind={kind} f={f} value=1 {key}={number}\n" for node, kind, f, number in steps)
+    assert dscheck.verify(written(log), model="register").outcome == expected
+
+
+def test_zone_that_call_and_return_do_not_use_is_unread(written):
+    line = "{0}10:00:0{1} INFO node=a f={2} value=1 call={0}10:00:0{1} return={0}10:00:0{1}.5 tz=CET\n"
+    log = line.format(DAY, 1, "write") + line.format(DAY, 2, "read")
+    assert re.search("not read: [^.]*`tz`", notes_of(dscheck.verify(written(log), model="register")))
