@@ -388,6 +388,7 @@ def _invocations(trace: Trace, chosen: list[Event] | None = None) -> dict[int, i
             call = own
         elif last >= 0 and last not in completions:
             call = last
+            has_choice |= own not in settled
         elif len(pending) == 1 and None in (name, recorded_id(events[min(pending.values())])):
             [call] = pending.values()
         else:

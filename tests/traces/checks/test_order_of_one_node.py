@@ -641,7 +641,7 @@ def after_a_write(steps: str) -> dict[str, list[dict[str, object]]]:
         ("x:put:1 x:ok: x:get: x:fail:1", 1, ""),
         ("x:put: x:ok:1 x:fail:", 1, ""),
         ("x:put: y:ok: x:fail:", 1, ""),
-        ("x:put:1 y:ok:1 y:get:1 x:fail:1", 0, ""),
+        ("x:put:1 y:ok:1 y:get:1 x:fail:1", 0, "several open operations"),
         ("y:put:1 y:get: x:info:1 y:fail:1", 1, ""),
         ("x:put: x:fail:1 x:ok:", 1, ""),
         ("x:put: x:ok:1 x:get:2 x:fail: x:ok:2", 0, "may be that of a recorded write"),
