@@ -21,7 +21,7 @@ from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.service_logs.log_fields import Mapped
-from dscheck.traces.formats.service_logs.log_lines import FILE, LogRecord, TextRecord, nested_object
+from dscheck.traces.formats.service_logs.log_lines import FILE, LogRecord, nested_object
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,
@@ -340,7 +340,7 @@ def _member(of: Mapping[str, Any], key: str) -> Any:
     found = of.get(key, ABSENT)
     if found.__class__ is not str:
         return NULL if found is None else ABSENT if found.__class__ is Mapped else found
-    if key != FILE and (isinstance(of, TextRecord) or key in getattr(of, "following", ())):
+    if key != FILE and isinstance(of, LogRecord) and of.is_untyped(key):
         return NullText(found) if found.strip() == "null" else Text(found)
     return found
 

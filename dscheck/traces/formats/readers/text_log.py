@@ -95,10 +95,10 @@ def _with_aliases(match: re.Match[str]) -> TextRecord:
     return TextRecord({SYNONYMS.get(name, name): text for name, text in groups.items()} | groups)
 
 
-def _open_fields(keys: tuple[str, ...], mapping: FieldMapping) -> dict[str, str]:
+def _open_fields(keys: tuple[str, ...], mapping: FieldMapping) -> list[tuple[str, str]]:
     """Return the keys of a record from which any text is accepted, and their fields."""
-    fields = {key: SYNONYMS.get(key, key) for key in keys if mapping.is_partial} | dict(mapping.sources)
-    return {key: field for key, field in fields.items() if is_open(field)}
+    defaults = [(key, SYNONYMS.get(key, key)) for key in keys if mapping.is_partial]
+    return [(key, field) for key, field in dict.fromkeys((*defaults, *mapping.sources)) if is_open(field)]
 
 
 def _occurs(expression: re.Pattern[str], line: str, start: int = 0) -> bool:

@@ -1,7 +1,7 @@
 """Finds the events of a service log that have a second reading, in which a violation could be hidden."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import Any
 
@@ -9,6 +9,7 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.mapping.expressions import entered
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, unescaped
 from dscheck.traces.formats.service_logs.leader_claims import may_lead, mentions_leader
@@ -68,19 +69,22 @@ class Ambiguities:
         self._prefixes = (SPEC_VALUES if has_spec else ("vars.",)) if mapping.is_partial else ()
         self._spellings = spellings
         self._source_paths = mapping.source_paths
+        self._dotted_keys = _dotted_keys(mapping.source_paths)
         self._is_partial = mapping.is_partial
         self._mapped_keys = mapping.source_keys | mapping.source_paths
         self._value_keys = {"value", "result", *_paths_of(mapping, "value", "result")}
         self._typed_keys = {*self._value_keys, "key", *_paths_of(mapping, "key")}
         self._id_keys = _paths_of(mapping, *_NAMES, "msg", "op")
         self._mapped_names = frozenset(_paths_of(mapping, *_NAMES))
-        self._kind_keys = _paths_of(mapping, "kind") or ["kind"]
-        self._time_keys = _paths_of(mapping, *_TIMES) or _TIMES
+        self._kind_keys = _keys_of(mapping, "kind")
+        self._time_keys = _keys_of(mapping, *_TIMES)
         self._keys = {
-            field: _paths_of(mapping, field) or (_SPELLINGS.get(field, [field]) if mapping.is_partial else [])
+            field: _keys_of(mapping, field) if mapping.is_partial else _paths_of(mapping, field)
             for field in (*self._step_fields, "msg", "peer", "key", "value", "result")
         }
-        self._action_keys = _paths_of(mapping, "action") or ["action"]
+        self._action_keys = _keys_of(mapping, "action")
+        of_results = (rule for rule in (*mapping.rules, *mapping.keep) if rule.kind in (None, "ok"))
+        self._maps_result = any({"value", "result"} & {rule.lines[0].path, *rule.paths} for rule in of_results)
         self._reads_terms = mapping.is_partial and "term" not in mapping.fields
         self._cut_name = ""
         self._cut_time = ""
@@ -111,6 +115,8 @@ class Ambiguities:
                     self._repeated_keys[key] = None
             if self._is_partial and ("vc" in logged or "vv" in logged):
                 self._repeated_keys |= dict.fromkeys(_repeated_entries(logged))
+            if self._dotted_keys and _has_dotted_key(logged, self._dotted_keys):
+                self._repeated_keys |= dict.fromkeys(_paths_with_two_values(logged, self._source_paths))
             for key, values in logged.overruled.items():
                 is_compared = not self._typed_keys.isdisjoint((key, key.lower()))
                 if is_compared and None not in values and self._is_read(key) and ("kind" in native or "f" in native):
@@ -165,7 +171,7 @@ class Ambiguities:
 
     def _second_result(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
         """Find a `value` that `result` has replaced, although the operation has no argument that it could repeat."""
-        if (value := logged.get("value")) is None or not self._mapped_keys.isdisjoint(("value", "result")):
+        if (value := logged.get("value")) is None or self._maps_result:
             return ""
         function = str(native.get("f"))
         if "result" in logged and function not in self._take_arguments and "f" in native:
@@ -269,11 +275,54 @@ def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:
     return [path for rule in mapping.rules if rule.name in fields for path in rule.paths]
 
 
+def _keys_of(mapping: FieldMapping, *fields: str) -> list[str]:
+    """Return the keys that may give the fields. A rule for one kind leaves the usual keys to the other kinds."""
+    paths = _paths_of(mapping, *fields)
+    if paths and not (mapping.is_partial and mapping.fields.isdisjoint(fields)):
+        return paths
+    return [*paths, *(key for field in fields for key in _SPELLINGS.get(field, [field]))]
+
+
 @lru_cache(maxsize=1024)
 def _name_keys(keys: tuple[str, ...], mapped: frozenset[str], *, is_partial: bool) -> list[str]:
     """Return the keys that may name a node, a lock or an object."""
     usual = {*_NAMES, *IDENTIFYING_KEYS} if is_partial else ()
     return [key for key in keys if key in mapped or normalized(key) in usual]
+
+
+def _dotted_keys(paths: Iterable[str]) -> dict[tuple[str, ...], set[str]]:
+    """Return, for the path of each object, the keys that could stand for several names of a path that enters it."""
+    keys: dict[tuple[str, ...], set[str]] = {}
+    for names in (path.split(".") for path in paths):
+        for start in range(len(names) - 1):
+            joined = (".".join(names[start:end]) for end in range(start + 2, len(names) + 1))
+            keys.setdefault(tuple(names[:start]), set()).update(joined)
+    return keys
+
+
+def _has_dotted_key(logged: Mapping[str, Any], dotted_keys: Mapping[tuple[str, ...], set[str]]) -> bool:
+    for names, keys in dotted_keys.items():
+        found: Any = logged
+        for name in names:
+            found = entered(found.get(name)) if isinstance(found, dict) else None
+        if isinstance(found, dict) and not keys.isdisjoint(found):
+            return True
+    return False
+
+
+def _paths_with_two_values(logged: Mapping[str, Any], paths: Iterable[str]) -> list[str]:
+    """Return the paths that lead to different values, as `a.b` does in `{"a.b": 1, "a": {"b": 2}}`."""
+    return sorted(path for path in paths if len(set(map(repr, _values_at(logged, path.split("."))))) > 1)
+
+
+def _values_at(of: Any, names: list[str]) -> Iterator[Any]:
+    if not names:
+        yield of
+    elif isinstance(of := entered(of), dict | list):
+        members = of if isinstance(of, dict) else {str(at): element for at, element in enumerate(of)}
+        for at in range(1, len(names) + 1):
+            if (key := ".".join(names[:at])) in members:
+                yield from _values_at(members[key], names[at:])
 
 
 def _repeated_entries(logged: Mapping[str, Any]) -> list[str]:

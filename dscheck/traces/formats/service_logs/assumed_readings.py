@@ -52,20 +52,20 @@ def is_open(field: str) -> bool:
 
 
 def irregular_values(
-    logged: Mapping[str, Any], fields: Mapping[str, str], untyped: Container[str] = ()
+    logged: Mapping[str, Any], fields: Iterable[tuple[str, str]], untyped: Container[str] = ()
 ) -> Iterator[tuple[str, str]]:
     """Yield the text and the reading of each value that changes its type or its text on the way to its field.
 
     So does a pair whose value is neither one plain word nor a string without escapes.
 
     Args:
-        fields: for each key to examine, the field that is read from it.
+        fields: each key to examine, with each field that is read from it.
         untyped: the keys, other than those of pairs, whose values were logged without a type.
     """
     if not isinstance(logged, LogRecord):
         return
     text = str(logged.get(TEXT, ""))
-    for key, field in fields.items():
+    for key, field in fields:
         value = logged.get(key)
         if field in _COUNTERS:
             if isinstance(value, str) and value.endswith(",0") and _is_cut(value, number := typed(field, value)):

@@ -99,8 +99,7 @@ class CustomFields:
     def _is_untyped_value(self, key: str, record: LogRecord) -> bool:
         """Return whether a key holds a string that is converted before it is compared. A spec may compare any."""
         is_value = self._skipped.has_spec or (self._mapped.get(key.lower()) or field_of_key(key)) in _VALUES
-        is_text = isinstance(record, TextRecord) or key in record.following
-        return is_value and is_text and not key.startswith("@") and isinstance(record.get(key), str)
+        return is_value and record.is_untyped(key) and not key.startswith("@") and isinstance(record.get(key), str)
 
     def _is_default_time(self, key: str, value: Any) -> bool:
         """Return whether a key may give the time of an event, although no rule of the mapping reads it."""

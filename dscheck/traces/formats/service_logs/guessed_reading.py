@@ -1,6 +1,8 @@
 """Describes how a service log was interpreted, so that the user can see a wrong guess."""
 
+from collections import Counter
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping
+from contextlib import suppress
 from functools import lru_cache
 from itertools import compress
 from typing import Any, NamedTuple
@@ -10,8 +12,8 @@ from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.formats.mapping.expressions import entered
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.expressions import ABSENT, NullText, entered
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping, kinds_of_record
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.assumed_readings import (
@@ -75,13 +77,15 @@ class _Shape(NamedTuple):
 
     Attributes:
         logged: the first such record.
+        ruled: the key of the rule that decides each mapped field.
         open_keys: the keys from which any text is accepted, and their fields.
     """
 
     logged: Mapping[str, Any]
     native: Mapping[str, Any]
+    ruled: Mapping[str, str]
     unread_keys: list[str]
-    open_keys: dict[str, str]
+    open_keys: list[tuple[str, str]]
 
 
 class GuessedReading:
@@ -99,7 +103,10 @@ class GuessedReading:
         self._mapped_keys = mapping.source_keys
         self._mapped_paths = mapping.source_paths
         self._examples: dict[Hashable, _Shape] = {}
-        self._mapped_open_keys = {key: field for key, field in mapping.sources if is_open(field)}
+        self._mapped_open_keys = [(key, field) for key, field in dict.fromkeys(mapping.sources) if is_open(field)]
+        counts = Counter(rule.name for rule in mapping.rules)
+        self._rival_rules = [rule for rule in mapping.rules if rule.kind or counts[rule.name] > 1]
+        self._sole_keys = {rule.name: rule.lines[0].path for rule in mapping.rules if rule not in self._rival_rules}
         self._has_state = False  # a role, lock or operation; a mapping for a spec is expected to select its fields
         self._read_paths = mapping.source_paths | _NOT_CONTENT
         self._entered_paths = {path[:at] for path in self._read_paths for at, sign in enumerate(path) if sign == "."}
@@ -124,15 +131,17 @@ class GuessedReading:
         keys = tuple(logged)
         levels = [_is_level(key, str(logged[key])) for key in _capitalized_levels(keys)]
         supplied = tuple(key for key in keys if logged[key].__class__ is Mapped) if self._mapped_keys else ()
-        by_value = (*aliases.values(), *lifted, *levels, nulls, supplied, read_zones(native))
+        decided = self._deciding_keys(logged, native) if self._rival_rules else {}
+        by_value = (*aliases.values(), *lifted, *levels, nulls, supplied, read_zones(native), *decided.items())
         shape = (keys, *native, *native.get("other", ()), by_value)
         if (example := self._examples.get(shape)) is None:
             # The reader goes on to add the time to an event, but takes a whole operation apart.
             example = _Shape(
                 logged,
                 {**native} if is_operation(native) else native,
-                self._unread_keys(logged, native, node_key),
-                self._open_keys(logged, native, node_key),
+                ruled := self._sole_keys | decided,
+                self._unread_keys(logged, native, node_key, ruled),
+                self._open_keys(logged, native, _sources(logged, native, node_key, ruled)),
             )
             if len(self._examples) < _MAX_SHAPES:
                 self._examples[shape] = example
@@ -156,24 +165,26 @@ class GuessedReading:
             if field in EVENT_FIELDS:
                 self._account.about(RIVAL_FIELDS).add(place.file, place.line, pair)
 
-    def _add_irregular_values(self, logged: Mapping[str, Any], fields: Mapping[str, str], place: Place) -> None:
+    def _add_irregular_values(self, logged: Mapping[str, Any], fields: list[tuple[str, str]], place: Place) -> None:
         for text, reading in irregular_values(logged, fields):
             self._account.about(IRREGULAR_VALUES).add(place.file, place.line, text, reading)
 
-    def _open_keys(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str) -> dict[str, str]:
-        fields = {key: field_named_like(key) for key, value in logged.items() if value is None}
-        fields |= {key: field for field, key in self._sources(logged, native, node_key).items()}
+    def _open_keys(
+        self, logged: Mapping[str, Any], native: Mapping[str, Any], sources: Mapping[str, str]
+    ) -> list[tuple[str, str]]:
+        nulls = (key for key, value in logged.items() if value is None and key not in sources.values())
+        fields = {key: field_named_like(key) for key in nulls}
         fields |= {key: key for key in logged if key.startswith(SPEC_VALUES)}
         if "role" in native or "term" in native:
             fields |= dict.fromkeys(GROUP_SYNONYMS, "group") | {REPORTED_LEADER: "node"}
-        fields |= self._mapped_open_keys
-        return self._in_any_case({key: field for key, field in fields.items() if is_open(field)}, logged)
+        pairs = [*((key, field) for field, key in sources.items()), *fields.items(), *self._mapped_open_keys]
+        return self._in_any_case([(key, field) for key, field in dict.fromkeys(pairs) if is_open(field)], logged)
 
-    def _in_any_case(self, fields: dict[str, str], logged: Mapping[str, Any]) -> dict[str, str]:
+    def _in_any_case(self, fields: list[tuple[str, str]], logged: Mapping[str, Any]) -> list[tuple[str, str]]:
         """Return the fields of the keys that a record has, also under a key such as `Lock`."""
         respelled = other_spellings(tuple(logged), self._mapped_keys)
-        fields = fields | {key: fields[known] for key, known in respelled if known in fields}
-        return {key: field for key, field in fields.items() if key in logged}
+        others = [(key, field) for key, known in respelled for source, field in fields if source == known]
+        return [pair for pair in fields if pair[0] in logged] + others
 
     def _unread_members(self, members: Iterable[tuple[Any, Any]], prefix: str) -> Iterator[tuple[str, Any]]:
         for key, value in members:
@@ -187,24 +198,34 @@ class GuessedReading:
                     continue
             yield path, value
 
-    def _sources(self, logged: Mapping[str, Any], fields: Container[str], node_key: str) -> dict[str, str]:
-        """Return the key from which each of the fields was read."""
-        keys = {"node": node_key, **aliases_in(logged)}
-        keys["ts"] = keys.pop("timestamp", "ts")
-        keys |= {rule.name: rule.lines[0].path for rule in self._mapping.rules}
-        return {field: keys.get(field, field) for field in _SHOWN_FIELDS if field in fields}
+    def _deciding_keys(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> dict[str, str]:
+        """Return the key of the last rule that gave a value, for the fields with several rules or one for a kind."""
+        is_whole = is_operation(native)
+        kinds = (None, *kinds_of_record(native, is_whole))
+        keys: dict[str, str] = {}
+        for rule in (rule for rule in self._rival_rules if rule.kind in kinds):
+            name = "result" if is_whole and rule.gives_result else rule.name
+            with suppress(ValueError):  # A rule that fails has given no value.
+                value = rule.value(logged, str(native.get("node", "")))
+                if value is not ABSENT and value is not None and not (name in keys and isinstance(value, NullText)):
+                    keys[name] = rule.lines[0].path
+        if is_whole and "result" in keys and "value" not in logged:  # The result may also be the argument.
+            keys.setdefault("value", self._sole_keys.get("value", keys["result"]))
+        return keys
 
-    def _unread_keys(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str) -> list[str]:
+    def _unread_keys(
+        self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str, ruled: Mapping[str, str]
+    ) -> list[str]:
         # A time that turns out to be invalid gets its own note.
         fields = {*native, "ts"} if "timestamp" in native and not is_operation(native) else native
-        read = {*self._sources(logged, fields, node_key).values(), *self._mapped_keys, *self._read_paths}
+        read = {*_sources(logged, fields, node_key, ruled).values(), *self._mapped_keys, *self._read_paths}
         read.update(key for key, value in logged.items() if isinstance(value, Mapped))
         read.update(key for key in NESTED_FIELDS if _is_lifted(logged, key))
         if "role" in native or "term" in native:
             read.update(GROUP_SYNONYMS)  # the single-leader check says whether it used one
             read.add(REPORTED_LEADER)
         read.update(key for key, known in other_spellings(tuple(logged), self._mapped_keys) if known in read)
-        replaceable = {*self._mapping.fields, *aliases_in(logged), "node", "timestamp", "other"}
+        replaceable = {*self._mapping.fields, *ruled, *aliases_in(logged), "node", "timestamp", "other"}
         if "ts" not in self._mapping.fields:  # A rule reads its date without the zone in another key.
             read.update(read_zones(native))
         suspects = replaceable.union(native.get("other", ()))
@@ -221,14 +242,24 @@ class GuessedReading:
     def notes(self, node_key: str) -> tuple[str, ...]:
         """Return a note on the source of each field, unless a mapping file gives all, and one on the unread keys."""
         sources: dict[str, dict[str, None]] = {field: {} for field in _SHOWN_FIELDS}
-        for logged, native, *_ in self._examples.values():
-            for field, key in self._sources(logged, native, node_key).items():
+        for logged, native, ruled, *_ in self._examples.values():
+            for field, key in _sources(logged, native, node_key, ruled).items():
                 sources[field][key] = None
         notes = [_describe_sources(sources, self.name_of)] if self._examples else []
         if self._unread_paths and (self._examples or self._has_state):
             text = ", except by conformance if the spec has such a variable or argument" if self._keeps_rest else ""
             notes.append(f"Fields not read: {listed((f'`{key}`' for key in self._unread_paths), _MAX_LISTED)}{text}.")
         return tuple(notes)
+
+
+def _sources(
+    logged: Mapping[str, Any], fields: Container[str], node_key: str, ruled: Mapping[str, str]
+) -> dict[str, str]:
+    """Return the key from which each of the fields was read."""
+    keys = {"node": node_key, **aliases_in(logged)}
+    keys["ts"] = keys.pop("timestamp", "ts")
+    keys.update(ruled)
+    return {field: keys.get(field, field) for field in _SHOWN_FIELDS if field in fields}
 
 
 def skipped_text(logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:

@@ -172,7 +172,7 @@ def field_of_alias(key: str) -> str:
 
 
 def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozenset()) -> bool:
-    """Copy the fields that some loggers put in a nested object to the top level, and return whether any is new."""
+    """Copy the fields that some loggers put in a nested object to the top level, and return whether there are any."""
     size = len(record)
     objects = []
     for key in NESTED_FIELDS:
@@ -183,7 +183,7 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
                 if not isinstance(record, TextRecord) or name in record or _fits(name, value):
                     if name in mapped_keys and name not in FIELDS and record.get(name) is None:
                         record.stand_ins = {**record.stand_ins, name: f"{key}.{name}"}
-                    _lift(record, name, value)  # Otherwise the object is listed as unread.
+                    _lift(record, name, value, mapped_keys)  # Otherwise the object is listed as unread.
     for outer in objects:  # Objects further inside add no field, but they may contradict one.
         if isinstance(outer, LogRecord):
             record.conflicts = outer.conflicts | record.conflicts
@@ -193,7 +193,7 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
                 objects.append(nested)
                 for name, value in nested.items():
                     if (known := str(name).lower() if str(name).lower() in _ANY_CASE else name) in record:
-                        _lift(record, known, value)
+                        _lift(record, known, value, mapped_keys)
     if objects and record.conflicts:
         inner = {_NESTED_PATH.sub("", path): values for path, values in record.conflicts.items()}
         record.conflicts |= {name: values for name, values in inner.items() if name in record}
@@ -203,26 +203,32 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
             for name, value in span.items():
                 if name != "name":
                     record.add_context(name, value)
-    return len(record) > size
+    return bool(objects) or len(record) > size
 
 
-def _lift(record: LogRecord, key: str, value: Any) -> None:
-    text = _as_text(key, value) if isinstance(record, TextRecord) else value
-    record.add_member(key, text, is_text=text is not value)
+def _lift(record: LogRecord, key: str, value: Any, mapped_keys: frozenset[str]) -> None:
+    """Add a member of an object. In a line of text, a string keeps its type if it may be compared as a value."""
+    if not isinstance(record, TextRecord):
+        record.add_member(key, value)
+    elif isinstance(value, str):
+        name = key.lower()
+        is_mapped = name not in FIELDS and name in map(str.lower, mapped_keys)
+        record.add_member(key, value, has_type=is_mapped or name in ("key", "value", "result"))
+    else:
+        record.add_member(key, _as_text(value), is_text=value is not None)
 
 
 def _fits(key: str, value: Any) -> bool:
     """Return whether a member of an object in a text line can be the native field of its name, if there is one."""
-    text = _as_text(key, value)
+    text = _as_text(value)
     if text is None or key not in FIELDS or key == "kind":
         return True
     return any(map(str.isdecimal, text)) if key == "ts" else is_valid(key, typed(key, text))
 
 
-def _as_text(key: str, value: Any) -> str | None:
+def _as_text(value: Any) -> str | None:
     """Return the text from which a record without types gets this value."""
-    is_plain = isinstance(value, str) and (key not in ("key", "value", "result") or typed(key, value) == value)
-    return value if is_plain or value is None else json.dumps(value)
+    return value if isinstance(value, str) or value is None else json.dumps(value)
 
 
 def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
@@ -230,7 +236,7 @@ def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
     for key, known in other_spellings(tuple(record), mapped_keys):
         if known in mapped_keys and record.get(known) is None:
             record.stand_ins = {**record.stand_ins, known: key}
-        record.add_member(known, record[key], is_text=key in record.following)
+        record.add_member(known, record[key], is_text=key in record.following, has_type=key in record.with_type)
         if key in record.following and record.keeps(known, record[key]):
             record.following = {**record.following, known: record.following.get(known) or record.following[key]}
         if key in record.written:
@@ -321,8 +327,7 @@ def _alias_candidates(keys: tuple[str, ...]) -> dict[str, list[str]]:
 
 def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     """Return the native fields of a record. All other keys are kept under `other`."""
-    is_text = isinstance(record, TextRecord)
-    pairs = record.following if isinstance(record, LogRecord) else ()  # Those before a JSON object have no types.
+    is_untyped = record.is_untyped if isinstance(record, LogRecord) else None
     aliases = aliases_in(record)
     renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
     kind = _kind_of(record)
@@ -341,7 +346,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             elif not (key in FIELDS or key in native_keys or record.get("f") or kind in OPERATION_KINDS):
                 other[key] = None
             continue
-        untyped = (is_text or aliases.get(key, key) in pairs) and isinstance(written, str)
+        untyped = isinstance(written, str) and is_untyped is not None and is_untyped(aliases.get(key, key))
         if key == "group" or key not in native_keys:  # a group is typed like any other key
             fields = native if key == "group" else other
             fields[key] = typed("value", written) if untyped and written.isdecimal() else written

@@ -30,6 +30,7 @@ TIME = "@time"
 NESTED_TIME = "@instant"  # a time that a JSON record writes as an object
 LOGGER = "@logger"
 TEXT = "@text"
+_PARTS_WITHOUT_TYPE = frozenset({CONTAINER, PID, TIME, LOGGER, TEXT})
 
 SYSLOG_TAG = lazy_pattern(r"(?:\S++ )?[\w./-]++(?:\[(\d++)\]:| (\d++) \S++ [-\[])")  # host app[12]:, or host app 12 - -
 _COMPOSE_PREFIX = lazy_pattern(r"([A-Za-z][\w.-]*+) ++\|(?: |\Z)")
@@ -80,6 +81,7 @@ class LogRecord(dict[str, Any]):
         stand_ins: for each key that a mapping reads and the line lacks, the other key whose value it was given.
         following: for each key of a `key=value` pair, the words that may be the rest of its value. Other keys whose
             values were logged without a type are here too.
+        with_type: the keys whose strings stay strings, although the other values of the record may have no type.
         written: the text of each value of a pair that may have been changed by reading it.
         repeated: the keys of several pairs, even if their values are equal.
         line: the text of the record, unless all of it is an object.
@@ -91,6 +93,7 @@ class LogRecord(dict[str, Any]):
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
     following: dict[str, str] = {}  # noqa: RUF012 - like `conflicts`
+    with_type: frozenset[str] = frozenset()
     written: Mapping[str, str] = NOTHING
     overruled: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - like `conflicts`
     lifted: frozenset[str] = frozenset()
@@ -119,8 +122,13 @@ class LogRecord(dict[str, Any]):
         self[key] = value
         self.add(key, own)
 
-    def add_member(self, key: str, value: Any, *, is_text: bool = False) -> None:
-        """Like `add_default`, for a value from another part of the line. Unless it `is_text`, `1` is not `"1"`."""
+    def add_member(self, key: str, value: Any, *, is_text: bool = False, has_type: bool = False) -> None:
+        """Like `add_default`, for a value from another part of the line. The value that is kept decides the type.
+
+        Args:
+            is_text: it was logged without a type. Otherwise `1` is not `"1"`.
+            has_type: it keeps its type even in a `TextRecord`.
+        """
         own = self.get(key)
         if own is not None and value is not None:
             one, other = _meaning(own, is_text=key in self.following), _meaning(value, is_text=is_text)
@@ -129,8 +137,10 @@ class LogRecord(dict[str, Any]):
         elif is_text and own is None and key not in self.following:
             self.following = self.following or {}
             self.following[key] = ""
-        elif not is_text and value is not None and key in self.following and not isinstance(self, TextRecord):
-            del self.following[key]  # The value replaces the null of a pair, and keeps its own type.
+        elif not is_text and value is not None:
+            self.following.pop(key, None)  # It may replace the null of a pair.
+            if has_type:
+                self.with_type |= {key}
         self.add_default(key, value)
 
     def _overrule(self, key: str, one: Any, other: Any) -> None:
@@ -144,9 +154,11 @@ class LogRecord(dict[str, Any]):
 
     def is_untyped(self, key: str) -> bool:
         """Return whether a string under a key is read like the value of a pair."""
-        return isinstance(self, TextRecord) or key in self.following
+        if isinstance(self, TextRecord):
+            return key not in self.with_type
+        return key in self.following or key in _PARTS_WITHOUT_TYPE
 
-    def add_context(self, key: str, value: Any) -> None:
+    def add_context(self, key: str, value: Any, *, is_text: bool = False) -> None:
         """Set a key from a span around the event, after the event's own fields and those of inner spans.
 
         The innermost value is the current one. An inner `node` may be a peer, though, so it stays a conflict.
@@ -154,7 +166,7 @@ class LogRecord(dict[str, Any]):
         if key not in self:
             self[key] = value
         elif self[key] is None and not _DATA_KEY.fullmatch(key):  # Null may be a result.
-            self.add(key, value)
+            self.add_member(key, value, is_text=is_text)
         elif key.lower().startswith("node"):
             self.add_default(key, value)
 
@@ -322,7 +334,7 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     for rest in rests_of_dates[:_MAX_DATES]:
         record.prose = [part.removeprefix(rest) for part in record.prose]
     for key, value in reversed(spans):
-        record.add_context(key, value)
+        record.add_context(key, value, is_text=True)
         following.setdefault(key, "")
     if spans:  # Values that an inner span or the event has replaced stay unread.
         record.prose = [*record.prose, *(f"{key}={value}" for key, value in spans if value != record[key])]

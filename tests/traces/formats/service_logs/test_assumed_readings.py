@@ -161,7 +161,6 @@ FOLLOWS = 'INFO node=a role=follower term=3 extra={"x":1%s}'
     [
         (write_and_read('key=7 value="1"', RETURNS_ONE), """'value="1"' (a.log:1, read as 1)"""),
         (write_and_read('key="7" value=1', RETURNS_ONE), """'key="7"' (a.log:1, read as 7)"""),
-        (write_and_read('key=7 extra={"Value":"1"}', RETURNS_ONE), """'Value="1"' (a.log:1, read as 1)"""),
         (['INFO role=leader term=8 extra={"node":"1,0"}', "node=1 role=leader term=8", ELECTION[1]], "read as '1')"),
         (write_and_read("key=7 value=1", "node=b kind=ok value=1 result=None"), "such as 'result=null'"),
         ([FOLLOWS % "", FOLLOWS % ',"lc":"?"', *ELECTION], "'extra.lc=?' (a.log:2)"),
@@ -206,7 +205,6 @@ def test_a_second_match_may_be_a_step_of_the_spec(tmp_path, pattern):
     ("completion", "words"),
     [
         ('{"log":"done", "stream": "stdout", "node": "b", "kind": "ok", "value": "1"}', "(a.log:4, read as 1)"),
-        (r'node=b kind=ok extra="{\"Value\":\"1\"}"', """'Value="1"' (a.log:4, read as 1)"""),
         ('{"log":"node=b kind=ok value=1", "stream": "stdout", "kind": "ok", "value": "1"}', ""),
         (RETURNS_ONE[:-1] + ', "ts": 2, "fields": {"value": 1, "ts": "2"}}', ""),
         ('node=b kind=ok value=1 {"value": 1}', ""),

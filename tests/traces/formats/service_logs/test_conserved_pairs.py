@@ -306,3 +306,75 @@ def test_empty_names_and_free_text_are_quoted(verified_text, tmp_path, text, rul
     outcome, notes = verified_text(text, rules)
     assert outcome == "accepted"
     assert words in notes.replace(f"{tmp_path}/", "")
+
+
+def then_read(write, read):
+    """Return a log in which a line starts a write, and a later read returns a JSON value."""
+    return "\n".join((write, *READ[1:], json.dumps({"node": "b", "kind": "ok", "value": read}), ""))
+
+
+WRITE = "node=a kind=invoke f=write key=x"
+WRITE_MEMBERS = '"node":"a","kind":"invoke","f":"write","key":"x"'
+
+
+@pytest.mark.parametrize(
+    ("write", "rules", "written", "other"),
+    [
+        (WRITE + ' v=None extra={"v":"1"}', "invoke.value = v", "1", 1),
+        (WRITE + ' extra={"Value":"1"}', None, "1", 1),
+        (WRITE + ' extra={"value":"1"}', 'invoke.value = "v" + value', "v1", 'v"1"'),
+        ("INFO v=None {" + WRITE_MEMBERS + ',"span":{"name":"s","v":"1"}}', "invoke.value = v", "1", 1),
+        ("INFO [1] put {" + WRITE_MEMBERS + "}", "invoke.value = @logger", 1, "1"),
+        ("INFO db: 1 {" + WRITE_MEMBERS + "}", "invoke.value = @text", 1, "1"),
+        ("{" + WRITE_MEMBERS + ',"Value":null,"fields":{"Value":1}}', None, 1, 2),
+    ],
+)
+def test_the_rest_of_a_line_does_not_change_the_type_of_a_value(verified_text, write, rules, written, other):
+    assert [verified_text(then_read(write, read), rules)[0] for read in (written, other)] == ["accepted", "rejected"]
+
+
+@pytest.mark.parametrize(
+    ("write", "rules", "words"),
+    [
+        (WRITE + ' value="1"', "fail.value = w", "'value=\"1\"'"),
+        (WRITE + " value=1,0", "fail.value = w", "'value=1,0'"),
+        (WRITE + ' value="1"', "invoke.action = value", "'value=\"1\"'"),
+        (WRITE + " v=1 value=2", "invoke.value = v", "Fields not read: `value`"),
+        (WRITE + " v=1", "invoke.value = v\ninvoke.value = w\nfail.value = u", "the value from `v` or `value`."),
+        ("INFO a.b=2 {" + WRITE_MEMBERS + ',"a":{"b":1}}', "invoke.value = a.b", "two values to `a.b`"),
+        ("{" + WRITE_MEMBERS + ',"a":{"b.c":2,"b":{"c":1}}}', "invoke.value = a.b.c", "two values to `a.b.c`"),
+    ],
+)
+def test_a_rule_does_not_hide_how_a_value_was_read(verified_text, write, rules, words):
+    outcome, notes = verified_text(then_read(write, 1), rules)
+    assert outcome == "accepted"
+    assert words in notes
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seed", range(4))
+def test_a_value_keeps_its_type_wherever_it_stands_among_nulls(verified_text, seed):
+    choose = random.Random(seed)
+    for _ in range(100):
+        key = choose.choice(("value", "v"))
+        place, *others = choose.sample(PLACES, choose.randint(1, 3))
+        written, other = choose.choice(((1, "1"), ("1", 1), (True, "true"), ("true", True), ("[1]", [1])))
+        if isinstance(written, str) and place in ("outer", "inner", "pairs"):
+            written, other = other, written  # A pair has no way to write this string.
+        spelled = (choose.choice((key, key.capitalize())) for _ in PLACES)
+        given = [(place, next(spelled), written), *((where, next(spelled), None) for where in others)]
+        line, rules = line_with(WRITE, given), "invoke.value = v" if key == "v" else None
+        outcome, notes = verified_text(then_read(line, other), rules)
+        assert outcome != "accepted" or (place == "envelope" and "read in another way" in notes), line
+
+
+@pytest.mark.parametrize(
+    ("lines", "rules"),
+    [
+        (("node=a kind=send msg_id=1 peer=b", "node=b kind=recv msg_id=1 node=b kind=recv"), "ok.kind = k"),
+        ((*READ, "node=b kind=ok f=read value=2 result=1"), "invoke.value = value"),
+        ((*READ[:2], "node=b kind=invoke f=read key: y", "node=b kind=ok"), "fail.key = k"),
+    ],
+)
+def test_a_rule_for_one_kind_leaves_the_doubts_about_the_others(verified_text, lines, rules):
+    assert verified_text("\n".join((*lines, "")), rules)[0] == "unknown"
