@@ -373,7 +373,7 @@ def test_a_value_keeps_its_type_wherever_it_stands_among_nulls(verified_text, se
     [
         (("node=a kind=send msg_id=1 peer=b", "node=b kind=recv msg_id=1 node=b kind=recv"), "ok.kind = k"),
         ((*READ, "node=b kind=ok f=read value=2 result=1"), "invoke.value = value"),
-        ((*READ[:2], "node=b kind=invoke f=read key: y", "node=b kind=ok"), "fail.key = k"),
+        ((*(line.replace("key=", "key: ") for line in READ), "node=b kind=ok value=1"), "fail.key = k"),
     ],
 )
 def test_a_rule_for_one_kind_leaves_the_doubts_about_the_others(verified_text, lines, rules):
