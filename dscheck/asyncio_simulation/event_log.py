@@ -22,8 +22,8 @@ EXCLUSION_FIELDS = {"role", "term", "lock", "hold"}
 _MAX_LABEL_BYTES = 24
 
 
-class SimulatedId(str):
-    """The id of a message that the simulation has carried. One that a node records may have the same form."""
+class Recorded(Record):
+    """An event that a node has recorded. The simulation adds others, for messages and crashes."""
 
     __slots__ = ()
 
@@ -66,17 +66,22 @@ class EventLog:
             self.caveats.add(f"that a recorded `{name}`, which has no `__eq__`, is the same object after a change")
         return copy
 
-    def add(self, host: Host, /, **fields: Any) -> None:
-        """Record an event of a host."""
-        if fields.get("node", host.name) != host.name:
+    def add_recorded(self, host: Host, fields: Record) -> None:
+        """Add an event that a node records."""
+        event = Recorded({"node": host.name, **self.snapshot(fields)})
+        if event["node"] != host.name:
             self.caveats.add("a node that `record(node=…)` names, which is one node whoever records, and never crashes")
+        self.records.append(event)
+        self.digested.append(event)
+
+    def _add(self, host: Host, /, **fields: Any) -> None:
         self.records.append({"node": host.name, **fields})
         self.digested.append(self.records[-1])
 
     def node_crashed(self, host: Host) -> None:
         """Record a crash and the restart. The crash ends the node's role in each group, and its use of locks."""
         own = [event for event in self.records if event["node"] == host.name]
-        self.add(host, action="crash")
+        self._add(host, action="crash")
         self.digested += [{"node": host.name, **end} for end in (*_releases(own), *_resignations(own, ()))]
         # With a spec, the checks see a message only if its own fields are about a role or a lock.
         seen = [event for event in own if not (self._needs_messages and _is_plain_message(event))]
@@ -85,7 +90,7 @@ class EventLog:
             of_fields = _ends(own)
             ends = [{"action": CRASH_EFFECT, **(end if end in of_fields else {"vars": end})} for end in ends]
         self.records += [{"node": host.name, **end} for end in ends]
-        self.add(host, action="recover")
+        self._add(host, action="recover")
 
     def message_sent(self, source: Host, target: Host, data: bytes) -> tuple[str, ...]:
         """Record a complete message. Return its id, or no id if the decoder omits it."""
@@ -95,8 +100,8 @@ class EventLog:
         fields = self._decode(data)
         if fields is None:
             return ()
-        message_id = SimulatedId(f"{fields['message']}#{len(self.digested)}")
-        self.add(source, kind="send", msg=message_id, peer=target.name, **fields)
+        message_id = f"{fields['message']}#{len(self.digested)}"
+        self._add(source, kind="send", msg=message_id, peer=target.name, **fields)
         return (message_id,)
 
     def stream_written(self, source: Host, target: Host, buffer: bytearray) -> tuple[str, ...]:
@@ -116,7 +121,7 @@ class EventLog:
         """Record the delivery of the messages that a packet completes."""
         self.traffic.add("recv")
         for message_id in packet.messages:
-            self.add(packet.target, kind="recv", msg=message_id, peer=packet.source.name)
+            self._add(packet.target, kind="recv", msg=message_id, peer=packet.source.name)
 
     def _decode(self, data: bytes) -> Record | None:
         if self.describe is None:

@@ -46,7 +46,7 @@ class SimulatedNode:
         fields |= {name: form(fields[name]) for name, form in _ENUM_FORMS.items() if isinstance(fields.get(name), Enum)}
         if self._table.alive:
             self._table.log.journal.add(self.name, "recorded", repr(fields))
-            self._table.log.add(self._table.host, **self._table.log.snapshot(fields))
+            self._table.log.add_recorded(self._table.host, fields)
 
     def action(self, name: str, /, **args: Any) -> None:
         """Record that the node takes an action of the spec. Call this before the action's messages are sent."""

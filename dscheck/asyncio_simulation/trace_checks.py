@@ -6,13 +6,14 @@ schedules agree on these, so verdicts are cached.
 
 import pickle
 import re
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 from functools import partial
 from hashlib import sha256
 from itertools import filterfalse
 
-from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record, SimulatedId
+from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS, Record
+from dscheck.asyncio_simulation.unchecked_fields import STATE_FIELDS, UncheckedFields
 from dscheck.record import record
 from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion, single_leader
 from dscheck.traces.events.confused_values import ConfusedValues
@@ -30,12 +31,9 @@ from dscheck.traces.verdict import TraceResult
 _UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.
 _VACUOUS_KINDS = {"no leader", "no holder", "no success", "no read", _UNCONTESTED}
-_STATE_FIELDS = {"vars", "vars_before"}
-_SPEC_FIELDS = {"action", *_STATE_FIELDS}
-_STEP_FIELDS = {"node", "args", *_SPEC_FIELDS}
+_STEP_FIELDS = {"node", "action", "args", *STATE_FIELDS}
 _MESSAGE_FIELDS = {"kind", "msg", "peer", "message"}
 _CLAIM_OF_CHECK = {single_leader.CHECK: "role", mutual_exclusion.CHECK: "hold"}
-_CLAIMS = (*_CLAIM_OF_CHECK.values(), "term", REPORTED_LEADER)
 _INJECTED_ACTIONS = ("crash", "recover", CRASH_EFFECT)
 _CLOCK_FIELDS = {"lc", "vc", "hlc", "vv", "dot", "vv_context", "siblings"}
 _FIELDS_WITH_GAPS = {"seq", *_MESSAGE_FIELDS, *_CLOCK_FIELDS}  # They would refer to the omitted messages.
@@ -43,28 +41,26 @@ _UNCLOCKED_MESSAGES = (
     "Recorded clocks are not compared with the simulated messages. "
     "Record each send and recv with `kind`, `msg` and its clock."
 )
-_UNMATCHED_MESSAGES = "A send and a recv that the nodes record are not matched by `msg` unless they have clocks."
-_ORDER_FIELDS = {"seq", "ts", "ts_err"}
-_UNORDERED_SENDS = "With a spec, the `seq`, `ts` and `ts_err` of a send may go unchecked."
-_PARTLY_READ_VARIABLES = (
-    "With a spec, a role, term, reported leader or lock in `vars` may go unchecked on a message, and in a run that "
-    "records only steps of the spec. Record it as a field, as in `node.record(role=...)`."
-)
 _NO_EVENT = "no run recorded an event for it"
 _NAME = "run"
 
 
 @record
 class Verdict:
-    """The check that rejected a trace, or the reason why one could not decide. Both are None for a pass."""
+    """The check that rejected a trace, or the reason why one could not decide. Both are None for a pass.
+
+    Attributes:
+        examined: whether some check applied to the trace, and all that did have decided it.
+    """
 
     failure: str | None = None
     unknown: str | None = None
+    examined: bool = False
 
 
 def _is_protocol_step(event: Record) -> bool:
     """Return whether an event shows the code's behaviour. The crashes that the simulation injects do not."""
-    has_state = not _STATE_FIELDS.isdisjoint(event) and event.get("action") != CRASH_EFFECT
+    has_state = not STATE_FIELDS.isdisjoint(event) and event.get("action") != CRASH_EFFECT
     return event.get("kind") == "send" or has_state or event.get("action") not in (None, *_INJECTED_ACTIONS)
 
 
@@ -73,7 +69,7 @@ def _is_message(event: Record) -> bool:
 
 
 def _has_variable(event: Record, names: Collection[str]) -> bool:
-    states = (event.get(field) for field in _STATE_FIELDS)
+    states = (event.get(field) for field in STATE_FIELDS)
     return any(name in state for state in states if isinstance(state, Mapping) for name in names)
 
 
@@ -85,25 +81,15 @@ def _clocked_messages(records: list[Record]) -> set[str]:
     return {str(event.get("msg")) for event in clocked if _is_message(event)}
 
 
-def _without_messages(records: list[Record], kept: set[str], claims: set[str]) -> Iterator[Record]:
-    """Omit the messages whose ids are not `kept`, except for a role, a term, a lock or the fields `claims`."""
-    for event in records:
-        if not _is_message(event) or str(event.get("msg")) in kept:
-            yield event
-        elif event.keys() & EXCLUSION_FIELDS:
-            yield {name: value for name, value in event.items() if name not in _MESSAGE_FIELDS}
-        elif not claims.isdisjoint(map(str.lower, event)):
-            yield {name: value for name, value in event.items() if name not in _FIELDS_WITH_GAPS}
-
-
-def _uncompared_fields(event: Record, *, has_spec: bool) -> set[str]:
-    """Return the fields of an event that only conformance could check, if it does not see the event."""
-    others = event.keys() - _MESSAGE_FIELDS - EXCLUSION_FIELDS - {"node"}
-    if event.get("kind") == "recv":
-        return others
-    if event.get("kind") == "send" and not has_spec:
-        return others - {"args"} if isinstance(event.get("msg"), SimulatedId) else others
-    return set() if has_spec or event.get("action") in ("crash", "recover") else event.keys() & _SPEC_FIELDS
+def _without_message(event: Record, kept: set[str], claims: set[str]) -> Record:
+    """Empty a message whose id is not `kept`, unless it has a role, a term, a lock or one of the fields `claims`."""
+    if not _is_message(event) or str(event.get("msg")) in kept:
+        return event
+    if event.keys() & EXCLUSION_FIELDS:
+        return {name: value for name, value in event.items() if name not in _MESSAGE_FIELDS}
+    if not claims.isdisjoint(map(str.lower, event)):
+        return {name: value for name, value in event.items() if name not in _FIELDS_WITH_GAPS}
+    return {}
 
 
 def _kinds_of(finding: TraceFinding) -> set[str]:
@@ -136,13 +122,12 @@ class TraceChecks:
         self.accepted: set[str] = set()
         self._specs = TraceSpecs(options)
         self._verdicts: dict[bytes, Verdict] = {}
-        self._assumptions: dict[str, str] = {}  # one example of each, by its text without numbers
-        self._uncompared: set[str] = set()
+        self._assumptions: dict[str, str] = {}  # one example of each, by its text without counts and line numbers
+        self._unchecked = UncheckedFields()
         self.snapshots = Snapshots()
         self._initial = UNSET if options.initial is UNSET else self.snapshots.of(options.initial)
         self._example: Record | None = None  # an event that was passed to the built-in checks
         self._requested_claims = [claim for check, claim in _CLAIM_OF_CHECK.items() if check in options.checks]
-        self._has_claims = False  # whether the variables of any run had one of `_CLAIMS`
         required = list(options.checks)
         if self.has_spec:
             required.append(CONFORMANCE)
@@ -150,49 +135,50 @@ class TraceChecks:
 
     def check(self, records: list[Record], *, has_conditions: bool) -> Verdict:
         """Check the trace of one run. With `has_conditions`, actions need no spec, and only label the diagram."""
+        verdict, of_spec = self._check_steps(records)
+        if verdict.failure is None and verdict.unknown is None:
+            verdict, of_built_in = self._check_events(records, has_conditions=has_conditions)
+            self._unchecked.add(records, of_spec, of_built_in)
+        return verdict
+
+    def _check_steps(self, records: list[Record]) -> tuple[Verdict, list[Record]]:
+        """Run conformance. Also return what it has examined of each event, or an empty list."""
+        if not self.has_spec:
+            return Verdict(), []
+        parts = [{} if event.get("kind") == "recv" else {**event, "msg": None} for event in records]
+        validate = partial(self._conformance, has_steps=any(map(_is_protocol_step, parts)))
+        verdict = self._cached(CONFORMANCE, validate, list(filter(None, parts)))
+        return verdict, parts if verdict.examined else []
+
+    def _check_events(self, records: list[Record], *, has_conditions: bool) -> tuple[Verdict, list[Record]]:
+        """Run the built-in checks. Also return what they have examined of each event, or an empty list."""
         clocked = _clocked_messages(records)
-        self._note_omissions(records, clocked)
-        if self.has_spec:
-            steps = [{**event, "msg": None} for event in records if event.get("kind") != "recv"]
-            validate = partial(self._conformance, has_steps=any(map(_is_protocol_step, steps)))
-            verdict = self._cached(CONFORMANCE, validate, steps)
-            if verdict != Verdict():
-                return verdict
+        omits_messages = any(str(event.get("msg")) not in clocked for event in filter(_is_message, records))
+        if omits_messages and not all(map(_CLOCK_FIELDS.isdisjoint, records)):
+            self._note(_UNCLOCKED_MESSAGES)
         # Without a spec, variables can name a role or a lock. Those of a message need not, so they demand no check.
-        claims = {REPORTED_LEADER, *EXCLUSION_FIELDS, *(() if self.has_spec else _STATE_FIELDS)}
-        local = list(_without_messages(records, clocked, claims))
+        claims = {REPORTED_LEADER, *EXCLUSION_FIELDS, *(() if self.has_spec else STATE_FIELDS)}
+        parts = [_without_message(event, clocked, claims) for event in records]
+        local = list(filter(None, parts))
         is_step = partial(self._is_step, has_conditions=has_conditions)
         has_only_steps = all(map(is_step, local))
         has_terms = single_leader.CHECK in self.options.checks and any(_has_variable(one, ("term",)) for one in local)
         if self.options.checks == (CONFORMANCE,) or (has_only_steps and not has_terms):
-            return Verdict()
-        self._example = next(filterfalse(is_step, _without_messages(records, clocked, set())), self._example)
+            return Verdict(), []
+        demanding = filter(None, (_without_message(event, clocked, set()) for event in records))
+        self._example = next(filterfalse(is_step, demanding), self._example)
         # The checks distrust a trace of one node, but here the others are known to have recorded nothing.
         others = [] if all("f" in event for event in local) else [{"node": "network", "action": "start"}]
         verdict = self._cached("built-in", self._built_in, [*others, *local])
-        # Terms without roles can show a violation. Otherwise such steps leave nothing to decide.
-        return Verdict(failure=verdict.failure) if has_only_steps else verdict
-
-    def _note_omissions(self, records: list[Record], clocked: set[str]) -> None:
-        """Remember the recorded fields and the messages that no check sees."""
-        for event in records:
-            self._has_claims = self._has_claims or _has_variable(event, _CLAIMS)
-            self._uncompared |= _uncompared_fields(event, has_spec=self.has_spec) - (
-                _CLOCK_FIELDS if clocked else set()
-            )
-            if self.has_spec and event.get("kind") == "send" and not _ORDER_FIELDS.isdisjoint(event):
-                self._assumptions[_UNORDERED_SENDS] = _UNORDERED_SENDS
-        omitted = [event.get("msg") for event in filter(_is_message, records) if str(event.get("msg")) not in clocked]
-        if omitted and not all(map(_CLOCK_FIELDS.isdisjoint, records)):
-            self._assumptions[_UNCLOCKED_MESSAGES] = _UNCLOCKED_MESSAGES
-        if not all(name is None or isinstance(name, SimulatedId) for name in omitted):
-            self._assumptions[_UNMATCHED_MESSAGES] = _UNMATCHED_MESSAGES
+        if has_only_steps:  # Terms without roles can show a violation. Otherwise such steps leave nothing to decide.
+            verdict = replace(verdict, unknown=None)
+        return verdict, parts if verdict.examined else []
 
     def _is_step(self, event: Record, *, has_conditions: bool) -> bool:
         """Return whether an event needs no check other than conformance."""
         if _has_variable(event, self._requested_claims):
             return False
-        is_label = _STATE_FIELDS.isdisjoint(event) and (has_conditions or event.get("action") in ("crash", "recover"))
+        is_label = STATE_FIELDS.isdisjoint(event) and (has_conditions or event.get("action") in ("crash", "recover"))
         return event.keys() <= _STEP_FIELDS and (self.has_spec or is_label)
 
     def unexercised(self) -> str | None:
@@ -212,13 +198,7 @@ class TraceChecks:
 
     def assumptions(self) -> list[str]:
         """Return what the checks have assumed or left unchecked in some run."""
-        lines = list(self._assumptions.values())
-        if self.has_spec and self._has_claims and self.accepted - {CONFORMANCE}:
-            lines.append(_PARTLY_READ_VARIABLES)
-        if self._uncompared:
-            fields = ", ".join(f"`{name}`" for name in sorted(self._uncompared))
-            lines.append(f"recorded{' on a delivery' * self.has_spec}, but compared with no spec: {fields}")
-        return lines
+        return [*self._assumptions.values(), *self._unchecked.notes(has_built_in=bool(self.accepted - {CONFORMANCE}))]
 
     def trace(self, records: list[Record]) -> Trace:
         """Convert records to a trace, whose header lets `dscheck verify` repeat the checks."""
@@ -235,12 +215,10 @@ class TraceChecks:
         if options.initial is not UNSET:
             header["init"] = {"value": self._initial}
         confused = ConfusedValues(self._initial)
-        records = records.copy()
-        for index, event in enumerate(records):
-            if isinstance(event.get("msg"), SimulatedId):  # The reader takes no subclass of `str`.
-                records[index] = {**event, "msg": str(event["msg"])}
-            elif "f" in event and (marks := confused.examine(event["f"], event.get("key"), event.get("value"))):
-                records[index] = {**event, **marks}
+        records = list(map(dict, records))  # The reader takes no subclass.
+        for event in records:
+            if "f" in event and (marks := confused.examine(event["f"], event.get("key"), event.get("value"))):
+                event.update(marks)
         trace, *later = read_records([header, *records], _NAME, ReadOptions())
         if later:
             raise ValueError("`node.record` takes an event, not the header of a trace; omit `format`")
@@ -288,7 +266,7 @@ class TraceChecks:
         return self._verdict(replace(result, findings=findings))
 
     def _note(self, text: str) -> None:
-        self._assumptions.setdefault(re.sub(r"\d+|Example: .*", "", text), text.replace("\n", " "))
+        self._assumptions.setdefault(re.sub(r"(`[^\W\d]\w*`)|\d+|Example: .*", r"\1", text), text.replace("\n", " "))
 
     def _verdict(self, result: TraceResult) -> Verdict:
         for text in result.assumptions:
@@ -304,4 +282,5 @@ class TraceChecks:
                 self._note(f"{finding.check} had nothing to check in some run: {finding.reason.partition('. ')[0]}.")
             elif finding.outcome is TraceOutcome.UNKNOWN:
                 unknown = f"{finding.check} is undecided: {finding.reason}"
-        return Verdict(unknown=unknown)
+        has_applied = any(finding.outcome is not TraceOutcome.NOT_ASKED for finding in result.findings)
+        return Verdict(unknown=unknown, examined=has_applied and unknown is None)

@@ -760,12 +760,16 @@ def explore_records(records, **options):
     [
         ([LEADER, {"rol": "leader", "term": 3}], {}, "No check reads `rol`"),
         ([LEADER, {"role": "coordinator", "term": 3}], {}, "other roles: coordinator"),
-        ([LEADER, {"action": "add", "vars": {"n": 3}}], {}, "compared with no spec: `action`, `vars`"),
-        ([{"action": "add"}, {"kind": "recv", "vars": {"n": 3}}], {"spec": "counting.dsc"}, "no spec: `vars`"),
-        ([LEADER, {"kind": "recv", "msg": "never sent"}], {}, "not matched by `msg`"),
-        ([LEADER, {"kind": "recv", "msg": "request#2"}], {}, "not matched by `msg`"),
-        ([LEADER, {"kind": "send", "msg": "request#1", "args": {"n": 1}}], {}, "compared with no spec: `args`"),
-        ([LEADER, {"kind": "send", "vc": {"Counter": 3}}], {}, "compared with no spec: `vc`"),
+        ([LEADER, {"action": "add", "vars": {"n": 3}}], {}, "unchecked in some run: `action`, `vars`"),
+        (
+            [{"action": "add"}, {"kind": "recv", "vars": {"n": 3}}],
+            {"spec": "counting.dsc"},
+            "in some run: `kind`, `vars`",
+        ),
+        ([LEADER, {"kind": "recv", "msg": "never sent"}], {}, "a recv, but left unchecked in some run: `kind`, `msg`"),
+        ([LEADER, {"kind": "recv", "msg": "request#2"}], {}, "a recv, but left unchecked in some run: `kind`, `msg`"),
+        ([LEADER, {"kind": "send", "msg": "request#1", "args": {"n": 1}}], {}, "in some run: `args`, `kind`, `msg`"),
+        ([LEADER, {"kind": "send", "vc": {"Counter": 3}}], {}, "unchecked in some run: `kind`, `vc`"),
         ([{"action": "add"}], {"spec": "counting.dsc", "check": "sweep"}, "Only its first member"),
         (ADDITION, {"model": "counting.dsc"}, "not checked along a history: `small`"),
     ],
@@ -837,7 +841,7 @@ def test_a_pass_names_the_fields_of_a_send_that_no_check_reads():
         node.record(role="leader", term=1)
         node.record(kind="send", msg="m", peer=node.name, epoch=3)
 
-    assert "compared with no spec: `epoch`" in str(explore_node(main))
+    assert "left unchecked in some run: `epoch`" in str(explore_node(main))
 
 
 def clocked_nodes(sender, receiver):
@@ -875,7 +879,7 @@ def test_correct_clocks_may_count_recorded_messages(of_send):
     receiver = [{"kind": "recv", "msg": "m", "vc": {**known, "b": 1}}, {"vc": {**known, "b": 2}}]
     result = assert_explored(clocked_nodes(sender, receiver), samples=0)
     assert "causality" in result.checks
-    assert "no spec" not in str(result)
+    assert "left unchecked" not in str(result)
 
 
 def test_a_run_is_unknown_if_its_history_confuses_two_values():
@@ -1042,7 +1046,7 @@ def test_a_node_needs_a_string_as_its_name():
 
 def test_a_pass_says_that_the_arguments_of_a_recorded_send_need_a_spec():
     result = explore_events({"a": [LEADER], "b": [{"kind": "send", "args": LEADER}]}, bound=0)
-    assert "compared with no spec: `args`" in str(result)
+    assert "left unchecked in some run: `args`" in str(result)
 
 
 def test_the_verdict_of_conformance_is_not_reused_for_the_other_checks(tmp_path):
@@ -1254,7 +1258,7 @@ def test_a_crash_ends_a_role_or_a_lock_in_the_variables_of_a_spec(tmp_path, begi
     turn = [{"action": "flip", "vars": variables} for variables in (begin, end)]
     result = explore_pair(tmp_path, lambda: turn, lambda: [None, None, *turn, *others], crash=1)
     assert len(result.checks) == (3 if others else 1)
-    assert ("may go unchecked" in str(result)) == bool(others)
+    assert "Recorded on" not in str(result)
     assert "there is no spec" not in str(result)
 
 
@@ -1299,7 +1303,7 @@ def explore_terms(tmp_path, states, **options):
 def test_terms_in_the_variables_of_a_spec_are_checked_or_noted_in_a_run_without_roles(tmp_path, states):
     with pytest.raises(SimulationFailure, match="rejected by single-leader"):
         explore_terms(tmp_path, states, checks="single-leader")
-    assert "may go unchecked" in str(explore_terms(tmp_path, states))
+    assert re.search("compared only with the spec in some run: .*`vars.term`", str(explore_terms(tmp_path, states)))
     assert "single-leader" in explore_terms(tmp_path, states[:1], checks="single-leader").checks
 
 
@@ -1320,7 +1324,8 @@ def test_a_pass_states_that_a_spec_does_not_check_the_time_or_number_of_a_send(t
     send = {"kind": "send", "message": "Ping", "peer": "Counter", **fields}
     result = explore_records([{"action": "go", "ts": 9, "ts_err": 1}, send], spec=tmp_path / "ping.dsc")
     assert "clock-bounds" in result.checks
-    assert ("of a send may go unchecked" in str(result)) == bool(fields)
+    assert ("a send, but left unchecked" in str(result)) == bool(fields)
+    assert all(f"`{name}`" in str(result) for name in fields)
 
 
 def test_a_pass_states_the_length_of_a_cut_even_if_it_is_zero():
