@@ -103,6 +103,10 @@ def _explain(runner: Runner, run: Run, trace_file: Path) -> list[str]:
     options = VerifyOptions(checks=given.checks, spec=given.spec, timeout=given.timeout, drawn_from=first_line)
     report = verify([str(trace_file)], options)
     parts = [f"the trace could not be drawn: {error.message}" for error in report.errors]
+    if given.spec is not None and run.error is None and report.outcome is not TraceOutcome.REJECTED:
+        # With a spec, `verify` reads no role or lock in `vars`.
+        results = runner.checks.verify_without_spec(runner.checks.trace(run.records)).traces
+        parts += [one.reason for result in results for one in result.findings if one.outcome is TraceOutcome.REJECTED]
     for result in report.traces:
         for finding in result.findings:
             is_rejected = finding.outcome is TraceOutcome.REJECTED

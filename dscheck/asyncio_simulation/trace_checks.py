@@ -26,7 +26,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner.specs import TraceSpecs
 from dscheck.traces.runner.verification import verify
-from dscheck.traces.verdict import TraceResult
+from dscheck.traces.verdict import TraceReport, TraceResult
 
 _UNCONTESTED = "one node"
 # A fault can keep one run from electing a leader or completing an operation. Some other run must then do so.
@@ -250,13 +250,17 @@ class TraceChecks:
         notes = (*trace.notes, *self._specs.setting_notes(str(self.options.spec), trace, _NAME))
         return self._verdict(TraceResult(_NAME, _NAME, trace.format, trace.why, 0, 0, (finding,), notes=notes))
 
-    def _built_in(self, trace: Trace) -> Verdict:
+    def verify_without_spec(self, trace: Trace) -> TraceReport:
+        """Run the built-in checks alone, so that they also read the roles and locks in `vars`."""
         checks = tuple(name for name in self.options.checks if name != CONFORMANCE)
         options = VerifyOptions(checks=checks, with_order=False, timeout=self.options.timeout)
         header = replace(trace.header, spec=None)
         for name in ("hidden", "ignore"):  # Conformance has used them.
             header = header_with_field(header, name, [])
-        report = verify([replace(trace, header=header)], options)
+        return verify([replace(trace, header=header)], options)
+
+    def _built_in(self, trace: Trace) -> Verdict:
+        report = self.verify_without_spec(trace)
         if report.interrupted:
             raise KeyboardInterrupt
         if report.errors:

@@ -1270,8 +1270,9 @@ def test_a_named_check_reads_the_variables_of_a_spec_in_every_run(tmp_path, chec
     def second():
         return operation("read", None, None) if time.time() == 1_700_000_000 else flip
 
-    with pytest.raises(SimulationFailure, match=f"rejected by {check}"):
+    with pytest.raises(SimulationFailure, match=f"rejected by {check}") as failure:
         explore_pair(tmp_path, lambda: flip, second, skew=1, checks=check)
+    assert "(run:2)" in str(failure.value)  # the reason, which cites the events
 
 
 TERMS = """protocol Terms
