@@ -66,6 +66,7 @@ def test_a_pass_names_a_field_that_conformance_does_not_read(tmp_path, skewed, n
     assert name in notes_of([STEP], skewed, spec=tmp_path / "pings.dsc", checks="conformance")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("event", [LEADER, {"vars": {**LEADER, "group": 1}}, {"vars": {"lock": "L", "hold": True}}])
 def test_a_field_that_is_checked_is_not_named(event):
     assert "Recorded on" not in notes_of([event], [event])
