@@ -33,8 +33,8 @@ from dscheck.traces.formats.mapping.expressions import (
 from dscheck.traces.formats.mapping.log_pattern import put
 from dscheck.traces.formats.mapping.missed_sources import MissedPaths
 from dscheck.traces.formats.mapping.rules import OBJECT_FIELDS, Rule
-from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
-from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS
+from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, SHARED_FIELDS, WithEnds, outcome_of
+from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, Mapped
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.formats.tagged_values import decoded_if_valid
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
@@ -169,6 +169,21 @@ class FieldMapping:
     def _maps_argument(self) -> bool:
         return any(rule.name == "value" and not rule.gives_result for rule in self.rules)
 
+    @cached_property
+    def _fields_of_ends(self) -> frozenset[str]:
+        """The fields that may differ between the invocation and the completion of a whole operation."""
+        names = frozenset(rule.name for rule in self.rules if rule.kind is not None) - SHARED_FIELDS
+        return names - {"value"} if self.maps_result else names
+
+    @cached_property
+    def maps_result(self) -> bool:
+        """Whether a rule gives the result of a whole operation that succeeds."""
+        return any(rule.gives_result and rule.kind in (None, "ok") for rule in self.rules)
+
+    @cached_property
+    def _names(self) -> frozenset[str]:
+        return frozenset(rule.name for rule in self.rules)
+
     def _node_in(self, of: Mapping[str, Any], default: str) -> str:
         """Return the node for `own` in `keep` and `kind`, which are evaluated before the rules for `node`."""
         if not self._needs_node_early:
@@ -205,27 +220,30 @@ class FieldMapping:
         native = {name: value for name, value in defaults.items() if name not in self.fields}
         node = self._node_in(of, str(native.get("node", node)))
         objects = _Objects(native, defaults, of, self.rules[0].lines[0].nodes)
-        is_whole = "call" in self.fields or ("call" in defaults and "f" in (*defaults, *self.fields))
+        is_whole = "call" in self._names or ("call" in defaults and ("f" in defaults or "f" in self._names))
         given: dict[str, int] = {}  # the line of the rule that decides each field, and so makes earlier drops harmless
         drops: list[tuple[str, Rule, Any]] = []
+        of_ends = self._fields_of_ends if is_whole else ()
+        values: list[tuple[Rule, Any]] = []
         for rule in self.rules:
-            if rule.kind is not None and rule.kind not in kinds_of_record(native, is_whole):
+            is_for_others = rule.kind is not None and rule.kind not in kinds_of_record(native, is_whole)
+            if is_for_others and not (rule.name in of_ends and rule.kind == outcome_of(native)):
                 continue
             value = self._outcome(rule, of, node, place)
             is_whole_result = is_whole and rule.name == "value" and rule.gives_result
             name = "result" if is_whole_result else rule.name
             if value is ABSENT or value.__class__ is Dropped:
-                drops.append((name, rule, value))
+                drops.append(("" if rule.name in of_ends else name, rule, value))  # A later one may serve one end.
                 continue
             if value is None or (name in given and _has_null(rule, value)):
                 rule.lines[0].drops_null |= not rule.drops_on_purpose or value is not None
                 continue
             given[name] = rule.line
             value = rule.typed(value)
-            if "." in rule.name:
-                objects.set_entry(rule.name, value)
-            elif rule.name in OBJECT_FIELDS:
-                objects.set_object(rule.name, value)
+            if of_ends and not is_whole_result:
+                values.append((rule, value))
+            if "." in rule.name or rule.name in OBJECT_FIELDS:
+                objects.set(rule.name, value)
             elif is_whole_result:
                 native["result"] = value
                 if "value" not in native and not self._maps_argument:  # The completion of a write may repeat it.
@@ -235,6 +253,9 @@ class FieldMapping:
                 native[rule.name] = value
                 if rule.name == "node":
                     node = str(value)
+        if of_ends:
+            native = WithEnds(native)
+            native.ends = [self._end(kind, values, defaults, of) for kind in ("invoke", outcome_of(native))]
         if not (lost := [(rule, value) for name, rule, value in drops if given.get(name, 0) <= rule.line]):
             return native
         self._account_for_misses(lost, of, place)
@@ -246,6 +267,17 @@ class FieldMapping:
             if not rule.drops_on_purpose and not is_skipped:
                 rule.lines[0].drop(value, place)
         return native
+
+    def _end(
+        self, kind: str, values: Iterable[tuple[Rule, Any]], defaults: Mapping[str, Any], of: Mapping[str, Any]
+    ) -> dict[str, Any]:
+        """Return the fields of one end of a whole operation, given the values of the rules for both."""
+        own = {key: one for key, one in defaults.items() if key not in self.fields and type(of.get(key)) is not Mapped}
+        objects = _Objects(own, defaults, of, self.rules[0].lines[0].nodes)
+        for rule, value in values:
+            if rule.kind in (None, kind):
+                objects.set(rule.name, value)
+        return {name: value for name, value in own.items() if name not in SHARED_FIELDS}
 
     def header(
         self, known: TraceHeader, of: Mapping[str, Any] | None = None, order: OrderKind | None = None
@@ -317,8 +349,16 @@ class _Objects:
         self._logged = logged
         self._entries: dict[str, dict[str, Any]] = {}  # what rules have given each object, which is then a copy
 
-    def set_entry(self, path: str, value: Any) -> None:
-        """Set an entry such as `vars.x`."""
+    def set(self, name: str, value: Any) -> None:
+        """Set a field, or an entry such as `vars.x`."""
+        if "." in name:
+            self._set_entry(name, value)
+        elif name in OBJECT_FIELDS:
+            self._set_object(name, value)
+        else:
+            self._native[name] = value
+
+    def _set_entry(self, path: str, value: Any) -> None:
         name, _, key = path.partition(".")
         if name not in self._entries:
             self._entries[name] = {}
@@ -328,7 +368,7 @@ class _Objects:
             self._native.pop(key, None)
         put(self._native, path, value)
 
-    def set_object(self, name: str, value: Any) -> None:
+    def _set_object(self, name: str, value: Any) -> None:
         """Replace an object, but keep the entries that it lacks if a rule or a key such as `vars.x` gave them."""
         self._store(name, value)
         default = self._defaults.get(name)

@@ -131,8 +131,8 @@ def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEF
             groups["header"].append(replace(rule, name=rule.name.removeprefix("header.")))
         else:
             groups["keep" if rule.name == "keep" else ""].append(rule)
-    # Evaluate `kind` and `node` first, because rules such as `send.node` and `own(…)` depend on them.
-    ordered = sorted(groups[""], key=lambda rule: {"kind": 0, "node": 1}.get(rule.name, 2))
+    # Evaluate `kind`, `node` and `return` first, because `send.node`, `own(…)` and `info.role` depend on them.
+    ordered = sorted(groups[""], key=lambda rule: {"kind": 0, "node": 1, "return": 2}.get(rule.name, 3))
     settings["fields"] = frozenset(rule.name for rule in ordered if rule.kind is None or rule.name == "node")
     return FieldMapping(tuple(ordered), tuple(groups["keep"]), tuple(groups["header"]), **settings)
 

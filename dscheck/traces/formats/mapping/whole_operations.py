@@ -4,17 +4,20 @@
 `return` is indeterminate.
 """
 
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Mapping
 from itertools import groupby, pairwise
 from typing import Any
 
 from dscheck.record import record
-from dscheck.traces.errors import TraceError
+from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
+from dscheck.traces.formats.fields import is_valid
 from dscheck.traces.formats.line_order import OPERATIONS_SORTED
 
 FIELDS_OF_OPERATIONS = ("call", "return", "result")
 _OUTCOMES = ("ok", "fail", "info")
+_IDENTITY = ("f", "key", "op")  # One end takes these from the other if it lacks them.
+SHARED_FIELDS = frozenset({*FIELDS_OF_OPERATIONS, "node", "kind", "ts"})  # These belong to neither end alone.
 
 
 @record
@@ -24,6 +27,24 @@ class Endpoint:
     time: int
     record: dict[str, Any]
     place: Place
+
+
+class WithEnds(dict[str, Any]):
+    """The record of a whole operation, with the `ends` that the rules for its invocation and its completion give."""
+
+    __slots__ = ("ends",)
+    ends: list[dict[str, Any]]
+
+
+def outcome_of(native: Mapping[str, Any]) -> Any:
+    """Return the kind of the completion of a whole operation. Without `return`, it cannot be `ok`."""
+    kind = native.get("kind", "ok")
+    return "info" if kind == "ok" and native.get("return") in (None, "") else kind
+
+
+def value_of_completion(native: Mapping[str, Any]) -> Any:
+    """Return the `value` of a whole operation, leaving out what a rule gives only to its invocation."""
+    return (native.ends[1] if isinstance(native, WithEnds) else native).get("value")
 
 
 def is_operation(native: Container[str]) -> bool:
@@ -37,24 +58,29 @@ def split_operation(native: dict[str, Any], place: Place) -> tuple[Endpoint, End
     Raises:
         TraceError: the start is missing or after the end, or the outcome is invalid.
     """
+    outcome = outcome_of(native)
     call, returned_at, result = (native.pop(name, None) for name in FIELDS_OF_OPERATIONS)
     if call is None:
         raise TraceError(place, "the operation has an end and no beginning", "its `call` is the time when it began")
     if returned_at is not None and returned_at < call:
         raise TraceError(place, f"the operation ends at {returned_at}, before it begins at {call}")
-    outcome = native.pop("kind", "ok")
     if outcome not in _OUTCOMES:
         raise TraceError(
             place, f"the operation ended as {outcome!r}", "expected ok, fail (no effect) or info (indeterminate)"
         )
     native.setdefault("op", str(place.line))
     given = native.pop("value", None)
-    returned_at, outcome = (
-        (call, "fail" if outcome == "fail" else "info") if returned_at is None else (returned_at, outcome)
-    )
+    returned_at = call if returned_at is None else returned_at
+    if not is_valid("node", node := native.get("node")):
+        raise TraceError(place, f"`node` holds {shortened(str(node))}, not a string or an integer")
+    native["node"] = str(node)  # as in an event, so that 1 and "1" are one process
+    begin = end = native
+    if isinstance(native, WithEnds):
+        identity = {name: native[name] for name in _IDENTITY if name in native}
+        begin, end = (identity | own | {"node": native["node"]} for own in native.ends)
     return (
-        Endpoint(call, {**native, "kind": "invoke", "value": given, "ts": call}, place),
-        Endpoint(returned_at, {**native, "kind": outcome, "value": result, "ts": returned_at}, place),
+        Endpoint(call, {**begin, "kind": "invoke", "value": given, "ts": call}, place),
+        Endpoint(returned_at, {**end, "kind": outcome, "value": result, "ts": returned_at}, place),
     )
 
 

@@ -30,7 +30,13 @@ from dscheck.traces.formats.mapping.counted_messages import with_recounted_messa
 from dscheck.traces.formats.mapping.expressions import as_text
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
-from dscheck.traces.formats.mapping.whole_operations import Endpoint, in_real_time, is_operation, split_operation
+from dscheck.traces.formats.mapping.whole_operations import (
+    Endpoint,
+    in_real_time,
+    is_operation,
+    split_operation,
+    value_of_completion,
+)
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.readers.cloudwatch import NAME as CLOUDWATCH
 from dscheck.traces.formats.readers.journald import IS_OMITTED, JOURNAL_MARKS, omitted_fields
@@ -121,8 +127,7 @@ class MappedReader:
         self._spellings = Spellings((*self.mapping.sources, *columns))
         # If all fields are known and none is a result, one holds the arguments of writes and the results of reads.
         named = {*groups, *(field for _, field in columns)} if self.mapping.is_partial else self.mapping.fields
-        rules = self.mapping.rules
-        has_result = "result" in named or any(rule.gives_result and rule.kind in (None, "ok") for rule in rules)
+        has_result = "result" in named or self.mapping.maps_result
         self._value_is_result = bool(named) and not has_result
         self._may_lack_results = not (named or has_result or options.among_others)  # Only all records can tell.
         has_spec = self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
@@ -296,10 +301,10 @@ class MappedReader:
                 self._envelope_notes.add(logged.pop(ASSUMPTIONS), self._file, line)
             if not logged.keys().isdisjoint(JOURNAL_MARKS) and not self._read_keys.isdisjoint(omitted_fields(logged)):
                 self.skipped.doubt(line, IS_OMITTED)
+            logged[FILE] = file_node
             if maps_context:
                 add_mapped_context(logged, mapping.text_of, mapped_keys)
             defaults = self._default_fields(logged) if uses_defaults else {}
-            logged[FILE] = file_node
             self._sample.add(logged)
             if mapping.detect is not None and is_overlooked(mapping, text := str(logged.get(LINE, ""))):
                 self.skipped.doubt(line, f"looks like an event that {mapping.file} does not know: {shortened(text)}")
@@ -471,6 +476,7 @@ class MappedReader:
         events = EventList(unread)
         to_sort: list[tuple[dict[str, Any], Place]] = []
         operations: list[tuple[Endpoint, Endpoint]] = []
+        values = []  # These become the results if no operation has one.
         for place, logged, native in entries:
             if self._draft:
                 self._draft.add(logged, native, place)
@@ -480,7 +486,9 @@ class MappedReader:
             if is_operation(native):
                 self._may_lack_results &= "result" not in logged
                 if self._value_is_result:
-                    native.setdefault("result", native.get("value"))
+                    native.setdefault("result", value_of_completion(native))
+                elif self._may_lack_results:
+                    values.append(value_of_completion(native))
                 operations.append(split_operation(native, place))
             elif not self.mapping.sort:
                 events.append(self._event(native, place))
@@ -493,8 +501,8 @@ class MappedReader:
                 remedy = "an operation needs `f` and the time of its `call`; remove other rows, such as totals"
                 raise TraceError(place, f"this is {what}, unlike the records before", remedy)
         if operations and self._may_lack_results:
-            for begin, end in operations:
-                end.record["value"] = begin.record["value"]
+            for (_, end), value in zip(operations, values, strict=True):
+                end.record["value"] = value
             self._notes.append("No operation has a `result`, so its `value` is also read as its result.")
         starts = chain((begin.record for begin, _ in operations), (native for native, _ in to_sort))
         times = ((str(one["node"]), one["ts"]) for one in starts if "seq" not in one)

@@ -1,0 +1,84 @@
+"""A record that holds a whole operation is read like its two events."""
+
+import pytest
+
+from tests.traces.formats.mapping.test_accounting import as_log
+from tests.traces.formats.mapping.test_named_mappings import verify
+
+WHOLE = "node = n\nf = f\nvalue = v\ncall = s\nreturn = e\n"
+WRITE = {"n": "a", "f": "write", "v": 1, "s": 1, "e": 3}
+READ = {"n": "b", "f": "read", "v": 1, "s": 4, "e": 5}
+LEADERS = 'role = "leader"\n'
+CLOCKS = "invoke.lc = x\nok.lc = y"
+LOCK = 'lock = "L"\ninvoke.hold = true\nok.hold = false'
+
+
+def report_on(records, mapping, directory):
+    return verify({"a.log": as_log(records)}, directory, mapping=mapping, model="register")
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("rules", "write", "read", "outcome"),
+    [
+        (LEADERS + "invoke.term = x\nok.term = y", {"x": 1, "y": 1}, {"x": 1, "y": 2}, "rejected"),
+        (LEADERS + "term = x\nok.term = y", {"x": 1}, {"x": 1, "y": 2}, "rejected"),
+        (LEADERS + "term = y\ninvoke.term = x", {"y": 2, "x": 1}, {"y": 2}, "rejected"),
+        (LEADERS + "ok.term = y\nterm = x", {"x": 1, "y": 3}, {"x": 2, "y": 3}, "accepted"),
+        ('vars.term = 1\nvars.role = "leader"\nok.vars.role = y', {}, {"y": "follower"}, "rejected"),
+        (CLOCKS, {"x": 1, "y": 2}, {"x": 1, "y": 2}, "accepted"),
+        (CLOCKS, {"x": 3, "y": 2}, {"x": 1, "y": 2}, "rejected"),
+        ("ok.lc = y", {"y": 2}, {"n": "a", "y": 3}, "accepted"),
+        (LOCK, {}, {}, "accepted"),
+        (LOCK, {}, {"s": 2}, "rejected"),
+        (LOCK, {"e": None}, {}, "rejected"),
+        (LOCK + "\ninfo.hold = false", {"e": None}, {}, "accepted"),
+        ("ok.key = k", {"k": 1, "e": None}, {"k": 1}, "accepted"),
+        ("ok.key = k", {"k": 1}, {"k": 1, "v": None}, "rejected"),
+        ("invoke.value = x", {"x": 1}, {"x": 1, "v": 7}, "rejected"),
+        ("invoke.value = x", {"x": 2, "v": 2}, {"x": 1, "v": 2}, "accepted"),
+        ("invoke.key = k", {"k": 1}, {"k": 1}, "accepted"),
+    ],
+)
+def test_a_rule_for_one_kind_applies_to_one_end(rules, write, read, outcome, tmp_path):
+    assert report_on([WRITE | write, READ | read], WHOLE + rules, tmp_path).outcome == outcome
+
+
+@pytest.mark.second_tier
+def test_the_value_of_one_end_does_not_hide_a_drop_at_the_other(tmp_path):
+    rules = "invoke.lc = x\n  one -> 1\nok.lc = y"
+    report = report_on([WRITE | {"x": "one", "y": 2}, READ | {"x": "two", "y": 3}], WHOLE + rules, tmp_path)
+    assert "'two' match no translation" in " ".join(str(report).split())
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("rules", "fields"),
+    [
+        ("node = n\nf = g\nkind = k\nok.call = call\nok.return = return\nok.value = v", {"n": "a", "k": "ok"}),
+        ("ok.f = g\nok.value = v", {"node": "a", "kind": "ok"}),
+        ("invoke.f = g", {"node": "a", "result": 7}),
+        ("invoke.value = x", {"node": "a", "f": "read", "x": None, "value": 7}),
+    ],
+)
+def test_a_read_keeps_its_result(rules, fields, tmp_path):
+    assert report_on([{"g": "read", "v": 7, "call": 1, "return": 2} | fields], rules, tmp_path).outcome == "rejected"
+
+
+def test_a_number_and_its_string_are_one_process(tmp_path):
+    records = [WRITE | {"n": 1}, READ | {"n": "1", "s": 3, "v": None}]
+    assert report_on(records, WHOLE, tmp_path).outcome == "rejected"
+
+
+@pytest.mark.parametrize("node", [["a"], {"a": 1}, 1.5, True])
+def test_an_invalid_node_is_an_error(node, tmp_path):
+    records = [WRITE | {"n": str(node)}, READ | {"n": node, "s": 2}]
+    assert "not a string or an integer" in str(report_on(records, WHOLE, tmp_path))
+
+
+def test_a_kind_from_the_file_name_gives_a_message_its_id(tmp_path):
+    files = {
+        "send.log": as_log([{"node": "a", "msg_id": 1, "lc": 5}]),
+        "recv.log": as_log([{"node": "b", "msg_id": 1, "lc": 2}]),
+    }
+    assert verify(files, tmp_path, mapping="kind = @file").outcome == "rejected"
