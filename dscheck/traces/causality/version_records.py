@@ -47,6 +47,8 @@ class Unused(Enum):
     NOT_RETURNED = "lacks a sibling, and is assumed to be that of a writer, because `f` names no read"
     NOT_FAILED = "is a failure that may be that of a recorded write, which is assumed to have happened"
     SEVERAL_OPEN = "does not say which of several open operations ends, so the latest is assumed, preferably of its log"
+    UNPAIRED = "is a completion that has no invocation, and is assumed to end none of the node's earlier operations"
+    OTHER_OPERATION = "is a failure that is assumed to be that of an invocation with another `f`, `key` or `dot`"
     FIRST_COPY = "has copies with different versions, and the first possible one is assumed to have arrived"
     NOT_LONE = "lacks what its node held, and is assumed to be a stale read, because it has a context"
     STALE = "lacks what its node held, and is assumed to be a stale read, because no version names that node"
@@ -89,8 +91,7 @@ def doubtful_failures(
 
     At the node of the failure, such a write has no completion, and has the same id or is open while the failure has no
     invocation. Elsewhere it has the same key, and either the same version or no completion. A failure without an
-    invocation may also belong to a write at its own node that has its version or its id, that ended with `info`, or
-    that has an id at only one end.
+    invocation may also belong to a write at its own node that has its version, its id or any invocation.
     """
     if not failures:
         return
@@ -102,11 +103,9 @@ def doubtful_failures(
         is_loose = at not in other_end and write.kind != "ok"
         if is_loose and write.op is not None:
             ids.add((write.node, write.op))
-        ends = (write, events[other_end[at]]) if at in other_end else (write,)
-        named = {(write.node, recorded_id(one)) for one in ends}
-        all_ids |= named - {(write.node, None)}
-        is_unsettled = at in other_end and (len(named) > 1 or any(one.kind == "info" for one in ends))
-        if is_unsettled or (is_loose and write.kind == "invoke"):
+        if recorded_id(write) is not None:
+            all_ids.add((write.node, write.op))
+        if at in other_end or write.kind == "invoke":
             waiting.add(write.node)
         for name in product((frozen(write.key), None), (*_version_names(write), *[None] * is_loose)):
             writers.setdefault(name, set()).add(write.node)

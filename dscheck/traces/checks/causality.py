@@ -4,7 +4,6 @@ Even without clocks, it checks that messages form no cycle, that no sequence num
 that the file has the order that its header declares.
 """
 
-from collections import Counter
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -39,19 +38,17 @@ from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders,
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_inclusion import UNRECORDED
-from dscheck.traces.causality.version_records import VERSION_FIELDS, Unused, names_a_read, unknown_functions
+from dscheck.traces.causality.version_operations import paired_operations
+from dscheck.traces.causality.version_records import VERSION_FIELDS, Unused, unknown_functions
 from dscheck.traces.causality.version_vectors import VersionResult, check_versions
 from dscheck.traces.causality.versions import UNKNOWN_SIBLING
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import counted_with, listed_values, placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
-from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
-from dscheck.traces.formats.header_fields import is_from_merged_logs
-from dscheck.traces.input_files import group_rotations
 from dscheck.wording import counted
 
 CHECK = "causality"
@@ -159,9 +156,9 @@ def _check_clocks(trace: Trace) -> TraceFinding:
         return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, fault.core, fault.core, fault.kind, counts)
     if fault is not None:
         return rejected(CHECK, fault, counts, data)
-    if not summary:
+    if not (subjects := tuple(name for name in _SUBJECTS if name in counts)):
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, _NOTHING_RECORDED, counts=counts)
-    evidence = Evidence(len(trace.events), tuple(name for name in _SUBJECTS if name in counts))
+    evidence = Evidence(len(trace.events), subjects)
     reason = "; ".join(summary)
     plain = "" if data else reason  # `data` holds what the clocks leave open.
     return TraceFinding(
@@ -219,7 +216,7 @@ def _clock_fault(
             return fault
     if "versions" in counts and isinstance(order := happens_before(trace), NoOrder) and not order.cycle:
         raise TableTooLarge(order.reason)
-    if "versions" in counts and (names := unknown_functions(trace.events, _invocations(trace))):
+    if "versions" in counts and (names := unknown_functions(trace.events, paired_operations(trace).invocations)):
         summary.append(f"these operations are assumed to write no version: {listed_values(names)}")
         data["taken_for_reads"] = names
     if "versions" in counts and (keyless := _versions_without_key(trace)):
@@ -241,7 +238,7 @@ def _versions_without_key(trace: Trace) -> int:
     has_key = marks_of(trace.events, "key")
     if not (versioned & has_key).any() or not (versioned & ~has_key).any():
         return 0
-    for one, other in (*_invocations(trace).items(), *matching_of(trace).edges().items()):
+    for one, other in (*paired_operations(trace).invocations.items(), *matching_of(trace).edges().items()):
         has_key[one] |= has_key[other]
         has_key[other] |= has_key[one] and trace.events[other].kind == "invoke"
     return int((versioned & ~has_key).sum())
@@ -299,15 +296,14 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
             alike[got] = sends[0]  # It does not matter whose arrived.
     edges = matching.send_of.followed_by(SendOf.of(copies | alike))
     certain = certain_order(trace)
-    chosen: list[Event] = []
-    invocations = _invocations(trace, chosen)
+    invocations, doubts = paired_operations(trace)
     before = partial(_before, trace, SendOf.of(copies), invocations)
     checked = partial(check_versions, columns, edges, invocations=invocations, gaps=trace.header.gaps)
     result = checked(before(certain))
     if guessed := [trace.events[got] for got in sorted(copies) if differ[id(matching.candidates[got])]]:
         result = result._replace(assumptions=(*result.assumptions, Unused.FIRST_COPY.assumption("msg", guessed)))
-    if chosen:
-        result = result._replace(assumptions=(*result.assumptions, Unused.SEVERAL_OPEN.assumption("op", chosen)))
+    for (why, field), ends in doubts.items():
+        result = result._replace(assumptions=(*result.assumptions, why.assumption(field, ends)))
     fault = result.fault
     if fault is not None and fault.kind == UNKNOWN_SIBLING and None in matching.ambiguous.values():
         store = next(event for event in trace.events if event.place == fault.core[0].place)
@@ -351,58 +347,6 @@ def _before(
         return order.before(event, start) or (start != write and order.causal.before(event, write))
 
     return before
-
-
-def _invocations(trace: Trace, chosen: list[Event] | None = None) -> dict[int, int]:
-    """Return the invocation of each completion that has one, by their indices.
-
-    A completion ends the last invocation of its node with the same id, or likewise without one; in merged logs, that of
-    its own log if it is open. Generated ids are not compared, because they follow the lines of one file. As in a
-    history, the only open operation needs an id at just one end. Unless it is a failed write, it still prefers a later
-    completion with its own id and log.
-
-    Args:
-        chosen: receives the completions that had several open operations to choose from.
-    """
-    index = columns_of(trace).index
-    completions: dict[int, int] = {}
-    by_node: dict[str, dict[int | str, int]] = {}  # the open invocations, by their id or else by their index
-    latest: dict[object, int] = {}  # the last invocation with an id or None, of each node and of each node in a log
-    settled = {-1}  # failed writes, and the invocations that have a completion with their id in their log
-    sharing: Counter[object] = Counter()  # the number of invocations without any completion, by node and id
-    events = {at: trace.events[at] for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist()}
-    files = list(dict.fromkeys((*trace.files, *(event.place.file for event in events.values()))))
-    is_merged = trace.edges.merges_histories or is_from_merged_logs(trace.header)
-    log_of = {files[at]: log for log, rotations in enumerate(group_rotations(files)) for at in rotations if is_merged}
-    for at, event in events.items():
-        pending, name = by_node.setdefault(event.node, {}), recorded_id(event)
-        at_node, in_log = (event.node, name), (event.node, name, log_of.get(event.place.file))
-        if event.kind == "invoke":
-            latest[at_node] = latest[in_log] = pending[at if name is None else name] = at
-            sharing[at_node] += 1
-            continue
-        own, last = latest.get(in_log, -1), latest.get(at_node, -1)
-        has_choice = name is None and len(pending) > 1
-        has_other = bool(pending) if name is None else name in pending
-        if own not in settled and not (own in completions and has_other):
-            call = own
-        elif last >= 0 and last not in completions:
-            call = last
-            has_choice |= own not in settled
-        elif len(pending) == 1 and None in (name, recorded_id(events[min(pending.values())])):
-            [call] = pending.values()
-        else:
-            continue
-        if call == own or (event.kind == "fail" and not names_a_read(events[call].function)):
-            settled.add(call)
-        call_name = recorded_id(events[call])
-        if pending.get(identity := call if call_name is None else call_name) == call:
-            del pending[identity]
-        if chosen is not None and (has_choice or sharing[event.node, call_name] > 1):
-            chosen.append(event)
-        sharing[event.node, call_name] -= call not in completions
-        completions[call] = at
-    return {end: call for call, end in completions.items()}
 
 
 def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:
