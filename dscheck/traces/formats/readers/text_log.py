@@ -6,7 +6,7 @@ from dataclasses import replace
 from functools import lru_cache, partial
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import LOSSY, Place, Trace
+from dscheck.traces.events.event import GROUP_SYNONYMS, LOSSY, Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import REVISION_FIELDS, kinds_of, marks_of
 from dscheck.traces.events.unread_text import UnreadText
@@ -52,7 +52,12 @@ _SPECIFIC_FIELDS = ("role", "hold", "kind")
 _IN_FREE_GROUPS = "Text in groups that the checks do not compare is assumed to hide no violation"
 # Without a spec, these groups may take any text, and no other note says that it is not read.
 _FREE_GROUPS = ("action", "event", "message", "other", "step", "torn", "observes", LOSSY, *REVISION_FIELDS)
-_OF_MESSAGES_AND_OPERATIONS = ("peer", "op", "key", "value")
+# These are free too, unless the events have one of the fields that give them a meaning.
+_DEPENDENT_GROUPS = {
+    ("peer", "op"): ("kind", "f", "vv"),
+    ("key", "value"): ("f", "vv", "dot", "vv_context", "siblings"),
+    ("group", *GROUP_SYNONYMS): ("role", "term"),
+}
 _WORD = re.compile(r"\\[A-Za-z]|(\w+)")  # An escape such as `\s` is no part of the next word.
 
 
@@ -111,7 +116,9 @@ def _free_groups(expression: re.Pattern[str], fields: set[str], mapping: FieldMa
     """Return the groups whose text could hold a second role, lock, message or clock without affecting any check."""
     if fields.isdisjoint((*_SPECIFIC_FIELDS, "lc", *VECTOR_CLOCKS)) or not mapping.is_partial:
         return []
-    names = (*_FREE_GROUPS, *(_OF_MESSAGES_AND_OPERATIONS if fields.isdisjoint(("kind", "f", "vv")) else ()))
+    known = fields.union(rule.name for rule in mapping.rules)
+    unused = (name for names, needed in _DEPENDENT_GROUPS.items() if known.isdisjoint(needed) for name in names)
+    names = (*_FREE_GROUPS, *unused)
     return [name for name in names if name in expression.groupindex and name not in mapping.source_keys]
 
 

@@ -106,7 +106,7 @@ class Ambiguities:
                 is_time = self._is_partial and key == aliases_in(logged).get("timestamp")
                 if (
                     self._is_read(key)
-                    or self._is_in_value(key)
+                    or self._affects_value(key)
                     or (self._is_partial and _qualifies(key, native))
                     or (is_time and resembles_time(one) and resembles_time(other))
                 ):
@@ -164,10 +164,10 @@ class Ambiguities:
             self._is_partial and (is_interpreted(key) or normalized(key) in IDENTIFYING_KEYS)
         )
 
-    def _is_in_value(self, path: str) -> bool:
-        """Return whether a dotted path leads into an object that is read as a whole."""
+    def _affects_value(self, path: str) -> bool:
+        """Return whether a dotted path leads into an object that is read as a whole, or to one that a rule enters."""
         wholes = self._source_paths | ({"key", "value", "result"} if self._is_partial else set())
-        return any(f".{whole}." in f".{path}" for whole in wholes)
+        return any(f".{whole}." in f".{path}" or whole.startswith(f"{path}.") for whole in wholes)
 
     def _second_result(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
         """Find a `value` that `result` has replaced, although the operation has no argument that it could repeat."""

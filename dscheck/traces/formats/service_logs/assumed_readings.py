@@ -39,6 +39,7 @@ _PLAIN = (
 )
 _NEXT_PAIR = lazy_pattern(r"\s[\w.]++=")
 _COMPARED = ("key", "value", "result")  # the fields in which 1 differs from "1"
+_RESPELLED = ("True", "False", "nil")  # These may be strings, but equal a literal of JSON.
 _COUNTERS = ("seq", "lc", "term", "ts_err")
 _MAX_SHOWN = 60  # characters
 _MAX_DEPTH = 8
@@ -125,7 +126,7 @@ def _is_plain(pair: re.Match[str], logged: LogRecord, key: str, field: str) -> b
         text = pair.string
         sign = text[pair.end() : pair.end() + 2]
         is_stray_sign = sign.startswith((",", ";")) and text.count(sign) < text.count("=") - 1
-        if is_stray_sign or logged.following.get(key):
+        if is_stray_sign or logged.following.get(key) or (field in _COMPARED and pair["word"] in _RESPELLED):
             return False
     written = pair[pair.lastgroup]  # Unlike a name, a value may be a literal such as `None`.
     if pair.lastgroup != "word" and field in _COMPARED and typed(field, written) != written:

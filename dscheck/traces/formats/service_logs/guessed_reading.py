@@ -14,6 +14,7 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.formats.mapping.expressions import ABSENT, NullText, entered
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping, kinds_of_record
+from dscheck.traces.formats.mapping.rules import Rule
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.assumed_readings import (
@@ -106,7 +107,7 @@ class GuessedReading:
         self._mapped_open_keys = [(key, field) for key, field in dict.fromkeys(mapping.sources) if is_open(field)]
         counts = Counter(rule.name for rule in mapping.rules)
         self._rival_rules = [rule for rule in mapping.rules if rule.kind or counts[rule.name] > 1]
-        self._sole_keys = {rule.name: rule.lines[0].path for rule in mapping.rules if rule not in self._rival_rules}
+        self._sole_keys = {rule.name: _key_of(rule) for rule in mapping.rules if rule not in self._rival_rules}
         self._has_state = False  # a role, lock or operation; a mapping for a spec is expected to select its fields
         self._read_paths = mapping.source_paths | _NOT_CONTENT
         self._entered_paths = {path[:at] for path in self._read_paths for at, sign in enumerate(path) if sign == "."}
@@ -208,7 +209,7 @@ class GuessedReading:
             with suppress(ValueError):  # A rule that fails has given no value.
                 value = rule.value(logged, str(native.get("node", "")))
                 if value is not ABSENT and value is not None and not (name in keys and isinstance(value, NullText)):
-                    keys[name] = rule.lines[0].path
+                    keys[name] = _key_of(rule)
         if is_whole and "result" in keys and "value" not in logged:  # The result may also be the argument.
             keys.setdefault("value", self._sole_keys.get("value", keys["result"]))
         return keys
@@ -250,6 +251,11 @@ class GuessedReading:
             text = ", except by conformance if the spec has such a variable or argument" if self._keeps_rest else ""
             notes.append(f"Fields not read: {listed((f'`{key}`' for key in self._unread_paths), _MAX_LISTED)}{text}.")
         return tuple(notes)
+
+
+def _key_of(rule: Rule) -> str:
+    """Return the first key that a rule reads, or else its constant."""
+    return next((names[0] for names, _ in rule.lines[0].paths), rule.lines[0].path)
 
 
 def _sources(

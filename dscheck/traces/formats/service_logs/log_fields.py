@@ -196,7 +196,7 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
                         _lift(record, known, value, mapped_keys)
     if objects and record.conflicts:
         inner = {_NESTED_PATH.sub("", path): values for path, values in record.conflicts.items()}
-        record.conflicts |= {name: values for name, values in inner.items() if name in record}
+        record.conflicts |= {path: inner[path] for path in inner if path in record or path.partition(".")[0] in record}
     spans = record.get("spans")  # Rust's tracing lists the enclosing spans, the innermost last
     for span in (record.get("span"), *(reversed(spans) if isinstance(spans, list) else ())):
         if isinstance(span, dict) and "name" in span:
@@ -236,11 +236,7 @@ def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
     for key, known in other_spellings(tuple(record), mapped_keys):
         if known in mapped_keys and record.get(known) is None:
             record.stand_ins = {**record.stand_ins, known: key}
-        record.add_member(known, record[key], is_text=key in record.following, has_type=key in record.with_type)
-        if key in record.following and record.keeps(known, record[key]):
-            record.following = {**record.following, known: record.following.get(known) or record.following[key]}
-        if key in record.written:
-            record.written = {known: record.written[key], **record.written}
+        record.copy_key(key, known)
 
 
 @lru_cache(maxsize=1024)

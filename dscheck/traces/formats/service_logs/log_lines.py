@@ -8,7 +8,7 @@ becomes a record. Parts that have no key in the line get one that starts with `@
 import ast
 import re
 import warnings
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cache, lru_cache
 from typing import Any
 
@@ -98,7 +98,7 @@ class LogRecord(dict[str, Any]):
     overruled: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - like `conflicts`
     lifted: frozenset[str] = frozenset()
     stand_ins: Mapping[str, str] = NOTHING
-    repeated: Container[str] = ()
+    repeated: Collection[str] = ()
     line = ""
     own_time = ""
     unparsed = ""
@@ -147,6 +147,20 @@ class LogRecord(dict[str, Any]):
         self.overruled = self.overruled or {}
         if None in self.overruled.get(key, (None,)):
             self.overruled[key] = (one, other)
+
+    def copy_key(self, key: str, known: str) -> None:
+        """Give another spelling of a key its value, and all that is known about how it was written."""
+        self.add_member(known, self[key], is_text=key in self.following, has_type=key in self.with_type)
+        if key in self.following and self.keeps(known, self[key]):
+            self.following = {**self.following, known: self.following.get(known) or self.following[key]}
+        if key in self.written:
+            self.written = {known: self.written[key], **self.written}
+        if key in self.repeated:
+            self.repeated = {*self.repeated, known}
+        for pairs in (self.conflicts, self.overruled):
+            for path in [path for path in pairs if f"{path}.".startswith(f"{key}.")]:
+                values = pairs.pop(path)
+                pairs.setdefault(known + path.removeprefix(key), values)
 
     def keeps(self, key: str, added: Any) -> bool:
         """Return false if a null was added under a key that has a value, whose type it must not affect."""

@@ -378,3 +378,43 @@ def test_a_value_keeps_its_type_wherever_it_stands_among_nulls(verified_text, se
 )
 def test_a_rule_for_one_kind_leaves_the_doubts_about_the_others(verified_text, lines, rules):
     assert verified_text("\n".join((*lines, "")), rules)[0] == "unknown"
+
+
+SENT = "n=a k=send id=1"
+MESSAGES = "node = n\nkind = k\nmsg = id"
+
+
+@pytest.mark.parametrize(
+    ("lines", "rules"),
+    [
+        (('{"n":"a","e":{"c":{"t":1}}}', '{"n":"a","e":{"c":{"t":1},"c":{"t":2}}}'), "node = n\nlc = e.c.t"),
+        (('{"n":"a","E":{"t":1}}', '{"n":"a","E":{"t":1,"t":2}}'), "node = n\nlc = e.t"),
+        (("n=a c=1", "n=a C=1 C=2"), "node = n\nlc = c"),
+        ((f"{SENT} tag=x", "n=b k=recv id=1 tag=x", "Tag=x n=b k=recv id=7 Tag=false"), MESSAGES + "\nkeep = tag"),
+        ((SENT, "n=b K=recv id=1 n=b K=recv id=1"), MESSAGES),
+        (("node=a kind=send msg_id=1", "node=b Kind=recv msg_id=1 node=b Kind=recv msg_id=1"), None),
+        ((then_read("{" + WRITE_MEMBERS + ',"fields":{"e":{"v":2,"v":1}}}', 1),), "invoke.value = e.v"),
+        ((then_read("{" + WRITE_MEMBERS + ',"Value":{"v":2,"v":1}}', {"v": 1}),), None),
+    ],
+)
+def test_a_repeated_key_counts_in_any_case_and_anywhere_on_a_path(verified_text, lines, rules):
+    assert verified_text("\n".join((*lines, "")), rules)[0] == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("text", "rules", "words"),
+    [
+        (then_read(WRITE + " value=True", True), None, "'value=True' (a.log:1, read as True)"),
+        (then_read(WRITE + " v=False", "xfalse"), 'invoke.value = "x" + v', "'v=False'"),
+        (then_read(WRITE + " v=1", "x1"), 'invoke.value = "x" + v', "the value from `v` or `value`"),
+        (then_read(f"{READ[0]}\n{READ[1]}\n{WRITE} value=nil", None), None, "'value=nil' (a.log:3, read as null)"),
+        *(
+            ("a send 1 x\nb recv 1 b recv 2\n", rf"pattern = (?<node>\w) (?<kind>\w+) (?<msg>\d) (?<{name}>.*)", "'b r")
+            for name in ("group", "shard", "value")
+        ),
+    ],
+)
+def test_respelled_literals_and_unused_groups_are_quoted(verified_text, tmp_path, text, rules, words):
+    outcome, notes = verified_text(text, rules)
+    assert outcome == "accepted"
+    assert words in notes.replace(f"{tmp_path}/", "")
