@@ -10,7 +10,7 @@ from dscheck.asyncio_simulation.isolation import escape, with_user_frames
 from dscheck.asyncio_simulation.journal import Journal
 from dscheck.asyncio_simulation.network import Host, Packet
 from dscheck.traces.checks.claims import field_value
-from dscheck.traces.events.event import GROUP_NAMES
+from dscheck.traces.events.event import GROUP_NAMES, marks_observation
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.events.snapshots import Snapshots
 
@@ -85,9 +85,9 @@ class EventLog:
         self.digested += [{"node": host.name, **end} for end in (*_releases(own), *_resignations(own, ()))]
         # With a spec, the checks see a message only if its own fields are about a role or a lock.
         seen = [event for event in own if not (self._needs_messages and _is_plain_message(event))]
-        ends = _ends([_variables_as_fields(event) | event for event in seen])
+        ends = _ends([_variables_as_fields(event) | event for event in map(_without_nulls, seen)])
         if self._needs_messages:  # What only variables began ends in variables, which a saved trace leaves to its spec.
-            of_fields = _ends(own)
+            of_fields = _ends(list(map(_without_nulls, own)))
             ends = [{"action": CRASH_EFFECT, **(end if end in of_fields else {"vars": end})} for end in ends]
         self.records += [{"node": host.name, **end} for end in ends]
         self._add(host, action="recover")
@@ -142,8 +142,18 @@ def _is_plain_message(event: Record) -> bool:
 
 def _ends(events: list[Record]) -> list[Record]:
     """Return the events that end the locks and roles of a node."""
-    uses = [event for event in events if event.get("hold") is not None]
-    return [*_releases(uses), *_resignations(events, GROUP_NAMES)]
+    return [*_releases(list(filter(_acquires_or_releases, events))), *_resignations(events, GROUP_NAMES)]
+
+
+def _acquires_or_releases(event: Record) -> bool:
+    """An observation does neither, and an operation that fails releases nothing."""
+    if "hold" not in event or marks_observation(event.get("observes")):
+        return False
+    return bool(event["hold"]) or plain(event.get("kind")) != "fail"
+
+
+def _without_nulls(event: Record) -> Record:
+    return {name: value for name, value in event.items() if value is not None}
 
 
 def _releases(events: list[Record]) -> list[Record]:
@@ -162,8 +172,9 @@ def _variables_as_fields(event: Record) -> Record:
     """Return the variables of an event that the checks read as a role, its group or the use of a lock."""
     variables = event["vars"] if isinstance(event.get("vars"), Mapping) else {}
     fields = {name: field_value(name, plain(variables.get(name))) for name in ("role", "lock", "hold")}
-    fields |= {name: plain(variables.get(name)) for name in GROUP_NAMES}
-    return {name: value for name, value in fields.items() if value is not None}
+    if event.keys().isdisjoint(GROUP_NAMES):
+        fields |= {name: plain(variables.get(name)) for name in GROUP_NAMES}
+    return _without_nulls(fields)
 
 
 def _call_decoder(name: str, decoder: Callable[[bytes], Any], data: bytes) -> Any:

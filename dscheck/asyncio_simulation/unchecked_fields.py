@@ -16,6 +16,9 @@ _SUBJECTS = {"lock", *GROUP_NAMES}  # They only say what a claim is about.
 _ONLY_OF_SPEC = {"action", "args", "message", "step", "step_of", "torn", *STATE_FIELDS}
 # Conformance sees no delivery that `step_of` could name.
 _OF_SPEC = {"kind", "peer", "observes", *_ONLY_OF_SPEC} - {"step_of"}
+_OF_OBJECTS = {"kind", "vv", "dot", "vv_context", "siblings"}
+# The built-in checks read each of these fields only beside one of its companions.
+_COMPANIONS = {"key": _OF_OBJECTS, "value": _OF_OBJECTS, "op": {"kind"}, "peer": {"kind"}, "ts": {"ts_err"}}
 _PLACES = {"send": "a send", "recv": "a recv"}
 _MAX_EXAMPLE_LENGTH = 160
 
@@ -51,6 +54,7 @@ class UncheckedFields:
             if not isinstance(event, Recorded):
                 continue
             received = _fields_of(of_built_in[index]) if of_built_in else set()
+            received -= {name for name, others in _COMPANIONS.items() if others.isdisjoint(received)}
             compared = _fields_of(of_spec[index]) if of_spec and event.get("action") != CRASH_EFFECT else set()
             for name in _fields_of(event) - (received - _ONLY_OF_SPEC):
                 outer, _, inner = name.partition(".")

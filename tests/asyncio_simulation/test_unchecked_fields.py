@@ -46,6 +46,7 @@ def notes_of(usual, skewed, **options):
         ([LEADER, {"action": "crash", "vars": {"n": 1}}], "`vars`"),
         ([LEADER, {"kind": "recv", "peer": "nobody"}], "`peer`"),
         ([{**LEADER, "field2": 1}], "`field2`"),
+        ([{**LEADER, "key": "k", "op": 1, "peer": "b", "ts": 1, "value": 3}], "`key`, `op`, `peer`, `ts`, `value`"),
     ],
 )
 def test_a_pass_names_a_field_that_is_unchecked_in_only_some_runs(skewed, name):

@@ -484,6 +484,9 @@ def test_a_pause_makes_two_nodes_hold_a_lock(pause):
         [{"role": "leader", "group": 1}, {"role": "leader", "group": 2}],
         [{"role": "leader", "shard": 1}, {"role": "leader", "shard": 2}],
         [{"lock": "L", "hold": True}, {"lock": "L"}],
+        [{"lock": "L", "hold": True}, {"lock": "L", "hold": False, "observes": True}],
+        [{"lock": None, "hold": None, "vars": {"lock": "L", "hold": True}}],
+        [{"role": "leader", "shard": shard, "vars": {"group": 3}} for shard in (1, 2)],
     ],
 )
 def test_a_crash_ends_all_leaderships_and_locks_of_its_node(claims):
@@ -1014,6 +1017,26 @@ def test_the_variables_of_a_recorded_message_can_claim_a_role_or_a_lock(kind, fi
 def test_a_crash_releases_a_lock_that_is_recorded_in_variables():
     events = [{"vars": {"lock": "L", "hold": hold}} for hold in (True, False)]
     assert explore_events({"a": events}, crash=1).checks == ("mutual-exclusion",)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    "events",
+    [
+        [{"lock": "L", "hold": False, "observes": True}],
+        [{"kind": "invoke", "f": "release"}, {"kind": "fail", "f": "release", "lock": "L", "hold": False}],
+    ],
+)
+def test_a_crash_ends_a_lock_after_an_event_that_releases_nothing(events):
+    async def main(node):
+        is_restart = node.disk.get("has_started")
+        node.disk["has_started"] = True
+        for event in [{"lock": "L", "hold": False}] if is_restart else [{"lock": "L", "hold": True}, *events]:
+            node.record(**event)
+        await asyncio.sleep(1)
+
+    with pytest.raises(SimulationFailure, match="which it does not hold"):
+        assert_explored(lambda world: world.node("a", main, restart=True), checks="mutual-exclusion", crash=1)
 
 
 WIN = """protocol Win

@@ -122,8 +122,12 @@ def names_group(field_name: str, value: str) -> bool:
 
 
 def is_observation(event: Event) -> bool:
-    """Return whether an event only observes a state. A text log has `false` as a string."""
-    value = event.other.get("observes")
+    """Return whether an event only observes a state."""
+    return marks_observation(event.other.get("observes"))
+
+
+def marks_observation(value: object) -> bool:
+    """Return whether a value of the field `observes` is true. A text log has `false` as a string."""
     return bool(value) and str(value).lower() not in ("false", "0")
 
 
