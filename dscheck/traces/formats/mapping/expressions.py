@@ -117,6 +117,7 @@ class MappingLine:
         denial: for `keep`, the first value that counts as true although it may mean the opposite.
         several: for a rule, the first value whose lines have different translations.
         gives_argument: for a rule such as `ok.value`, it has also supplied the argument of a whole operation.
+        times_one_end: for a rule such as `ok.ts`, it has given a value to a whole operation, which ignores it.
     """
 
     number: int
@@ -141,6 +142,7 @@ class MappingLine:
     denial: str | None = field(default=None, compare=False)
     several: str = field(default="", compare=False)
     gives_argument: bool = field(default=False, compare=False)
+    times_one_end: bool = field(default=False, compare=False)
 
     def drop(self, value: Dropped, place: Place) -> None:
         """Account for a value that the rule in this line drops."""

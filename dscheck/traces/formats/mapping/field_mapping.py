@@ -17,7 +17,7 @@ from typing import Any, Literal
 from dscheck.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import REPORTED_LEADER, OrderKind, Place, TraceHeader
-from dscheck.traces.formats.fields import FIELDS, typed
+from dscheck.traces.formats.fields import FIELDS, KINDS, typed
 from dscheck.traces.formats.header_fields import check_setting, constant, header_with
 from dscheck.traces.formats.mapping.expressions import (
     ABSENT,
@@ -34,6 +34,7 @@ from dscheck.traces.formats.mapping.log_pattern import put
 from dscheck.traces.formats.mapping.missed_sources import MissedPaths
 from dscheck.traces.formats.mapping.rules import OBJECT_FIELDS, Rule
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, SHARED_FIELDS, WithEnds, outcome_of
+from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS, Mapped
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.formats.tagged_values import decoded_if_valid
@@ -50,7 +51,7 @@ class FieldMapping:
     """A parsed mapping file.
 
     Attributes:
-        fields: the names that have a rule for all kinds of event.
+        fields: the names that have a rule for all kinds of event, and `node` if it has any rule.
         settings: the name and line of each setting.
         draft_line: the number of the line that marks it as an unreviewed draft, or 0.
     """
@@ -125,6 +126,11 @@ class FieldMapping:
             return False
         return kinds != {self.text_of("kind", of) or str(of.get("kind"))}
 
+    def kind_of(self, of: Mapping[str, Any]) -> str:
+        """Return the kind that the rules give a record, or else its default kind."""
+        logged = kind if self.is_partial and (kind := str(of.get("kind")).lower()) in KINDS else "internal"
+        return self.text_of("kind", of, logged).lower() or logged
+
     def text_of(self, name: str, of: Mapping[str, Any], kind: str = "") -> str:
         """Return the value that the rules give a field of a record, whose kind may be known, as text; else empty."""
         rules = (rule for rule in reversed(self.rules) if rule.name == name and (not kind or rule.kind in (None, kind)))
@@ -181,15 +187,35 @@ class FieldMapping:
         return any(rule.gives_result and rule.kind in (None, "ok") for rule in self.rules)
 
     @cached_property
-    def _names(self) -> frozenset[str]:
+    def names(self) -> frozenset[str]:
+        """The fields that have a rule for any kind of event."""
         return frozenset(rule.name for rule in self.rules)
+
+    @cached_property
+    def replaced(self) -> frozenset[str]:
+        """The fields that no event takes from the default reading."""
+        return frozenset(rule.name for rule in self.rules if rule.kind is None)
+
+    @cached_property
+    def _depends_on_layout(self) -> bool:
+        return any(rule.kind in ("internal", *OPERATION_KINDS) for rule in self.rules)
+
+    def _holds_operation(self, of: Mapping[str, Any], node: str, defaults: Mapping[str, Any]) -> bool:
+        """Return whether a record holds a whole operation. The same rules may also serve files of single events."""
+
+        def has(name: str) -> bool:
+            values = (rule.value(of, node) for rule in self.rules if rule.name == name)
+            return name in defaults or any(value is not ABSENT and value is not None for value in values)
+
+        with suppress(ValueError):  # `record` reports it
+            return (has("call") or has("return")) and has("f")
+        return True
 
     def _node_in(self, of: Mapping[str, Any], default: str) -> str:
         """Return the node for `own` in `keep` and `kind`, which are evaluated before the rules for `node`."""
         if not self._needs_node_early:
             return default
-        kind = (self.text_of("kind", of) or str(of.get("kind", ""))).lower()
-        return (self.text_of("node", of, kind) or self.text_of("node", of)).strip() or default
+        return (self.text_of("node", of, self.kind_of(of)) or self.text_of("node", of)).strip() or default
 
     def _outcome(self, rule: Rule, of: Mapping[str, Any], node: str, place: Place | None) -> Any:
         try:
@@ -217,10 +243,10 @@ class FieldMapping:
         """
         if not self.rules:
             return defaults
-        native = {name: value for name, value in defaults.items() if name not in self.fields}
+        native = {name: value for name, value in defaults.items() if name not in self.replaced}
         node = self._node_in(of, str(native.get("node", node)))
         objects = _Objects(native, defaults, of, self.rules[0].lines[0].nodes)
-        is_whole = "call" in self._names or ("call" in defaults and ("f" in defaults or "f" in self._names))
+        is_whole = self._depends_on_layout and self._holds_operation(of, node, native)
         given: dict[str, int] = {}  # the line of the rule that decides each field, and so makes earlier drops harmless
         drops: list[tuple[str, Rule, Any]] = []
         of_ends = self._fields_of_ends if is_whole else ()
@@ -239,6 +265,7 @@ class FieldMapping:
                 rule.lines[0].drops_null |= not rule.drops_on_purpose or value is not None
                 continue
             given[name] = rule.line
+            rule.lines[0].times_one_end |= is_whole and name == "ts" and rule.kind is not None
             value = rule.typed(value)
             if of_ends and not is_whole_result:
                 values.append((rule, value))

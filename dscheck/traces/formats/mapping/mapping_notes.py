@@ -50,6 +50,9 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
     for line in (rule.lines[0] for rule in rules if rule.lines[0].gives_argument):
         reading = "a result is assumed to repeat a missing argument, since no rule gives `invoke.value`"
         notes = (*notes, f"{mapping.file}:{line.number}: {reading}.")
+    for line in (rule.lines[0] for rule in rules if rule.lines[0].times_one_end):
+        reading = "the times of a whole operation are `call` and `return`, not `ts`"
+        notes = (*notes, f"{mapping.file}:{line.number}: {reading}.")
     for rule in (rule for rule in mapping.rules if rule.name in TIME_FIELDS and len(rule.paths) > 1):
         if len(rule.paths) > rule.lines[0].text.count(" + "):  # No term is a separator.
             notes = (*notes, f"{mapping.file}:{rule.line}: `+` joins texts, and does not add numbers.")
@@ -69,7 +72,7 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
         notes = (*notes, f"In these lines of {mapping.file}, null is assumed to mean no value, not `none`: {lines}.")
     for name, keys in (("term", ("term",)), ("group", GROUP_NAMES)):
         key = next((key for key in keys if key in names), None)
-        if not mapping.is_partial and "role" in mapping.fields and key and name not in mapping.fields:
+        if not mapping.is_partial and "role" in mapping.names and key and name not in mapping.names:
             notes = (*notes, f"{mapping.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it.")
     return notes
 

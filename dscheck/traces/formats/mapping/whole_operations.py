@@ -47,6 +47,14 @@ def value_of_completion(native: Mapping[str, Any]) -> Any:
     return (native.ends[1] if isinstance(native, WithEnds) else native).get("value")
 
 
+def compared_parts(native: Mapping[str, Any]) -> tuple[Mapping[str, Any], ...]:
+    """Return records that together hold every key and value of a record, which may differ between its ends."""
+    if not isinstance(native, WithEnds):
+        return (native,)
+    begin, end = native.ends
+    return native | end, {name: begin.get(name) for name in ("key", "value")}
+
+
 def is_operation(native: Container[str]) -> bool:
     """Return whether a record holds a whole operation."""
     return ("call" in native or "return" in native) and "f" in native

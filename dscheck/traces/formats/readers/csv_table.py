@@ -247,7 +247,8 @@ def _time_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
     columns = [(name, field) for name, field in by_default if field not in mapping.fields] + mapping.sources
     if all(field != "ts" for _, field in columns):
         columns = [(name, SYNONYMS.get(field, field)) for name, field in columns]
-    times = ("call", "return") if is_operation(mapping.fields.union(field for _, field in columns)) else ("ts",)
+    present = {field for name, field in columns if name in table.names} | (mapping.names & {"f"})
+    times = ("call", "return") if is_operation(present) else ("ts",)
     return [(name, field) for name, field in columns if field in (*times, "ts_err")]
 
 
@@ -289,11 +290,10 @@ def _with_shown_units(rows: _Rows, column: str, units: list[str], notes: dict[st
 
 def _with_shared_fields(rows: _Rows, table: Table, reader: MappedReader, notes: dict[str, str]) -> _Rows:
     """Watch the rows if a synonym may supply a field, or if a column such as `vc.a` may contradict `vc`."""
-    names = {
-        field: name for name, field in zip(table.names, table.fields, strict=True) if field not in reader.mapping.fields
-    }
+    replaced = reader.mapping.replaced
+    names = {field: name for name, field in zip(table.names, table.fields, strict=True) if field not in replaced}
     for name in filter(SYNONYMS.__contains__, names):
-        if SYNONYMS[name] not in reader.mapping.fields:
+        if SYNONYMS[name] not in replaced:
             rows = _with_synonym(rows, name, names.get(SYNONYMS[name]), notes)
     for field in ("vc", "vv"):
         if field in names and any(other.startswith(f"{field}.") for other in names):
@@ -324,7 +324,7 @@ def _with_entries(rows: _Rows, table: Table, name: str, field: str, skipped: Ski
 def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
     """Name the columns that are taken for a field of another name, and those that a rule or a later column replaces."""
     columns = [(name, field) for name, field in zip(table.names, table.fields, strict=True) if name]
-    sources = {field: name for name, field in columns if field not in mapping.fields}
+    sources = {field: name for name, field in columns if field not in mapping.replaced}
     if aliases := [f"`{name}` as `{field}`" for field, name in sources.items() if _is_renamed(name, field)]:
         yield f"Read {', '.join(aliases)}."
     if ignored := [name for name, _ in columns if name.startswith("@") and name not in mapping.source_paths]:

@@ -32,6 +32,7 @@ from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import (
     Endpoint,
+    compared_parts,
     in_real_time,
     is_operation,
     split_operation,
@@ -342,8 +343,10 @@ class MappedReader:
                     yield Entry(place, logged, {"node": native["node"], ONLY_NAMES: True})
                 continue
             is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
-            if is_parsed and (problem := self._spellings.record_problem(logged, native, place)):
-                self.skipped.doubt(line, problem)
+            for part in compared_parts(native) if is_parsed else ():
+                if problem := self._spellings.record_problem(logged, part, place):
+                    self.skipped.doubt(line, problem)
+                    break
             if outcome and is_checked_event(native, has_spec=self.skipped.has_spec, is_mapped=bool(mapping.rules)):
                 outcome.events.append(native)
             if origin:
@@ -370,7 +373,7 @@ class MappedReader:
         is_partial, is_event = self.mapping.is_partial, not EVENT_FIELDS.isdisjoint(native)
         rest = whole if is_partial else text
         has_detail = is_partial and not is_event and (has_event_detail(rest) or self.skipped.names_action(text))
-        if has_detail or ((is_partial or "role" in self.mapping.fields) and resembles_event(rest)):
+        if has_detail or ((is_partial or "role" in self.mapping.names) and resembles_event(rest)):
             shown = text if may_hold_event(text) else rest
             self.skipped.doubt(place.line, f"looks like an event but was not understood: {shortened(shown)}")
         if is_partial and (kind := unread_kind(logged, native)):

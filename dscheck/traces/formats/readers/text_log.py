@@ -152,7 +152,7 @@ def _records(
     skipped = reader.skipped
     stack_traces = StackTraces()
     searches = _describes_part_of_line(expression, source.head)
-    fields = {*expression.groupindex, *(name.partition(".")[0] for name in reader.mapping.fields)}
+    fields = {*expression.groupindex, *(name.partition(".")[0] for name in reader.mapping.names)}
     detect = reader.mapping.detect
     has_events = not fields.isdisjoint(EVENT_FIELDS - {"term", "lock", "seq"})
     reads_events = detect is None and (has_events or skipped.has_spec)  # Any group may be a variable of a spec.

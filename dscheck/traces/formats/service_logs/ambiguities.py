@@ -278,7 +278,7 @@ def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:
 def _keys_of(mapping: FieldMapping, *fields: str) -> list[str]:
     """Return the keys that may give the fields. A rule for one kind leaves the usual keys to the other kinds."""
     paths = _paths_of(mapping, *fields)
-    if paths and not (mapping.is_partial and mapping.fields.isdisjoint(fields)):
+    if paths and not (mapping.is_partial and mapping.replaced.isdisjoint(fields)):
         return paths
     return [*paths, *(key for field in fields for key in _SPELLINGS.get(field, [field]))]
 

@@ -78,7 +78,8 @@ class CustomFields:
     def event_fields(self, record: Mapping[str, Any]) -> frozenset[str]:
         """Return the fields that make a record an event."""
         mapping = self._mapping
-        mapped = (name.partition(".")[0] for name in mapping.fields if mapping.text_of(name, record))
+        kind = mapping.kind_of(record)
+        mapped = (name.partition(".")[0] for name in mapping.names if mapping.text_of(name, record, kind))
         return EVENT_FIELDS & {*mapped, *(native_record(record) if mapping.is_partial else ())}
 
     def is_event(self, record: Mapping[str, Any]) -> bool:
