@@ -215,7 +215,9 @@ class FieldMapping:
         """Return the node for `own` in `keep` and `kind`, which are evaluated before the rules for `node`."""
         if not self._needs_node_early:
             return default
-        return (self.text_of("node", of, self.kind_of(of)) or self.text_of("node", of)).strip() or default
+        kind = self.kind_of(of)
+        kind = "ok" if kind == "internal" and self._holds_operation(of, default, of) else kind
+        return self.text_of("node", of, kind).strip() or default or self.text_of("node", of).strip()
 
     def _outcome(self, rule: Rule, of: Mapping[str, Any], node: str, place: Place | None) -> Any:
         try:

@@ -84,3 +84,11 @@ def test_the_time_of_one_end_gets_a_note(kind, tmp_path):
     log = as_log([{"n": "a", "f": "read", "s": 1, "e": 2, "x": 1}])
     report = verify({"a.log": log}, tmp_path, mapping=f"{WHOLE}{kind}.ts = x", model="register")
     assert "mapping:5: the times of a whole operation are `call` and `return`, not `ts`" in text_of(report)
+
+
+@pytest.mark.second_tier
+def test_own_reads_the_entry_of_the_logged_node_of_another_kind(tmp_path):
+    send = {"s": "a", "kind": "send", "msg": 1, "c": {"a": 5}}
+    log = as_log([send, send | {"node": "b", "kind": "recv", "c": {"a": 9, "b": 2}}])
+    mapping = "send.node = s\nsend.lc = own(c)\nrecv.lc = own(c)\nkeep = own(c)"
+    assert verify({"a.log": log}, tmp_path, mapping=mapping).outcome == "rejected"
