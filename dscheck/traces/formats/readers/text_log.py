@@ -54,7 +54,8 @@ _IN_FREE_GROUPS = "Text in groups that the checks do not compare is assumed to h
 _FREE_GROUPS = ("action", "event", "message", "other", "step", "torn", "observes", LOSSY, *REVISION_FIELDS)
 # These are free too, unless the events have one of the fields that give them a meaning.
 _DEPENDENT_GROUPS = {
-    ("peer", "op"): ("kind", "f", "vv"),
+    ("peer",): ("kind", "f", "vv"),
+    ("op",): ("f", "vv"),
     ("key", "value"): ("f", "vv", "dot", "vv_context", "siblings"),
     ("group", *GROUP_SYNONYMS): ("role", "term"),
 }

@@ -89,15 +89,18 @@ class Ambiguities:
         self._cut_name = ""
         self._cut_time = ""
         self._repeated_keys: dict[str, None] = {}
+        self._equal_pairs: set[str] = set()  # the keys that a line has twice, with one value
         self._word_after_name: dict[tuple[str, str], str] = {}
         self._take_arguments: set[str] = set()  # the functions that are invoked with a value
 
     @property
     def notes(self) -> tuple[str, ...]:
-        """Notes on the first name and time that may have been read in part, and on the keys that had two values."""
+        """Notes on the first name and time that may have been read in part, and on the keys that a line has twice."""
         keys = listed((f"`{key}`" for key in self._repeated_keys), _MAX_LISTED)
         repetition = keys and f"A line gives two values to {keys}; one is ignored."
-        return tuple(filter(None, (self._cut_name, self._cut_time, repetition)))
+        keys = listed((f"`{key}`" for key in sorted(self._equal_pairs)), _MAX_LISTED)
+        one_event = keys and f"A line that repeats {keys} is assumed to be one event."
+        return tuple(filter(None, (self._cut_name, self._cut_time, repetition, one_event)))
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> str:
         """Describe the second reading of an event, as the predicate of a sentence; empty if it has none."""
@@ -129,6 +132,9 @@ class Ambiguities:
             is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))
             if is_step and any(key in logged.repeated for key in self._action_keys):
                 return "may be two events, because it gives their action twice"
+            for key in logged.repeated:
+                if self._is_read(key) and key not in logged.conflicts and key not in logged.overruled:
+                    self._equal_pairs.add(key)
             if problem := self._cut_value(logged, native, place) or self._respelled_name(logged, place):
                 return problem
             if logged.written and (problem := self._joined_escapes(logged, native, place)):

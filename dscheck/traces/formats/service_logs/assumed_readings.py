@@ -65,6 +65,9 @@ def irregular_values(
     """
     if not isinstance(logged, LogRecord):
         return
+    for key in sorted(logged.lifted) if logged.written else ():
+        if "\\\\" in (written := logged.written.get(key, "")):  # The escape may be the logger's or the object's.
+            yield f"{key}={written}", ""
     text = str(logged.get(TEXT, ""))
     for key, field in fields:
         value = logged.get(key)

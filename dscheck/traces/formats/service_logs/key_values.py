@@ -12,10 +12,13 @@ from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 SPEC_VALUES = ("vars.", "vars_before.", "args.")  # keys for which null is a value, and so differs from an empty one
-_WORD = lazy_pattern(r"(?:[^\s,;()\[\]{}<]++|[,;](?![A-Za-z_]\w*+=))*+")
+# In logfmt, `key= word` is an empty value. After these keys the spaces are padding, as from `term=%3d`.
+_AFTER_PADDED_KEY = "|".join(rf"(?<=\b{key})" for key in ("node", "role", "state", "term", "epoch"))
+_EQUALS = rf"(?:=(?! )|(?= ?= )(?:{_AFTER_PADDED_KEY}) ?= ++(?=[\w.-]++(?!=))|=)"
+_WORD = lazy_pattern(rf"(?:[^\s,;()\[\]{{}}<]++|[,;](?![A-Za-z_]\w*+{_EQUALS}))*+")
 _QUOTED = r""""(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+'"""
 _KEY = r"[A-Za-z_@][\w.@/-]*+|vars\.(?:[\w.]|\[\w++\])++"  # An observation has variables such as `Client[0].mode`.
-_PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])({_KEY})=(?:({_QUOTED})|({_WORD.pattern}))")
+_PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])({_KEY}){_EQUALS}(?:({_QUOTED})|({_WORD.pattern}))")
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
 # because an unclosed quote is scanned in vain. Each alternative begins with a literal, which `re` finds quickly.
 _BRACKET = lazy_pattern(
@@ -29,9 +32,6 @@ _OPENING = ("(", "[", "{")
 _REPR = lazy_pattern(r"<[A-Za-z_](?:[^<>]|<[^<>]{0,200}+>){0,200}+>|<")  # <Mode.LEADER: 2>, <Order id=7 qty=1>
 _STRUCT = lazy_pattern(r" \{ \w++: ")  # Rust's Debug format: Order { id: 7 }
 _SPANS = lazy_pattern(r"(?:[\w.-]++(?:\{(?:[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")
-# In logfmt, `key= word` is an empty value. After these keys the spaces are padding, as from `term=%3d`.
-# Quoted values are passed over.
-_PADDED_VALUE = lazy_pattern(rf"(?<==)(?:{_QUOTED})|\b(node|role|state|term|epoch) ?= ++(?=[\w.-]++(?!=))")
 _NO_STRING = lazy_pattern(r"-?\d[\d.eE+-]*|true|false|null")
 _ESCAPE = lazy_pattern(r"""\\(?:x[\da-f]{2}|u[\da-f]{4}|U000[\da-f]{5}|[abfnrtv\\'"])""")
 _AFTER_QUOTE = " \t,;:.)]}>"
@@ -58,8 +58,6 @@ def pairs_in(
     Raises:
         DamagedLine: a quoted value is not closed.
     """
-    if "= " in text:
-        text = _PADDED_VALUE.sub(lambda match: f"{match[1]}=" if match[1] else match[0], text)
     spans = _SPANS.match(text) if "}:" in text else None
     spans_end = spans.end() if spans else 0
     brackets: _Brackets | None = None

@@ -418,3 +418,36 @@ def test_respelled_literals_and_unused_groups_are_quoted(verified_text, tmp_path
     outcome, notes = verified_text(text, rules)
     assert outcome == "accepted"
     assert words in notes.replace(f"{tmp_path}/", "")
+
+
+@pytest.mark.parametrize(
+    ("pair", "rules"),
+    [
+        ('extra={"value":"x term = 1"}', None),
+        ("attributes={'value': 'x term = 1'}", None),
+        ('e={"v":"x term = 1"}', "invoke.value = e.v"),
+    ],
+)
+def test_padding_inside_a_value_is_kept(verified_text, pair, rules):
+    outcomes = [verified_text(then_read(f"{WRITE} {pair}", read), rules)[0] for read in ("x term = 1", "x term=1")]
+    assert outcomes == ["accepted", "rejected"]
+
+
+@pytest.mark.parametrize("pairs", ["role= leader term=  1", "role=leader,term = 1", "(role = leader, term= 1)"])
+def test_padding_after_a_key_is_dropped(verified_text, pairs):
+    assert verified_text(f"node=a role=leader term=1\nnode=b {pairs}\n")[0] == "rejected"
+
+
+@pytest.mark.parametrize(
+    ("text", "rules", "words"),
+    [
+        ("node=a lc=1\nnode=a lc=2 node=a lc=2\n", None, "repeats `lc`, `node` is assumed to be one event"),
+        ("n=a c=1\nn=a c=2\rn=a c=2\n", "node = n\nlc = c", "repeats `c`, `n` is assumed to be one event"),
+        (then_read(WRITE + r""" extra='{"value":"a\\\\b"}'""", r"a\\b"), None, "read in another way"),
+        ("a send 1 x\nb recv 1 b recv 2\n", r"pattern = (?<node>\w) (?<kind>\w+) (?<msg>\d) (?<op>.*)", "'b recv 2'"),
+    ],
+)
+def test_repeated_pairs_and_escaped_objects_are_noted(verified_text, text, rules, words):
+    outcome, notes = verified_text(text, rules)
+    assert outcome == "accepted"
+    assert words in notes
