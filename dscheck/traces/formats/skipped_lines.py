@@ -20,7 +20,8 @@ from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
 
 # What stands between a name and its value: in JSON, logfmt, the maps of Ruby, Erlang and Elixir, and OTLP's attributes.
 ASSIGNED = r"""[\\"']{0,4}(?:\s*+(?:=>|[=:])\s*+|,\s?["']value["']:\s?\{["']\w+["']:\s?)[\\"':]{0,4}"""
-_FIELD_START = r"(?<![^\W_])(?<!-)(?<!\w_)"  # GELF puts an underscore before each name
+# GELF puts an underscore before each name, and rsyslog writes a line end as `#012`.
+_FIELD_START = r"(?:(?<![^\W_])(?<!-)(?<!\w_)|(?<=\#012))"
 _HOLD = KeywordPattern(["hold"], rf"{_FIELD_START}hold{ASSIGNED}(?:true|false)\b", re.IGNORECASE)
 _KIND = KeywordPattern(["kind"], rf"{_FIELD_START}kind{ASSIGNED}(?:send|recv|invoke|ok|fail|info)\b", re.IGNORECASE)
 _OTHER_FIELD = KeywordPattern(

@@ -49,13 +49,14 @@ _NO_TIME = "The pattern reads no time of an operation, and text outside its grou
 _PART_OF_LINE = "The pattern matches only a part of each line, and text outside its match is not read."
 _OUTSIDE_GROUPS = "Text outside the groups of the pattern is assumed to hide no violation"
 _SPECIFIC_FIELDS = ("role", "hold", "kind")
-_IN_FREE_GROUPS = "Text in groups that the checks do not compare is assumed to hide no violation"
+_CHECKED_FIELDS = (*_SPECIFIC_FIELDS, "lc", *VECTOR_CLOCKS, "dot", "siblings")
+_IN_FREE_GROUPS = "Words that a group takes as one text are assumed to hide no violation"
 # Without a spec, these groups may take any text, and no other note says that it is not read.
-_FREE_GROUPS = ("action", "event", "message", "other", "step", "torn", "observes", LOSSY, *REVISION_FIELDS)
+_FREE_GROUPS = ("action", "event", "message", "peer", "op", "other", "step", "torn", "observes", LOSSY)
 # These are free too, unless the events have one of the fields that give them a meaning.
 _DEPENDENT_GROUPS = {
-    ("peer",): ("kind", "f", "vv"),
-    ("op",): ("f", "vv"),
+    ("value",): ("kind", "call"),
+    ("ts",): _CHECKED_FIELDS,  # A whole operation has its own times.
     ("key", "value"): ("f", "vv", "dot", "vv_context", "siblings"),
     ("group", *GROUP_SYNONYMS): ("role", "term"),
 }
@@ -114,12 +115,12 @@ def _occurs(expression: re.Pattern[str], line: str, start: int = 0) -> bool:
 
 
 def _free_groups(expression: re.Pattern[str], fields: set[str], mapping: FieldMapping) -> list[str]:
-    """Return the groups whose text could hold a second role, lock, message or clock without affecting any check."""
-    if fields.isdisjoint((*_SPECIFIC_FIELDS, "lc", *VECTOR_CLOCKS)) or not mapping.is_partial:
+    """Return the groups whose text could hold a second event without affecting any check."""
+    if fields.isdisjoint((*_CHECKED_FIELDS, "call")) or not mapping.is_partial:
         return []
     known = fields.union(rule.name for rule in mapping.rules)
     unused = (name for names, needed in _DEPENDENT_GROUPS.items() if known.isdisjoint(needed) for name in names)
-    names = (*_FREE_GROUPS, *unused)
+    names = dict.fromkeys((*_FREE_GROUPS, *REVISION_FIELDS, *unused))
     return [name for name in names if name in expression.groupindex and name not in mapping.source_keys]
 
 

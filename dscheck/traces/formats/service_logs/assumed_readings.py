@@ -38,6 +38,7 @@ _PLAIN = (
     rf"|(?P<word>[\w.:/@#+-]*+)(?<![.:])(?={_END})"
 )
 _NEXT_PAIR = lazy_pattern(r"\s[\w.]++=")
+_FRACTION = lazy_pattern(r"-?\d++\.\d++")
 _COMPARED = ("key", "value", "result")  # the fields in which 1 differs from "1"
 _RESPELLED = ("True", "False", "nil")  # These may be strings, but equal a literal of JSON.
 _COUNTERS = ("seq", "lc", "term", "ts_err")
@@ -84,7 +85,9 @@ def irregular_values(
         else:
             if isinstance(value, str):
                 is_text = key in logged.following or key in untyped
-                if change := _change(field, value, logged.is_untyped(key), is_text):
+                if logged.lifted and is_text and field in NAME_FIELDS and _FRACTION.fullmatch(value):
+                    yield f"{key}={value}", _literal(value)  # The object may have spelled it `1.10`.
+                elif change := _change(field, value, logged.is_untyped(key), is_text):
                     yield f"{key}={value}" if is_text else f'{key}="{value}"', change
 
 

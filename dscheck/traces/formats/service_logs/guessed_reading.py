@@ -315,9 +315,7 @@ def _is_level(key: str, value: str) -> bool:
 
 def _is_lifted(logged: Mapping[str, Any], key: str) -> bool:
     """Return whether a key holds an object whose members have become fields of the record."""
-    if not isinstance(logged, LogRecord) or (nested := nested_object(logged.get(key))) is None:
-        return False
-    return not nested or (key in logged.lifted and nested.keys() <= logged.keys())
+    return isinstance(logged, LogRecord) and (key in logged.lifted or nested_object(logged.get(key)) == {})
 
 
 def node_notes(trace: Trace) -> Iterator[str]:

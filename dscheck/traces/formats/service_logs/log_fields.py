@@ -177,17 +177,22 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
     objects = []
     for key in NESTED_FIELDS:
         if key in record and (nested := nested_object(record[key])):
-            record.lifted |= {key}
             objects.append(nested)
+            is_whole = True
             for name, value in nested.items():
                 if not isinstance(record, TextRecord) or name in record or _fits(name, value):
                     if name in mapped_keys and name not in FIELDS and record.get(name) is None:
                         record.stand_ins = {**record.stand_ins, name: f"{key}.{name}"}
-                    _lift(record, name, value, mapped_keys)  # Otherwise the object is listed as unread.
+                    _lift(record, name, value, mapped_keys)
+                else:
+                    is_whole = False  # The object is listed as unread.
+            if is_whole:
+                record.lifted |= {key}
     for outer in objects:  # Objects further inside add no field, but they may contradict one.
         if isinstance(outer, LogRecord):
             record.conflicts = outer.conflicts | record.conflicts
             record.overruled = outer.overruled | record.overruled
+            record.prose = (*record.prose, *outer.prose)
         for key in NESTED_FIELDS:
             if key in outer and (nested := nested_object(outer[key])):
                 objects.append(nested)

@@ -77,7 +77,7 @@ class LogRecord(dict[str, Any]):
     Attributes:
         conflicts: two of the values of each key that has several.
         overruled: two values of a key that are no conflict, as one is null or they differ only in their types.
-        lifted: the keys of the objects whose members were copied to the record.
+        lifted: the keys of the objects whose members were all copied to the record.
         stand_ins: for each key that a mapping reads and the line lacks, the other key whose value it was given.
         following: for each key of a `key=value` pair, the words that may be the rest of its value. Other keys whose
             values were logged without a type are here too.

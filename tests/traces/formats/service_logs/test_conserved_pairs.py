@@ -451,3 +451,28 @@ def test_repeated_pairs_and_escaped_objects_are_noted(verified_text, text, rules
     outcome, notes = verified_text(text, rules)
     assert outcome == "accepted"
     assert words in notes
+
+
+WHOLE = r"pattern = (?<node>\w) (?<f>\w+) (?<value>\d) (?<call>\d) (?<return>\d) (?<%s>.*)"
+DOTS = r"pattern = (?<node>\w) (?<f>\w+) (?<key>\w) (?<dot>\S+) (?<%s>.*)"
+
+
+@pytest.mark.parametrize(
+    ("text", "rules", "words"),
+    [
+        ("node=a role=leader term=1\nnode=b extra={'role':'follower'}#012won\n", None, "'#012won'"),
+        ('node=a lc=1\nnode=a extra={"lc":"0x0"} attributes={"lc":2}\n', None, "'extra.lc=0x0'"),
+        ('node=a kind=send msg_id=1.1\nnode=b kind=recv extra={"msg_id":1.10}\n', None, "read as '1.1'"),
+        *(("a write 1 1 2 x\nb read 1 3 4 b read\n", WHOLE % name, "'b read'") for name in ("event", "op", "ts")),
+        *(('a put k ["a",1] x\na put k ["a",2] a put\n', DOTS % name, "'a put'") for name in ("peer", "value")),
+    ],
+)
+def test_the_rest_of_an_object_or_a_pattern_is_quoted(verified_text, text, rules, words):
+    outcome, notes = verified_text(text, rules)
+    assert outcome == "accepted"
+    assert words in notes
+
+
+@pytest.mark.parametrize("line", ["node=b extra={'role':'follower'}", "INFO {'node':'b','role':'follower'}"])
+def test_an_event_after_an_escaped_line_end_is_no_comment(verified_text, line):
+    assert verified_text(f"node=a role=leader term=1\nnode=c role=follower\n{line}#012role=leader\n")[0] == "unknown"
