@@ -231,8 +231,6 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             continue
         place = Place(source.name, number)
         _watch_for_header(record, number, reader)
-        for key in filter(record.__contains__, _INTERNAL_KEYS) if "@" in text else ():
-            skipped.add_unread(number, f"{key}={record[key]}")
         add_known_spellings(record, mapped_keys)
         if mapped.hides_event(text, record) if isinstance(record, TextRecord) else record.label in clocks:
             skipped.doubt(number, f"looks like an event but was not understood: {shortened(text)}")
@@ -245,6 +243,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             prefer_date_to_duration(record)
             if may_have_tags(text) or "{'" in text:
                 _decoded(record, place)
+        for key in filter(record.__contains__, _INTERNAL_KEYS) if "@" in text else ():
+            skipped.add_unread(number, f"{key}={record[key]}")
         if record.conflicts and _has_overwritten_event(record, text, reader.mapping, custom):
             skipped.doubt(number, f"may be an event, but gives `{min(record.conflicts)}` two values")
         prefix = with_syslog_note(custom.envelope_of(number, record, envelope), record)

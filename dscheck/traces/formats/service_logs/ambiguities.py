@@ -133,7 +133,8 @@ class Ambiguities:
             if is_step and any(key in logged.repeated for key in self._action_keys):
                 return "may be two events, because it gives their action twice"
             for key in logged.repeated:
-                if self._is_read(key) and key not in logged.conflicts and key not in logged.overruled:
+                is_equal = key not in logged.conflicts and key not in logged.overruled
+                if is_equal and (self._is_read(key) or key in logged.lifted):
                     self._equal_pairs.add(key)
             if problem := self._cut_value(logged, native, place) or self._respelled_name(logged, place):
                 return problem

@@ -461,6 +461,8 @@ DOTS = r"pattern = (?<node>\w) (?<f>\w+) (?<key>\w) (?<dot>\S+) (?<%s>.*)"
     ("text", "rules", "words"),
     [
         ("node=a role=leader term=1\nnode=b extra={'role':'follower'}#012won\n", None, "'#012won'"),
+        ('node=a lc=1\nnode=a lc=2 extra={"@file":"x"}\n', None, "'@file=x'"),
+        ('node=a lc=1\nnode=a extra={"lc":2} extra={"lc":2}\n', None, "repeats `extra`"),
         ('node=a lc=1\nnode=a extra={"lc":"0x0"} attributes={"lc":2}\n', None, "'extra.lc=0x0'"),
         ('node=a kind=send msg_id=1.1\nnode=b kind=recv extra={"msg_id":1.10}\n', None, "read as '1.1'"),
         *(("a write 1 1 2 x\nb read 1 3 4 b read\n", WHOLE % name, "'b read'") for name in ("event", "op", "ts")),
