@@ -70,7 +70,7 @@ class EventLog:
         """Add an event that a node records."""
         event = Recorded({"node": host.name, **self.snapshot(fields)})
         if event["node"] != host.name:
-            self.caveats.add("a node that `record(node=…)` names, which is one node whoever records, and never crashes")
+            self.caveats.add("a node that `record(node=…)` names, which is one node, whoever records or crashes")
         self.records.append(event)
         self.digested.append(event)
 

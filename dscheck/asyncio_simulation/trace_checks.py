@@ -99,7 +99,7 @@ def _kinds_of(finding: TraceFinding) -> set[str]:
 
 def _with_all_nodes_seen(trace: Trace, finding: TraceFinding) -> TraceFinding:
     """Accept a sole leader or lock holder. `verify` suspects missing logs, but a simulation has those of all nodes."""
-    holders = {event.node for event in trace.events if event.lock is not None}
+    holders = {event.node for event in trace.events if event.lock is not None or "lock" in event.variables}
     has_separate_locks = finding.check == mutual_exclusion.CHECK and len(holders) > 1
     if _kinds_of(finding) == {_UNCONTESTED} and not has_separate_locks:
         return replace(finding, outcome=TraceOutcome.ACCEPTED)

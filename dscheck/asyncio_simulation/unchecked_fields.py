@@ -9,6 +9,7 @@ from collections.abc import Mapping
 
 from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, Record, Recorded
 from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER
+from dscheck.traces.events.history import OPERATION_KINDS
 
 STATE_FIELDS = {"vars", "vars_before"}
 _CLAIMS = {"role", "term", "hold", REPORTED_LEADER}  # the variables that the built-in checks read
@@ -16,9 +17,16 @@ _SUBJECTS = {"lock", *GROUP_NAMES}  # They only say what a claim is about.
 _ONLY_OF_SPEC = {"action", "args", "message", "step", "step_of", "torn", *STATE_FIELDS}
 # Conformance sees no delivery that `step_of` could name.
 _OF_SPEC = {"kind", "peer", "observes", *_ONLY_OF_SPEC} - {"step_of"}
-_OF_OBJECTS = {"kind", "vv", "dot", "vv_context", "siblings"}
-# The built-in checks read each of these fields only beside one of its companions.
-_COMPANIONS = {"key": _OF_OBJECTS, "value": _OF_OBJECTS, "op": {"kind"}, "peer": {"kind"}, "ts": {"ts_err"}}
+_OPERATIONS = {f"kind={kind}" for kind in OPERATION_KINDS}
+_MESSAGES = {"kind=send", "kind=recv"}
+# The checks read each of these fields only beside one of its companions.
+_COMPANIONS = {
+    **dict.fromkeys(("key", "value"), _OPERATIONS | {"vv", "dot", "vv_context", "siblings"}),
+    "op": _OPERATIONS,
+    "peer": _MESSAGES,
+    "message": _MESSAGES | {"action", "args", "torn", "observes", *STATE_FIELDS},
+    "ts": {"ts_err"},
+}
 _PLACES = {"send": "a send", "recv": "a recv"}
 _MAX_EXAMPLE_LENGTH = 160
 
@@ -33,6 +41,13 @@ def _fields_of(event: Record) -> set[str]:
             if entries.keys() <= (claims and claims | _SUBJECTS):
                 names.remove(field)
     return names
+
+
+def _readable_fields(event: Record) -> set[str]:
+    """Return the fields of an event, except those that lack a companion."""
+    names = _fields_of(event)
+    present = {*names, f"kind={event.get('kind')}"}
+    return names - {name for name, others in _COMPANIONS.items() if others.isdisjoint(present)}
 
 
 class UncheckedFields:
@@ -53,9 +68,8 @@ class UncheckedFields:
         for index, event in enumerate(records):
             if not isinstance(event, Recorded):
                 continue
-            received = _fields_of(of_built_in[index]) if of_built_in else set()
-            received -= {name for name, others in _COMPANIONS.items() if others.isdisjoint(received)}
-            compared = _fields_of(of_spec[index]) if of_spec and event.get("action") != CRASH_EFFECT else set()
+            received = _readable_fields(of_built_in[index]) if of_built_in else set()
+            compared = _readable_fields(of_spec[index]) if of_spec and event.get("action") != CRASH_EFFECT else set()
             for name in _fields_of(event) - (received - _ONLY_OF_SPEC):
                 outer, _, inner = name.partition(".")
                 is_compared = name in compared and outer in _OF_SPEC

@@ -47,6 +47,11 @@ def notes_of(usual, skewed, **options):
         ([LEADER, {"kind": "recv", "peer": "nobody"}], "`peer`"),
         ([{**LEADER, "field2": 1}], "`field2`"),
         ([{**LEADER, "key": "k", "op": 1, "peer": "b", "ts": 1, "value": 3}], "`key`, `op`, `peer`, `ts`, `value`"),
+        ([{**LEADER, "kind": "internal", "op": 1, "peer": "b", "value": 3}], "`op`, `peer`, `value`"),
+        (
+            [{"kind": kind, "f": f, "value": 1, "peer": "b"} for f in ("write", "read") for kind in ("invoke", "ok")],
+            "run: `peer`.",
+        ),
     ],
 )
 def test_a_pass_names_a_field_that_is_unchecked_in_only_some_runs(skewed, name):
@@ -60,6 +65,7 @@ def test_a_pass_names_a_field_that_is_unchecked_in_only_some_runs(skewed, name):
         ([STEP, {"action": "(crashed)", "vars": {"n": 1}}], "`vars`"),
         ([{"action": "go"}, {"kind": "send", "message": "Ping", "peer": "a", "lc": 1}], "`lc`"),
         ([{"lock": "L", "hold": True}], "`hold`"),
+        ([STEP, {"message": "Pong", "peer": "a"}], "`message`, `peer`"),
     ],
 )
 def test_a_pass_names_a_field_that_conformance_does_not_read(tmp_path, skewed, name):

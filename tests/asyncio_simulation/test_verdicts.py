@@ -538,6 +538,11 @@ def test_a_sole_lock_holder_passes_but_a_lock_per_node_is_unknown(holders):
         assert_explored(lambda world: [world.node(name, main) for name in "ab"], samples=2)
 
 
+def test_a_lock_per_node_in_variables_is_unknown():
+    with pytest.raises(SimulationUnknown, match="the same lock"):
+        explore_events({name: [{"vars": {"lock": name, "hold": True}}] for name in "ab"}, bound=0)
+
+
 TICKETS = """protocol Tickets
 message Want, Ticket(n: 0..2)
 process Desk:
