@@ -98,7 +98,8 @@ def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) ->
     """Return the lines of a rule, without those that are unused for a reason other than a mistake in them."""
     first, *translations = rule.lines
     if not first.fits:
-        others = (other for other in rules if other.name == rule.name and rule.kind is None)
+        is_for_all = rule.kind is None and not _is_of_header(first)  # A header rule reads only one record.
+        others = (other for other in rules if other.name == rule.name and is_for_all)
         is_alternative = any(other.lines[0].fits and other.paths for other in others)
         is_spelled_right = rule.paths and all(path in names for path in rule.paths) and not first.drops_null
         return (replace(first, fits=True),) if is_alternative and is_spelled_right and not first.dropped else rule.lines
@@ -107,6 +108,10 @@ def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) ->
     if patterns and not may_drop and not any("*" in pattern or pattern.startswith("/") for pattern in patterns):
         return (first,)  # Every value had a line of its own, so none was meant for another line.
     return rule.lines[:-1] if rule.drops_on_purpose else rule.lines
+
+
+def _is_of_header(line: MappingLine) -> bool:
+    return line.text.startswith("header.")
 
 
 def _describe_drops(rule: Rule) -> str:
@@ -145,9 +150,9 @@ def _unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], name
             near = closest(first.path, known) if first.path and first.path not in known else ""
             hint = f": did you mean `{near}`?" if near else "."
             also = f" (and lines {translations[0].number} to {translations[-1].number})" if translations else ""
-            notes[first.number] = (
-                f"{file}:{first.number}: no record has a value for `{shortened(first.text)[1:-1]}`{also}{hint}"
-            )
+            is_elsewhere = _is_of_header(first) and first.path in known
+            lack = "the topmost record that `keep` skips has no" if is_elsewhere else "no record has a"
+            notes[first.number] = f"{file}:{first.number}: {lack} value for `{shortened(first.text)[1:-1]}`{also}{hint}"
             continue
         for translation in translations:
             if not translation.fits:

@@ -32,8 +32,9 @@ def ending_notes(trace: Trace) -> Iterator[str]:
                 cancelled.append(last_alive[node])
     if trace.skipped and any(leading.values()):
         yield "Skipped lines are assumed to be no signs of life of a leader."
+    exception = "concern another election or only quote another program"
     for positions, assumption in (
-        (ends, "These lines are read as the end of a leadership, which is wrong if they only quote another program"),
+        (ends, f"These lines are read as the end of a leadership, which is wrong if they {exception}"),
         (
             cancelled,
             "A leader is assumed to have stopped leading before these lines, although it logs its next role later",

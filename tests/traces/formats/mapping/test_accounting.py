@@ -114,3 +114,10 @@ def test_the_time_of_patroni_in_json_is_that_of_its_key(tmp_path):
     last = json.dumps({"started": "2025-03-14 10:00:02,500", "asctime": "2025-03-14 10:00:09,000", "message": message})
     logs = {"a": [*patroni_leads("a", 1, 2), last], "b": patroni_leads("b", 5, 6)}
     assert verify(as_files(logs), tmp_path).outcome == "rejected"
+
+
+@pytest.mark.parametrize("default", ["", "header.set.MAX = 5\n"])
+def test_a_header_path_that_only_a_later_record_has_gets_a_note(default):
+    mapping = f"keep = a\nnode = n\naction = a\n{default}header.set.MAX = max\n"
+    trace = one('{"msg": "start"}\n{"max": 1}\n{"n": "a", "a": "inc"}\n', mapping=mapping)
+    assert "the topmost record that `keep` skips has no value for `header.set.MAX = max`" in " ".join(trace.notes)

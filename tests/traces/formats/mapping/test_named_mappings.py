@@ -493,3 +493,15 @@ def test_signs_of_life_in_another_layout_need_no_year_or_zone(own, other, option
 def test_a_timestamp_in_data_is_no_sign_of_life(line, tmp_path):
     a, b = ([in_layout("klog", at, "successfully renewed lease ns/x") for at in (start, start + 1)] for start in (1, 3))
     assert verify(as_files({"a": [*a, line], "b": b}), tmp_path).ok
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("message", ["Failed to renew lease", "Attempting to acquire leader lease..."])
+@pytest.mark.parametrize(
+    "layout", ['"msg"="{}" "lock"="ns/{}"', r'"{}" lock=\"ns/{}\"', r'{} {{"lock": "ns\/{}"}}', "{} lock: ns/{}"]
+)
+def test_the_end_of_another_kubernetes_lease_ends_no_leadership(layout, message, tmp_path):
+    a, b = ([in_layout("klog", at, "successfully renewed lease ns/x") for at in ats] for ats in ((0, 1), (3, 7)))
+    for lease, outcome in (("x", "accepted"), ("y", "rejected")):
+        last = [in_layout("klog", 2, layout.format(message, lease)), in_layout("klog", 6, "Working")]
+        assert verify(as_files({"a": a + last, "b": b}), tmp_path).outcome == outcome
