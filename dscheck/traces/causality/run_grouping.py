@@ -91,7 +91,7 @@ class Runs:
             if compares_nodes and not apart and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
                 apart = _in_two(nodes_at_first(file, self._form, self.reading), file, file_of_node)
                 yield from self._each(held if apart else [])
-            names = [shared.get(_name_of(source), _name_of(source)) for source in log]
+            names = list(map(_input_of, log)) if len(log) > 1 else [shared.get(file, file)]
             parts = [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
             if (files := len({part.file for part in parts})) > 1:
                 groups = _continuations(_oldest_first(parts))
@@ -128,8 +128,7 @@ class Runs:
         """Group the sources by log, oldest file first. Rotation can leave an empty file, which is dropped."""
         if self._merge is False:
             return [[source] for source in sources]
-        groups = group_rotations([_name_of(source) for source in sources])
-        logs = [[sources[index] for index in group] for group in groups]
+        logs = list(_by_log(sources))
         return [[source for source in log if len(log) > 1 and not _is_empty_file(source)] or log for log in logs]
 
     def _join_continuations(self, groups: list[list[Part]]) -> list[Part]:
@@ -194,6 +193,44 @@ class Runs:
         events, assumed = with_names(events, nodes, part.file) if self.reading.among_others else (events, ())
         notes = (*trace.notes, *(note for note in assumed if note not in trace.notes))
         return Part(part.file, replace(trace, events=events, notes=notes, spans=()))
+
+
+def _by_log(sources: Sequence[str | Trace]) -> Iterator[list[str | Trace]]:
+    """Yield the rotations of each log, oldest first, and each other source alone.
+
+    A trace in memory stands for the files that it was read from, unless they are not consecutive rotations.
+    """
+    keys = [getattr(source, "execution_of", "") or at for at, source in enumerate(sources)]
+    inputs: dict[str | int, list[str | Trace]] = {}
+    for key, source in zip(keys, sources, strict=True):
+        inputs.setdefault(key, []).append(source)
+    files = list(dict.fromkeys((key, file) for key, members in inputs.items() for file in files_of(*members)))
+    rotations = group_rotations([file for _, file in files])
+    groups = [[key for key, _ in groupby(files[at][0] for at in group)] for group in rotations]
+    stretches = Counter(chain.from_iterable(groups))
+    logs = ([key for key in group if stretches[key] == 1] for group in groups)
+    log_of = {key: log for log in logs if len(log) > 1 for key in log}
+    for key, source in zip(keys, sources, strict=True):
+        if key not in log_of:
+            yield [source]
+        elif key in inputs:
+            yield [member for part in log_of[key] for member in sorted(inputs.pop(part), key=_position_in_file)]
+
+
+def files_of(*sources: str | Trace) -> list[str]:
+    """Return the files that some sources name, or were read from."""
+    return [file for source in sources for file in getattr(source, "files", ()) or (_input_of(source),)]
+
+
+def _input_of(source: str | Trace) -> str:
+    """Return the first file of a source, or of the executions that it was read with."""
+    return source if isinstance(source, str) else source.execution_of or (*source.files, source.name)[0]
+
+
+def _position_in_file(source: str | Trace) -> tuple[int, str]:
+    """Order the executions `x`, `x (2)` and `x (10)`. Those of joined files have no number, and keep their order."""
+    name = "" if getattr(source, "files", ()) else _name_of(source)
+    return len(name), name
 
 
 def _oldest_first(parts: list[Part]) -> list[Part]:

@@ -99,4 +99,5 @@ def _unpaired(events: Mapping[int, Event], invocations: Mapping[int, int], nodes
 
 def _names_another(call: Event, end: Event) -> bool:
     """Whether a completion describes another operation than its invocation does."""
-    return not {"f", "key", "dot"}.isdisjoint(disagreements(call, end, (call, end)))
+    functions = {event.function.lstrip(":").casefold() for event in (call, end) if event.function}
+    return len(functions) > 1 or not {"key", "dot"}.isdisjoint(disagreements(call, end, (call, end)))

@@ -181,6 +181,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     is_sorted = any(header_value(trace.header, "sort") for trace in traces)
     is_one_log = rotated and not is_sorted and len({NEWEST_FIRST in trace.notes for trace in traces}) == 1
     merges_histories = not rotated and sum(kinds_of(trace.events, _CALLS).any() for trace in traces) > 1
+    merges_histories |= any(trace.edges.merges_histories for trace in traces)
     events, assumed, new = _events(traces, several, wrapping, header, rotated=rotated)
     remarks |= new.remarks
     notes = tuple(dict.fromkeys((*(note for note in notes if note not in outdated), *notes_on(remarks), *assumed)))

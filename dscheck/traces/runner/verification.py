@@ -17,7 +17,7 @@ from dscheck.progress import Observer, Progress, quiet
 from dscheck.spelling import closest
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
-from dscheck.traces.causality.run_grouping import Runs, raised
+from dscheck.traces.causality.run_grouping import Runs, files_of, raised
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
 from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import words_of
@@ -160,6 +160,7 @@ class _Verification:
         return report
 
     def _verify_runs(self, runs: Runs, sources: Sequence[str | Trace]) -> None:
+        files = len(files_of(*sources))
         for run in runs.of(sources, lambda source: self._read(source, runs.reading), self._limits.enforced):
             try:
                 trace = self._read_for_spec(run.trace, sources, runs.reading)
@@ -167,7 +168,7 @@ class _Verification:
                     note = f"{self._errors[0].file} cannot be read, so events may be missing."
                     trace = replace(trace, header=replace(trace.header, gaps=True), notes=(*trace.notes, note))
                 result = self._verify_trace(trace, run.file)
-                if runs.reading.merge is None and len(trace.files or (run.file,)) < len(sources):
+                if runs.reading.merge is None and len(trace.files or (run.file,)) < files:
                     self._remember_separate_run(trace, run.file, runs.reading)
                 self._results.append(result)
             except TraceError as error:
@@ -183,7 +184,7 @@ class _Verification:
         """Read a run again if one of its files names a spec, which decides what the events of the others are."""
         if trace.header.spec is None or self._read_without_spec.isdisjoint(trace.files):
             return trace
-        own = [source for source in sources if _name_of(source) in trace.files]
+        own = [source for source in sources if not {_name_of(source), *files_of(source)}.isdisjoint(trace.files)]
         if all(isinstance(source, Trace) or _is_on_disk(source) for source in own):
             runs = self._runs_in(own, replace(reading, unread=frozenset()), merge=reading.merge)
             if len(runs) == 1:

@@ -118,6 +118,7 @@ INVALID_WRITE = {"kind": "invoke", "f": "put", "key": "k", "op": "1", "dot": ["a
         ([{"kind": "fail", "op": "1"}, {"kind": "ok", "op": "1"}], 0, "has no invocation"),
         ([{"kind": "fail", "f": "get"}], 0, "with another `f`"),
         ([{"kind": "fail", "key": "j"}], 0, "with another `f`"),
+        ([{"kind": "fail", "f": "delete"}], 0, "with another `f`"),
         ([{"kind": "fail", "dot": ["a", 3]}], 0, "with another `f`"),
         ([{"kind": "fail", "f": "put", "key": "k", "vv": {"a": 1}}], 0, ""),
     ],
