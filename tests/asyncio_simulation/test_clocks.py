@@ -20,6 +20,8 @@ import pytest
 from dscheck import SimulationFailure, SimulationUnknown, assert_explored
 from tests.support.asyncio_systems import explore_node
 
+pytestmark = pytest.mark.second_tier
+
 DAY = 86_400
 now_in_utc = partial(datetime.now, UTC)
 
@@ -349,7 +351,6 @@ def test_a_clock_is_simulated_although_a_mock_has_taken_its_name(monkeypatch, mo
     assert time.perf_counter is mock
 
 
-@pytest.mark.second_tier
 def test_a_captured_clock_is_simulated_although_the_frozen_heap_has_shrunk():
     async def main(node):
         assert [read().year for read in captured] == [2023] * len(captured)
@@ -364,7 +365,6 @@ def test_a_captured_clock_is_simulated_although_the_frozen_heap_has_shrunk():
     explore_node(main)
 
 
-@pytest.mark.second_tier
 def test_datetime_is_simulated_although_a_mock_had_its_name_at_the_first_import():
     program = """
 import datetime as module, dscheck

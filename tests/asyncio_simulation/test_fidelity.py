@@ -29,7 +29,10 @@ import dscheck
 from dscheck.asyncio_simulation.event_loop import SteppedLoop
 from tests.support.asyncio_systems import explore_node
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets follow Linux")
+pytestmark = [
+    pytest.mark.second_tier,
+    pytest.mark.skipif(sys.platform != "linux", reason="the simulated sockets follow Linux"),
+]
 SETTLE = 0.05
 
 
@@ -897,7 +900,6 @@ async def connect(kind, address):
     return transport, transport.sendto
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("kind", "clients", "races"), [("udp", 2, False), ("tcp", 2, True), ("timer", 1, True)])
 def test_a_race_is_found_only_if_the_real_loop_has_it(kind, clients, races):
     async def real():

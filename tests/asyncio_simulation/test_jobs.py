@@ -16,6 +16,8 @@ import pytest
 from dscheck import SimulationFailure, SimulationUnknown, assert_explored
 from tests.support.asyncio_systems import explore_node
 
+pytestmark = pytest.mark.second_tier
+
 
 async def initializer_and_thread_state():
     local = threading.local()
@@ -479,7 +481,6 @@ def test_the_loop_wakes_for_a_timer_that_a_job_has_cancelled():
     explore_node(main, samples=0, bound=0)
 
 
-@pytest.mark.second_tier
 def test_a_job_that_finds_the_pool_full_overtakes_none():
     async def main(node):
         order = []

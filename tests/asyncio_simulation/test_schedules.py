@@ -14,6 +14,8 @@ import pytest
 from dscheck import SimulationFailure, assert_explored
 from dscheck.asyncio_simulation import event_loop, search
 
+pytestmark = pytest.mark.second_tier
+
 
 def two_nodes(world, seen):
     async def first(node):
@@ -63,7 +65,6 @@ def outcomes(system, **options):
     return found
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("system", "fault"), [(two_nodes, "pause"), (two_jobs, "delay"), (two_datagrams, "delay")])
 def test_enabling_a_fault_removes_no_schedule(system, fault):
     assert outcomes(system, bound=2, duplicate=1) < outcomes(system, bound=2, duplicate=1, **{fault: 1})
@@ -157,7 +158,6 @@ def test_a_reset_loses_the_last_write_however_the_sender_has_closed(unread):
 
 
 @pytest.mark.parametrize("pause", [0, 1])
-@pytest.mark.second_tier
 def test_an_idle_node_crashes_between_two_steps_of_another(pause):
     def scenario(world):
         starts = []
@@ -180,7 +180,6 @@ def test_an_idle_node_crashes_between_two_steps_of_another(pause):
 
 
 @pytest.mark.parametrize("pause", [0, 1])
-@pytest.mark.second_tier
 def test_a_reset_comes_just_before_the_timer_that_ends_an_idle_period(pause):
     def scenario(world):
         async def main(node):
@@ -203,7 +202,6 @@ def test_a_reset_comes_just_before_the_timer_that_ends_an_idle_period(pause):
         assert_explored(scenario, reset=1, pause=pause, samples=0)
 
 
-@pytest.mark.second_tier
 def test_a_cut_begins_during_another_cut_of_the_same_node():
     def scenario(world):
         sockets, arrived = [], []
@@ -413,7 +411,6 @@ def writes_during_a_cut(world, arrivals):
     world.at_end(lambda: arrivals.add(tuple(times)) or True)
 
 
-@pytest.mark.second_tier
 def test_waiting_for_a_cut_does_not_use_up_the_delay():
     arrivals = set()
     assert_explored(lambda world: writes_during_a_cut(world, arrivals), cut=1, delay=0.3, bound=2, samples=0)

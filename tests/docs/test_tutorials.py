@@ -13,6 +13,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.second_tier
+
 ROOT = Path(__file__).resolve().parents[2]
 WALKED = "<!-- walked through, in an empty folder -->"
 PAGES = [page for page in sorted((ROOT / "docs").glob("*.md")) if WALKED in page.read_text("utf-8")]

@@ -6,6 +6,8 @@ from click.testing import CliRunner
 from dscheck.cli.generate import generate
 from dscheck.version import program
 
+pytestmark = pytest.mark.second_tier
+
 PLUGIN = "dscheck.integrations.pytest_plugin"
 
 SPEC = """protocol Steps

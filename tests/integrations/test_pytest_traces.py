@@ -13,6 +13,8 @@ from dscheck.cli import commands
 from dscheck.integrations.pytest_support.expected_trace import WrongSidecar, expected_of
 from dscheck.report.exports.junit import report_as_junit
 
+pytestmark = pytest.mark.second_tier
+
 PLUGIN = "dscheck.integrations.pytest_plugin"
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -451,7 +453,6 @@ def test_summary_lists_remarks_and_warnings_about_the_file(pytester, run):
     run().stdout.fnmatch_lines(["dscheck: a.dsc::near: remark: top was not reached*", "dscheck: *warning: *UNUSED*"])
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("before", ["\n", "starting\n"])
 def test_an_expectation_without_a_format_is_an_error_on_any_line(run, pytester, before):
     events = '{"node":"a","role":"leader","term":1}\n{"node":"b","role":"follower","term":1}\n'
@@ -489,7 +490,6 @@ def test_the_ignored_actions_of_a_sidecar_extend_those_of_the_header(run, pytest
     run("door.trace.jsonl").stdout.fnmatch_lines(["not met: accepted, where rejected is expected"])
 
 
-@pytest.mark.second_tier
 def test_an_expected_rejection_names_a_setting_that_was_not_applied(run, pytester):
     spec = "protocol P\nconst MAX = 2\nprocess A:\n    var x: 0..2 = 0\n    action up when x < MAX:\n        x += 1\n"
     pytester.makefile(".dsc", a=spec + "check one: MAX = 1 expect holds\n")

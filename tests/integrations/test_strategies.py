@@ -10,6 +10,8 @@ import dscheck
 from dscheck.clocks import Order, VectorClock
 from dscheck.strategies import Behaviour, behaviours, schedules, traces, vector_clocks
 
+pytestmark = pytest.mark.second_tier
+
 SPECS = Path(__file__).resolve().parents[2] / "specs"
 LOCK = SPECS / "centralized_lock.dsc"
 FEW = settings(max_examples=15, deadline=None)
@@ -119,7 +121,6 @@ def test_a_trace_keeps_the_settings_of_its_run(tmp_path, given):
     assert dscheck.verify(trace).outcome == "rejected"
 
 
-@pytest.mark.second_tier
 @FEW
 @given(traces(LOCK, settings={"network.duplicate": 2}, max_steps=12))
 def test_a_trace_may_have_the_duplicates_that_its_settings_allow(trace):

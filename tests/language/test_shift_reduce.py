@@ -23,6 +23,8 @@ from dscheck.language.grammar.trees import EMPTY, Token, Tree
 from dscheck.language.keywords import KEYWORDS
 from dscheck.language.parser import MAX_BRACKETS
 
+pytestmark = pytest.mark.second_tier
+
 ROOT = Path(__file__).parents[2]
 SPECS = [*sorted((ROOT / "specs").glob("*.dsc")), *sorted((ROOT / "dscheck" / "language" / "errors").glob("*.md"))]
 

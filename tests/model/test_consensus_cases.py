@@ -9,6 +9,8 @@ import dscheck
 from dscheck.cli.commands import run
 from dscheck.runs.labelled import SpecRuns
 
+pytestmark = pytest.mark.second_tier
+
 CASES = Path(__file__).resolve().parents[1] / "cases" / "consensus"
 VOTES = """protocol Votes
 message Vote(yes: bool) kept

@@ -16,6 +16,8 @@ from dscheck.report.text.as_text import report_as_text
 from dscheck.source import SourceFile
 from tests.support.native import ROOT, confirm_runs, lowered, same, system_of
 
+pytestmark = pytest.mark.second_tier
+
 CASES = sorted((ROOT / "tests" / "cases" / "timed").glob("*.dsc"))
 FISCHER = ROOT / "bench" / "fischer.dsc"
 SPEC = """
@@ -49,7 +51,6 @@ def test_every_expectation_is_met(path):
     assert all(check.engine == "native" for check in report.checks if check.expect != "scenario")
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("path", CASES, ids=by_name)
 def test_engines_agree_with_the_definition(path):
     for name in (plan.name for plan in plans_of(read_spec(SourceFile.read(path)), {})):
@@ -272,7 +273,6 @@ def test_a_declared_name_inf_is_not_infinity(old, new, meets_deadline):
     assert check_text(text, CheckOptions()).checks[0].met is meets_deadline
 
 
-@pytest.mark.second_tier
 def test_the_timeout_covers_finding_the_times_of_a_run(monkeypatch):
     def endless(*_, **__):
         while True:

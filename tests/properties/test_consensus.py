@@ -13,6 +13,8 @@ from dscheck.traces.simulation import simulate
 from tests.support.reduced import compared, systems
 from tests.support.voting import by_dscheck, by_the_oracle, by_the_oracle_in_order, handlers_of, text_of, with_tallies
 
+pytestmark = pytest.mark.second_tier
+
 ORDERS = ["unordered", "fifo"]
 BYZANTINE = "faults: byzantine up to 1 of Node\n"
 PROPERTIES = """
@@ -59,7 +61,6 @@ def outcomes(text):
     ]
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("order", ORDERS)
 @pytest.mark.parametrize("seed", seeds(4, 200))
 def test_quorums_agree_with_explicit_tallies_and_byzantine_messages(seed, order):

@@ -6,6 +6,8 @@ from tests.support.agreement import agrees_with_oracle
 from tests.support.generator import FEATURE_SETS, random_formulas, random_guards, random_spec
 from tests.support.sweeps import seed_blocks
 
+pytestmark = pytest.mark.second_tier
+
 SEARCHES = [("reference", "none"), ("auto", "none"), ("reference", "symmetry"), ("reference", "dead")]
 
 

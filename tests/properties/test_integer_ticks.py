@@ -16,6 +16,8 @@ from tests.support.agreement import oracle_valuation, system_of, valuation
 from tests.support.generator.timed import random_drifting_spec, random_timed_spec
 from tests.support.manual import ROOT
 
+pytestmark = pytest.mark.second_tier
+
 MIN_CLASSES = 8
 MAX_CLASSES = 200
 MAX_TICK_STATES = 1500

@@ -27,6 +27,7 @@ CHECKS = [
     if (name, check) not in BLOCKS
 ]
 SMALL = 150  # state limit for the slow reference engine
+MEDIUM = 1_000  # larger checks are in the second tier
 LARGE = 30_000  # larger checks run only with `-m slow`
 
 # Published message costs, as (spec, check, bound).
@@ -87,13 +88,15 @@ def write_rows(name: str, table: Mapping[str, Any]) -> None:
     (COUNTS / f"{name}.json").write_text(f"{{\n{lines}\n}}\n", "utf-8")
 
 
-@pytest.mark.parametrize(
-    ("name", "check"),
-    [
-        pytest.param(*check, marks=(pytest.mark.slow,) if LARGE <= states_on_record(*check) < math.inf else ())
-        for check in CHECKS
-    ],
-)
+def tier_of(name: str, check: str) -> list[pytest.MarkDecorator]:
+    """Return the marker for the size of a check. One without a record stays in the default suite, which reports it."""
+    states = states_on_record(name, check)
+    if states < MEDIUM or states == math.inf:
+        return []
+    return [pytest.mark.second_tier if states < LARGE else pytest.mark.slow]
+
+
+@pytest.mark.parametrize(("name", "check"), [pytest.param(*check, marks=tier_of(*check)) for check in CHECKS])
 def test_check_is_met_with_the_recorded_counts(name: str, check: str, request: pytest.FixtureRequest) -> None:
     result = run_check(name, check)
     assert result.met, result.reason

@@ -11,7 +11,7 @@ from dscheck.tla.tlc import SUCCESS, Tlc
 from tests.support.manual import ROOT
 from tests.support.tlc import assert_confirmed, cross_checked, generated_specs, needs_tlc, plan_of
 
-pytestmark = needs_tlc
+pytestmark = [pytest.mark.second_tier, needs_tlc]
 
 SAMPLE = {"lamport_mutex:two", "paxos:remembers_its_promise", "byzantine_generals:three", "names", "control_flow"}
 
@@ -49,7 +49,6 @@ def test_shipped_check(name, tmp_path):
     assert_confirmed(cross_checked((ROOT / f"specs/{spec}.dsc").read_text("utf-8"), check, tmp_path))
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("path", [_sampled(path, path.stem) for path in CASES])
 def test_small_case(path, tmp_path):
     for check, _ in check_names(path):
@@ -57,7 +56,6 @@ def test_small_case(path, tmp_path):
         assert {entry.status for entry in agreements} <= {"agrees", "skipped"}, (check, agreements)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("kind", "first_seed", "number"),
     [

@@ -26,7 +26,7 @@ from tests.support.runtime_library import (
     neighbours,
 )
 
-pytestmark = pytest.mark.skipif(shutil.which("gcc") is None, reason="gcc is not there")
+pytestmark = [pytest.mark.second_tier, pytest.mark.skipif(shutil.which("gcc") is None, reason="gcc is not there")]
 
 STORES = pytest.mark.parametrize("store", list(Store))
 WORKERS = pytest.mark.parametrize("workers", [1, 2, 4])
@@ -317,7 +317,6 @@ def test_an_overflow_of_the_model_ends_the_search(runtime: Runtime) -> None:
 # --- checkpoints -----------------------------------------------------------------------------------
 
 
-@pytest.mark.second_tier
 @STORES
 @pytest.mark.parametrize(("workers", "later"), [(1, 1), (1, 3), (3, 1), (2, 4)])
 @pytest.mark.parametrize("weighs", [False, True])

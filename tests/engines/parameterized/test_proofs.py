@@ -17,6 +17,8 @@ from dscheck.engines.parameterized.inference import samples
 from dscheck.verdicts import parameterized
 from tests.support.parameterized import disable_instance_search, no_search
 
+pytestmark = pytest.mark.second_tier
+
 SPECS = Path(__file__).resolve().parents[3] / "specs"
 OUTCOME_CASES = SPECS.parent / "tests" / "cases" / "every_size" / "answers"
 PROTOCOLS = OUTCOME_CASES.with_name("protocols")
@@ -78,7 +80,6 @@ def greeting(body="pass", claim="true", settings=""):
     return GREETING.replace("BODY", body).replace("CLAIM", claim).replace("SETTINGS", settings)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("body", "claim", "settings", "least"), CASES)
 def test_proof_without_search_accepts_only_true_invariants(body, claim, settings, least, run_check, monkeypatch):
     disable_instance_search(monkeypatch, 2)
@@ -94,7 +95,6 @@ def test_violation_is_shown_in_the_smallest_instance(body, claim, settings, leas
     assert (found["outcome"], found["settings"]["N"]) == ("violated", least)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("path", sorted(OUTCOME_CASES.glob("*.dsc")), ids=lambda path: path.stem)
 def test_case_has_the_outcome_stated_in_its_header(path, run_check, monkeypatch):
     monkeypatch.setattr(samples, "_ROUNDS", 16)
@@ -266,7 +266,6 @@ def test_seeded_bug_is_never_proved(path, run_check, tmp_path, monkeypatch, reco
     assert bugs.total() >= 3
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("hints", [[5] * 9, [-1, "x", [], 10**30], 7])
 def test_certificate_hints_do_not_affect_the_verdict(hints, run_check, tmp_path, monkeypatch):
     text, saved = greeting(*CASES[1][:3]), tmp_path / "spec.proofs.json"

@@ -18,6 +18,8 @@ from tests.support.recorded import SPECS, system_of, systems_of
 from tests.support.sweeps import seed_blocks
 from tests.traces.conformance.test_properties_along_traces import FREE, keeps_all
 
+pytestmark = pytest.mark.second_tier
+
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
 
 # Unlike most protocols, this one keeps many messages in one channel, some of them equal.
@@ -305,7 +307,6 @@ def test_unrelated_events_do_not_change_a_rejection(name, seeds):
         assert verdict(with_events(trace, [*padding, *trace.events]), name).outcome is verdict(trace, name).outcome
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(20, 300))
 def test_verdict_on_votes_with_an_ordinary_handler_agrees_with_oracle(seeds):
     outcomes = set()

@@ -25,6 +25,8 @@ from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
 from tests.support.plain_history import checked_history
 
+pytestmark = pytest.mark.second_tier
+
 VALUE = st.integers(1, 3)
 MAYBE = st.none() | VALUE
 TEXT = st.sampled_from(["a", "b", "ab"])

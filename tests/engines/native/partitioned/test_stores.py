@@ -39,6 +39,8 @@ from tests.support.native import (
 )
 from tests.support.sweeps import one_in
 
+pytestmark = pytest.mark.second_tier
+
 SYSTEM = system_of(COUNTERS)
 
 
@@ -187,7 +189,6 @@ def test_reductions_work_on_disk(reduce, tmp_path):
 # --- limits ----------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("partitions", [pytest.param(1, marks=pytest.mark.slow), 3])
 def test_limits_are_those_of_the_plain_store(partitions):
     with machine(partitions=partitions):
@@ -274,7 +275,6 @@ def losing(is_lost):
     return Losing
 
 
-@pytest.mark.second_tier
 def test_losing_a_worker_in_any_call_does_not_change_the_result(tmp_path):
     chance, once = random.Random(1), {Partition.seed, Partition.restore, Partition.origin, Partition.totals}
 

@@ -16,6 +16,8 @@ from tests.support.planted_logs import (
     write_logs,
 )
 
+pytestmark = pytest.mark.second_tier
+
 SEEDS = [pytest.param(range(1), id="few"), pytest.param(range(1, 20), id="many", marks=pytest.mark.slow)]
 CLOSE = range(2, 900)  # milliseconds; several events fall in one second
 APART = range(2100, 2900)
