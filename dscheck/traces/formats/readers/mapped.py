@@ -60,6 +60,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     normalized,
     uninterpreted_text,
     unread_kind,
+    without_lifted_objects,
 )
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, LogRecord, TextRecord
 from dscheck.traces.formats.service_logs.mixed_layouts import (
@@ -371,6 +372,7 @@ class MappedReader:
                     self.skipped.doubt(place.line, f"has a field that was not understood: {shortened(rest)}")
             return True
         is_partial, is_event = self.mapping.is_partial, not EVENT_FIELDS.isdisjoint(native)
+        whole = without_lifted_objects(whole, logged) if is_event else whole
         rest = whole if is_partial else text
         has_detail = is_partial and not is_event and (has_event_detail(rest) or self.skipped.names_action(text))
         if has_detail or ((is_partial or "role" in self.mapping.names) and resembles_event(rest)):

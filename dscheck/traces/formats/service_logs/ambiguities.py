@@ -132,7 +132,7 @@ class Ambiguities:
             is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))
             if is_step and any(key in logged.repeated for key in self._action_keys):
                 return "may be two events, because it gives their action twice"
-            for key in logged.repeated:
+            for key in (*logged.repeated, *logged.echoed):
                 is_equal = key not in logged.conflicts and key not in logged.overruled
                 if is_equal and (self._is_read(key) or key in logged.lifted):
                     self._equal_pairs.add(key)

@@ -121,6 +121,14 @@ def uninterpreted_text(fields: Mapping[str, Any], read: Container[str] = ()) -> 
     return " ".join([f"{key}={value}" for key, value in fields.items() if key not in read])
 
 
+def without_lifted_objects(text: str, record: Mapping[str, Any]) -> str:
+    """Remove from the text of a record each object whose members have all become its fields."""
+    for key in record.lifted if isinstance(record, LogRecord) and not record.conflicts else ():
+        if isinstance(written := record[key], str):
+            text = text.replace(f"{key}={written}", "")
+    return text
+
+
 def unread_kind(record: Mapping[str, Any], native: Mapping[str, Any]) -> str:
     """Return a `kind` such as `return` that was not read, if other keys fit an operation or a message."""
     if "kind" in native or "kind" not in record:

@@ -84,6 +84,7 @@ class LogRecord(dict[str, Any]):
         with_type: the keys whose strings stay strings, although the other values of the record may have no type.
         written: the text of each value of a pair that may have been changed by reading it.
         repeated: the keys of several pairs, even if their values are equal.
+        echoed: the keys that are both in a pair and in the object that ends the line.
         line: the text of the record, unless all of it is an object.
         own_time: the timestamp at the start of that text, which a collector's may have replaced.
         unparsed: the rest of that text from the start of an object that could not be parsed.
@@ -99,6 +100,7 @@ class LogRecord(dict[str, Any]):
     lifted: frozenset[str] = frozenset()
     stand_ins: Mapping[str, str] = NOTHING
     repeated: Collection[str] = ()
+    echoed: Collection[str] = ()
     line = ""
     own_time = ""
     unparsed = ""
@@ -305,6 +307,7 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
         record.conflicts = {**before.conflicts, **record.conflicts}
         record.overruled = before.overruled | record.overruled
         record.prose = (*before.prose, *record.prose)
+        record.echoed = before.keys() & record.keys()
         for key, value in before.items():
             record.add_member(key, value, is_text=key in before.following)
         record.following = {key: words for key, words in before.following.items() if record.keeps(key, before[key])}

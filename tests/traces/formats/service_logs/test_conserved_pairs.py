@@ -478,3 +478,23 @@ def test_the_rest_of_an_object_or_a_pattern_is_quoted(verified_text, text, rules
 @pytest.mark.parametrize("line", ["node=b extra={'role':'follower'}", "INFO {'node':'b','role':'follower'}"])
 def test_an_event_after_an_escaped_line_end_is_no_comment(verified_text, line):
     assert verified_text(f"node=a role=leader term=1\nnode=c role=follower\n{line}#012role=leader\n")[0] == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("members", "outcome"),
+    [
+        ('"lc":2', "accepted"),
+        ('"lc":2,"x":"became leader"', "unknown"),
+        ('"lc":2,"x":{"node":"b","lc":0}', "unknown"),
+        ('"lc":2,"x":"hold=true","x":"y"', "unknown"),
+        ('"lc":2} {"node":"b","lc":0} end={', "unknown"),
+    ],
+)
+def test_an_object_that_was_read_is_no_unread_event(verified_text, members, outcome):
+    assert verified_text(f'node=a lc=1\nINFO tick extra={{"node":"a",{members}}}\n')[0] == outcome
+
+
+def test_an_object_that_repeats_the_pairs_of_its_line_is_noted(verified_text):
+    outcome, notes = verified_text('node=a lc=1\nnode=a lc=2 {"node":"a","lc":2}\n')
+    assert outcome == "accepted"
+    assert "repeats `lc`, `node` is assumed to be one event" in notes
