@@ -53,6 +53,7 @@ _FIELD_WITH_COLON = lazy_pattern(
 )
 _LABEL = lazy_pattern(r"(?<![\w.-])([\w.]++) ?(?:=>|[=:]) *+\Z")
 _OBJECT_START = lazy_pattern(r"""(?<![^\s:])\{\s*+["']""")
+_PAIR_SEPARATOR = lazy_pattern(r"[,;(\[]")
 _DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++", re.IGNORECASE)
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
 _PYTHON_COMMENT = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
@@ -293,11 +294,17 @@ def parse_line(line: str) -> LogRecord:
     return record
 
 
+def _ends_in_data(text: str) -> bool:
+    """Return whether a text ends within the value of a key such as `value`, as before the object of `value=v1:{}`."""
+    word = text.replace("\t", " ").rpartition(" ")[2]
+    keys = [part.partition("=")[0] for part in _PAIR_SEPARATOR.split(word) if "=" in part]
+    return any(_DATA_KEY.fullmatch(key) for key in keys[:1] + keys[-1:])
+
+
 def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
     start = _OBJECT_START.search(text) if "{" in text else None
     head, rest = (text[: start.start()], text[start.start() :]) if start else (text, "")
-    key, is_pair, _ = head.rpartition(" ")[2].partition("=") if rest else ("", "", "")
-    if is_pair and _DATA_KEY.fullmatch(key):  # value=v1:{"id": 7}
+    if rest and _ends_in_data(head):
         rest = ""
     if rest and (record := _object(rest)) is not None:
         before = _text_record(preamble, head := head.rstrip())

@@ -498,3 +498,16 @@ def test_an_object_that_repeats_the_pairs_of_its_line_is_noted(verified_text):
     outcome, notes = verified_text('node=a lc=1\nnode=a lc=2 {"node":"a","lc":2}\n')
     assert outcome == "accepted"
     assert "repeats `lc`, `node` is assumed to be one event" in notes
+
+
+@pytest.mark.parametrize("before", [" ", "\t", ",", ", ", ";", " ["])
+@pytest.mark.parametrize(("read", "outcome"), [(7, "accepted"), (8, "rejected")])
+def test_a_value_keeps_its_object_after_any_separator(verified_text, before, read, outcome):
+    end = "]" if "[" in before else ""
+    lines = (
+        f'ts=1 node=a kind=invoke f=write{before}value=v1:{{"id":7}}{end}',
+        "ts=2 node=a kind=ok f=write",
+        "ts=3 node=b kind=invoke f=read",
+        f'ts=4 node=b kind=ok f=read{before}value=v1:{{"id":{read}}}{end}\n',
+    )
+    assert verified_text("\n".join(lines), skew=0)[0] == outcome
