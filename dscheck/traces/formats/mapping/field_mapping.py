@@ -211,12 +211,19 @@ class FieldMapping:
             return (has("call") or has("return")) and has("f")
         return True
 
+    def _is_open(self, of: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
+        """Return whether a whole operation is `info` for lack of a `return`, before the rules for that have run."""
+        has_return = self.text_of("return", of, "ok") or self.text_of("return", of, "invoke")
+        return native.get("kind", "ok") == "ok" and not has_return and native.get("return") in (None, "")
+
     def _node_in(self, of: Mapping[str, Any], default: str) -> str:
         """Return the node for `own` in `keep` and `kind`, which are evaluated before the rules for `node`."""
         if not self._needs_node_early:
             return default
         kind = self.kind_of(of)
-        kind = "ok" if kind == "internal" and self._holds_operation(of, default, of) else kind
+        if kind in ("internal", "ok") and self._holds_operation(of, default, of):
+            logged = {"return": of.get("return")} if self.is_partial and "return" not in self.replaced else {}
+            kind = "info" if self._is_open(of, logged) else "ok"
         return self.text_of("node", of, kind).strip() or default or self.text_of("node", of).strip()
 
     def _outcome(self, rule: Rule, of: Mapping[str, Any], node: str, place: Place | None) -> Any:
@@ -255,6 +262,8 @@ class FieldMapping:
         values: list[tuple[Rule, Any]] = []
         for rule in self.rules:
             is_for_others = rule.kind is not None and rule.kind not in kinds_of_record(native, is_whole)
+            if is_whole and rule.kind in ("ok", "info") and rule.name in ("node", "call") and self._is_open(of, native):
+                is_for_others = rule.kind == "ok" and rule.name in native  # The operation cannot do without these.
             if is_for_others and not (rule.name in of_ends and rule.kind == outcome_of(native)):
                 continue
             value = self._outcome(rule, of, node, place)

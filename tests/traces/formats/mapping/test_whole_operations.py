@@ -82,3 +82,34 @@ def test_a_kind_from_the_file_name_gives_a_message_its_id(tmp_path):
         "recv.log": as_log([{"node": "b", "msg_id": 1, "lc": 2}]),
     }
     assert verify(files, tmp_path, mapping="kind = @file").outcome == "rejected"
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("rules", "outcome"),
+    [
+        ("call = late\nok.call = early", "rejected"),
+        ("call = early\ninfo.call = late", "rejected"),
+        ("call = late\ninfo.call = early\nok.call = late", "accepted"),
+        ("ok.call = early", "accepted"),
+    ],
+)
+def test_an_operation_without_return_begins_as_an_indeterminate_one(rules, outcome, tmp_path):
+    table = "n,f,v,early,late,e\na,write,1,1,9,\nb,read,1,3,3,4\n"
+    mapping = f"node = n\nf = f\nvalue = v\nreturn = e\n{rules}"
+    assert verify({"a.csv": table}, tmp_path, mapping=mapping, model="register").outcome == outcome
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("rules", ["node = n\nok.node = m", "node = m\ninfo.node = n"])
+def test_an_operation_without_return_has_the_node_of_an_indeterminate_one(rules, tmp_path):
+    table = "n,m,f,s,e,r\na,a,read,1,2,leader\nb,a,read,3,,leader\n"
+    mapping = f"{rules}\nf = f\ncall = s\nreturn = e\nrole = r\nterm = 1"
+    assert verify({"a.csv": table}, tmp_path, mapping=mapping, model="register").outcome == "rejected"
+
+
+@pytest.mark.second_tier
+def test_own_reads_the_entry_of_that_node(tmp_path):
+    log = as_log([WRITE | {"m": "a", "c": {"a": 1}}, {"n": "b", "m": "a", "f": "read", "s": 4, "c": {"b": 1}}])
+    mapping = f"{WHOLE}{LEADERS}term = 1\nok.node = m\nkeep = own(c)"
+    assert verify({"a.log": log}, tmp_path, mapping=mapping, model="register").outcome == "rejected"
