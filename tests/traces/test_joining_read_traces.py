@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.traces.events.event import OrderKind
 
 HEADER = {"format": "dscheck-trace/1"}
 
@@ -68,3 +69,68 @@ def test_joined_rotations_stay_in_a_run_that_is_read_again_for_their_spec(tmp_pa
     log.append(written(tmp_path / "x.jsonl", follower(1)))
     (other := tmp_path / "y.log").write_text("node=b role=leader term=1\nnode=c role=follower term=1\n")
     assert dscheck.verify([*dscheck.read_traces(log), other], merge=True, checks="single-leader").exit_code() == 1
+
+
+TOTAL = {**HEADER, "order": "total"}
+RECEIVE, SEND = {"node": "b", "kind": "recv", "msg": "m"}, {"node": "a", "kind": "send", "msg": "m"}
+ROTATIONS = {  # the exit code, the first of the two rotations that are read together, and all three
+    "last execution": (
+        1,
+        1,
+        [[HEADER, follower(1), leader(1), HEADER, follower(7), leader(1)], [follower(6)], [HEADER, leader(3)]],
+    ),
+    "order": (1, 1, [[TOTAL, RECEIVE], [SEND], [TOTAL, {"node": "a", "lc": 1}]]),
+    "nodes": (
+        1,
+        0,
+        [
+            [{**HEADER, "nodes": ["a", "b"]}, {"node": "a", "vc": [1, 0]}],
+            [{**HEADER, "nodes": ["b", "a"]}, {"node": "a", "vc": [0, 2]}],
+            [{"node": "a", "vc": [3, 0]}],
+        ],
+    ),
+    "sort": (
+        3,
+        0,
+        [
+            [{**HEADER, "sort": "time"}, {**leader(1), "ts": 1}],
+            [{**follower(2), "ts": 3}],
+            [{**follower(3), "ts": 8}, {**follower(4), "ts": 7}, {**follower(5), "ts": 9}],
+        ],
+    ),
+}
+
+
+@pytest.mark.parametrize("case", ROTATIONS)
+def test_joined_rotations_keep_what_the_header_of_each_means_for_its_neighbours(tmp_path: Path, case: str) -> None:
+    exit_code, start, contents = ROTATIONS[case]
+    names = ("x.jsonl.2", "x.jsonl.1", "x.jsonl")
+    files = [written(tmp_path / name, *records) for name, records in zip(names, contents, strict=True)]
+    sources = [*files[:start], *dscheck.read_traces(files[start : start + 2]), *files[start + 2 :]]
+    assert (dscheck.verify(files).exit_code(), dscheck.verify(sources).exit_code()) == (exit_code, exit_code)
+
+
+def test_a_line_may_repeat_the_end_of_joined_rotations(tmp_path: Path) -> None:
+    texts = {"t.log.2": "node=a kind=send msg=m\n", "t.log.1": "node=b kind=recv msg=m\n"}
+    for name, text in {**texts, "t.log": "last message repeated 2 times\nnode=a lc=1\n"}.items():
+        (tmp_path / name).write_text(text)
+    older = dscheck.read_trace([tmp_path / name for name in texts])
+    assert dscheck.verify([older, tmp_path / "t.log"]).exit_code() == 3
+
+
+@pytest.mark.parametrize(("mapping", "order"), [('header.order = "total"\n', None), ("header.gaps = false\n", "total")])
+def test_a_mapping_does_not_order_a_merged_run(tmp_path: Path, mapping: str, order: OrderKind | None) -> None:
+    def history(node: str, function: str) -> Path:
+        ends = ({"node": node, "kind": kind, "f": function, "value": 1} for kind in ("invoke", "ok"))
+        return written(tmp_path / f"{node}.jsonl", *ends)
+
+    run = dscheck.read_trace([history("a", "write"), history("b", "read")])
+    assert dscheck.verify(run, mapping=mapping, order=order).exit_code() == 3
+
+
+def test_joined_rotations_do_not_extend_an_execution_past_the_next_header(tmp_path: Path) -> None:
+    oldest = written(tmp_path / "x.jsonl.2", HEADER, follower(1), leader(1), HEADER, SEND)
+    later = dscheck.read_trace(
+        [written(tmp_path / "x.jsonl.1", follower(1)), written(tmp_path / "x.jsonl", HEADER, RECEIVE)]
+    )
+    assert dscheck.verify([oldest, later], checks="delivery").traces[-1].outcome == "unknown"

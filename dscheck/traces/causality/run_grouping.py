@@ -24,6 +24,7 @@ from dscheck.traces.formats.joined_traces import Part, joined
 from dscheck.traces.formats.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.rotations import rotations_of
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.time_bases import time_range
@@ -33,6 +34,9 @@ from dscheck.wording import listed
 
 _MERGE_REQUESTED = "The files are one run, as requested."
 _MERGE_PRESUMED = "The inputs are assumed to be one run, because they are listed together."
+_HOLDS_NEXT_EXECUTION = (
+    "The trace {} continues one execution of an older rotation and begins another. Read all rotations together."
+)
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MAX_SUFFIXES = 12  # in a note
 _MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
@@ -144,7 +148,8 @@ class Runs:
 
     def _join_rotations(self, parts: list[Part]) -> list[Part]:
         oldest = parts[0].file
-        why = f"The {len(parts)} files from {oldest} to {parts[-1].file} are read as one rotated log."
+        files = [file for part in parts for file in part.trace.files or (part.file,)]
+        why = f"The {len(files)} files from {files[0]} to {files[-1]} are read as one rotated log."
         doubts = SkippedLines(oldest, permitted=skips_unmatched(self.reading))
         if (gap := missing_rotation(oldest, self.reading.files)) is not None:
             why += f" Its file number {gap} is missing, so those lines are not checked."
@@ -162,7 +167,8 @@ class Runs:
         trace = part.trace
         if not trace.files:
             trace = replace(trace, files=(part.file,), edges=replace(trace.edges, is_one_log=True))
-        return replace(trace, header=replace(trace.header, order=self.reading.order or trace.header.order))
+        order = None if trace.edges.is_merged else self.reading.order
+        return replace(trace, header=replace(trace.header, order=order or trace.header.order))
 
     def _together(self, held: list[Part], why: str, unclear: TraceError | None) -> Iterator[Part]:
         first = held[0].file
@@ -261,8 +267,9 @@ def _continuations(parts: list[Part]) -> list[list[Part]]:
     has_headers = any(part.trace.has_header for part in parts)
     groups = [parts[:1]]
     for before, part in pairwise(parts):
-        if has_headers and not part.trace.has_header and part.file != before.file:
-            groups[-1].append(part)
+        if has_headers and not rotations_of(part.trace)[0].has_header and part.file != before.file:
+            doubts = [_HOLDS_NEXT_EXECUTION.format(part.trace.name)] if part.trace.has_header else []
+            groups[-1].append(Part(part.file, replace(part.trace, unparsed=(*part.trace.unparsed, *doubts))))
         else:
             groups.append([part])
     return groups

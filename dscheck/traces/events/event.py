@@ -249,6 +249,8 @@ class FileEdges:
         constants: if that is the file name, the keys that could name a node but have only one value.
         named: for `carry`, how each file or container names its nodes.
         is_one_log: the events are the lines of a log's rotations, unsorted and all read in one direction.
+        is_merged: the events come from several logs or executions, so no order applies to all its lines.
+        rotations: if the trace joins rotations, each of them without its events, oldest first.
         merges_histories: the operations come from several logs, whatever their `src` says.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for each node of several joined rotations, what these record about the order of its events.
@@ -265,6 +267,8 @@ class FileEdges:
     constants: Mapping[str, Any] = field(default_factory=dict)
     named: Mapping[str, Naming] = field(default_factory=dict)
     is_one_log: bool = False
+    is_merged: bool = False
+    rotations: "tuple[Trace, ...]" = ()
     merges_histories: bool = False
     numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)

@@ -17,7 +17,7 @@ from dscheck.host.terminal import shell_command
 from dscheck.record import record
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import ORDERS, FileEdges, Place, Trace, TraceHeader
+from dscheck.traces.events.event import ORDERS, FileEdges, OrderKind, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import PackedEvents, at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.events.unread_text import UnreadText
@@ -41,6 +41,7 @@ from dscheck.traces.formats.rotations import (
     carry_problems,
     joined_edges,
     naming_problems,
+    rotations_of,
     with_common_node_key,
     with_nodes_of_other_rotations,
 )
@@ -132,7 +133,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "unread_text": UnreadText(trace.unread_text for trace in traces),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
         "overlap": max("" if trace.edges.remarks else trace.overlap for trace in traces),
-        "edges": joined_edges(traces),
+        "edges": joined_edges(traces, rotated=rotated),
         "declared_nodes": max((trace.declared_nodes for trace in traces), key=len),
     }
     spellings = Spellings()
@@ -162,9 +163,9 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}
     wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
     notes += () if rotated else mixed_scale_notes(several - wrapping, unread["time_bases"])
+    rotations = rotations_of(*traces)
     if rotated:
-        declaring = [trace.header for trace in traces if trace.has_header or trace is traces[0]]
-        orders = {"per-node" if header_value(one, "sort") else one.order for one in declaring}
+        orders = {_order_of(trace) for trace in traces[1:] if trace.has_header} | {_order_of(traces[0], is_oldest=True)}
         header = replace(header, order=max(orders, key=ORDERS.index))
         if len(orders) > 1:
             notes = (*notes, "The files declare different orders, of which the weakest counts.")
@@ -173,13 +174,13 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     by_time = header_value(header, "sort") == "time"
     continued = [
         Place(newer.name, 0)
-        for older, newer in pairwise(traces)
+        for older, newer in pairwise(rotations)
         if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
     ]
     remarks = {node: found for trace in traces for node, found in trace.edges.remarks.items()}
     outdated = {note for trace in traces for note in notes_on(trace.edges.remarks)}
-    is_sorted = any(header_value(trace.header, "sort") for trace in traces)
-    is_one_log = rotated and not is_sorted and len({NEWEST_FIRST in trace.notes for trace in traces}) == 1
+    is_sorted = any(header_value(trace.header, "sort") or trace.edges.is_merged for trace in rotations)
+    is_one_log = rotated and not is_sorted and len({NEWEST_FIRST in trace.notes for trace in rotations}) == 1
     merges_histories = not rotated and sum(kinds_of(trace.events, _CALLS).any() for trace in traces) > 1
     merges_histories |= any(trace.edges.merges_histories for trace in traces)
     events, assumed, new = _events(traces, several, wrapping, header, rotated=rotated)
@@ -206,19 +207,30 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     return doubts.attach_to(with_recounted_messages(whole) if rotated else whole)
 
 
+def _order_of(trace: Trace, *, is_oldest: bool = False) -> OrderKind:
+    """Return the order that a part declares. A rotation without a header declares one only if it continues none."""
+    first, *later = rotations_of(trace)
+    continues = not (is_oldest or first.has_header)
+    headers = [one.header for one in later if one.has_header] if continues else [trace.header]
+    orders: list[OrderKind] = ["per-node" if header_value(one, "sort") else one.order for one in headers]
+    return max(orders, key=ORDERS.index)
+
+
 def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:
     """Apply the nodes and the unit of each header to the rotations that continue it without one."""
     declaring: Trace | None = None
+    names: tuple[str, ...] = ()
     for part in parts:
         trace = part.trace
         if trace.has_header:
             declaring = trace
+            names = [one.declared_nodes for one in rotations_of(trace) if one.has_header][-1]
         elif declaring is not None:
-            nodes = frozenset(declaring.declared_nodes)
+            nodes = frozenset(names)
             if nodes and not (is_named := at_nodes(trace.events, nodes)).all():
                 event = trace.events[int(is_named.argmin())]
                 raise undeclared_node(event.place, event.node, nodes)
-            events, notes = with_names(trace.events, declaring.declared_nodes, part.file, among_others=True)
+            events, notes = with_names(trace.events, names, part.file, among_others=True)
             trace = replace(trace, events=events, notes=(*trace.notes, *notes))
             guess = AS_UNIX_TIME.format(trace.header.unit)
             # Nanoseconds are the default, so they do not refute a guess.

@@ -16,9 +16,15 @@ from dscheck.traces.formats.service_logs.log_lines import FILE, LEVEL, leading_t
 from dscheck.traces.formats.skipped_lines import may_hold_event, repeats_previous_line
 
 
+def rotations_of(*traces: Trace) -> list[Trace]:
+    """Replace each trace that joins rotations by these, of which only the events are not kept."""
+    return [rotation for trace in traces for rotation in trace.edges.rotations or (trace,)]
+
+
 def boundary_problems(traces: Sequence[Trace], *, rotated: bool) -> Iterator[tuple[Place, str]]:
     """Yield the location and the problem of each line that cannot be read without another file."""
-    for older, newer in pairwise(traces) if rotated else ():
+    for before, after in pairwise(traces) if rotated else ():
+        older, newer = rotations_of(before)[-1], rotations_of(after)[0]
         end, start = older.edges, newer.edges.first_line
         is_event = end.is_mapped or may_hold_event(end.last_line + start)
         if end.ending == "part" or (is_event and end.ending == "open" and _continues(end, start)):
@@ -129,9 +135,11 @@ def _at_node(names: Mapping[str, str], event: Event) -> Event:
     return replace(event, node=node, op=op)
 
 
-def joined_edges(traces: Sequence[Trace]) -> FileEdges:
+def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileEdges:
     """Return what a later comparison with other files needs to know of these."""
     return FileEdges(
+        is_merged=not rotated or any(trace.edges.is_merged for trace in traces),
+        rotations=tuple(replace(one, events=(), spans=()) for one in rotations_of(*traces) if rotated),
         times=tuple(time for trace in traces for time in trace.edges.times),
         messages=sum((trace.edges.messages for trace in traces), Counter()),
         numbered=dict(entry for trace in traces for entry in trace.edges.numbered.items()),

@@ -27,7 +27,8 @@ def with_mapped_header(
         return trace
     mapping = mapping_of(options)
     rules = tuple(rule for rule in mapping.header_rules if rule.name not in _FOR_READING)
-    header = replace(mapping, header_rules=rules).header(trace.header, order=options.order)
+    order = trace.header.order if trace.edges.is_merged else options.order
+    header = replace(mapping, header_rules=rules).header(trace.header, order=order)
     is_sorted = header_value(trace.header, "sort") == "time"
     unused = [rule for rule in mapping.header_rules if rule.name in _FOR_READING or rule.value({}, "") is ABSENT]
     unused += () if fields_are_mapped else (*mapping.rules, *mapping.keep)
