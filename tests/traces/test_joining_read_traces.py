@@ -134,3 +134,13 @@ def test_joined_rotations_do_not_extend_an_execution_past_the_next_header(tmp_pa
         [written(tmp_path / "x.jsonl.1", follower(1)), written(tmp_path / "x.jsonl", HEADER, RECEIVE)]
     )
     assert dscheck.verify([oldest, later], checks="delivery").traces[-1].outcome == "unknown"
+
+
+@pytest.mark.parametrize("names", [("x.jsonl.2", "x.jsonl.1", "x.jsonl"), ("p.jsonl", "q.jsonl", "r.jsonl")])
+def test_the_numbers_of_a_restart_are_kept_for_any_later_join(tmp_path: Path, names: Sequence[str]) -> None:
+    def log(name: str, node: str, *events: tuple[int, int]) -> Path:
+        return written(tmp_path / name, *({"node": node, "seq": seq, "lc": time, "ts": time} for seq, time in events))
+
+    restarted = dscheck.read_trace([log(names[0], "b", (1, 1), (2, 2)), log(names[1], "b", (1, 3), (2, 4))], merge=True)
+    others = [log(names[2], "a", (1, 1)), log("y.jsonl", "b", (5, 5))]
+    assert dscheck.verify([restarted, *others], merge=True).exit_code() == 1

@@ -253,8 +253,8 @@ class FileEdges:
         rotations: if the trace joins rotations, each of them without its events, oldest first.
         merges_histories: the operations come from several logs, whatever their `src` says.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
-        as_read: for each node of several joined rotations, what these record about the order of its events.
-        remarks: for each such node, what the audit of that order found.
+        as_read: for a node of several joined files, what these record about the order of its events.
+        remarks: for each node of several rotations, what the audit of that order found.
     """
 
     first_line: str = ""

@@ -183,6 +183,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     is_one_log = rotated and not is_sorted and len({NEWEST_FIRST in trace.notes for trace in rotations}) == 1
     merges_histories = not rotated and sum(kinds_of(trace.events, _CALLS).any() for trace in traces) > 1
     merges_histories |= any(trace.edges.merges_histories for trace in traces)
+    as_read = {node: read for trace in traces for node, read in trace.edges.as_read.items() if node not in several}
     events, assumed, new = _events(traces, several, wrapping, header, rotated=rotated)
     remarks |= new.remarks
     notes = tuple(dict.fromkeys((*(note for note in notes if note not in outdated), *notes_on(remarks), *assumed)))
@@ -193,7 +194,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     unread["edges"] = replace(
         unread["edges"],
         numbered=numbered,
-        as_read=new.as_read,
+        as_read={**as_read, **new.as_read},
         remarks=remarks if rotated else {},
         is_one_log=is_one_log,
         merges_histories=bool(merges_histories),

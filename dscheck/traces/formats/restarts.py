@@ -1,6 +1,6 @@
 """The program order of a node that appears in several files of one run, after a restart or a log rotation.
 
-The order is chosen, audited against all that the files record, and then written to `seq`. Joined rotations keep what
+The order is chosen, audited against all that the files record, and then written to `seq`. Joined files keep what
 they recorded, so that a later join with other logs starts afresh. Vector clocks that restart are ambiguous, so they
 are dropped in favour of the messages.
 """
@@ -89,11 +89,11 @@ def resolve_restarts(
         if gaps and RESTART in found:  # The entries that would repeat may be missing.
             in_order = clocks[own[order]]
             clocks_restart |= bool((np.maximum.accumulate(in_order)[in_order == 1] > 1).any())
-        if not is_recorded.all() or (np.diff(numbers[order]) <= 0).any():
+        if is_renumbered := not is_recorded.all() or (np.diff(numbers[order]) <= 0).any():
             seq[own[order]] = _steps(evidence, order, shows_skips=gaps or not is_in_conflict).cumsum()
         if is_recorded.any():
             numbered[name] = [] if is_recorded.all() else (~is_recorded[np.argsort(own)]).tolist()
-        if rotated:
+        if rotated or (is_renumbered and is_recorded.any()):
             ranks = np.argsort(np.argsort(seq[own], kind="stable"))
             as_read[name] = ranks, numbers, is_recorded, begins_file, begins_log
     return (CLOCKS_RESTART,) * clocks_restart, FileEdges(numbered=numbered, as_read=as_read, remarks=remarks)
