@@ -12,6 +12,7 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
+from itertools import chain
 from typing import Any, Literal
 
 from dscheck.record import record
@@ -43,6 +44,7 @@ from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
 _DENIALS = frozenset({"", "no", "n", "f", "off", "none", "nil", "null", "na", "n/a", "nan"})
 _NOT_OTHER = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *OBJECT_FIELDS, "timestamp"})
+_NEEDED = ("node", "call", "f", "key", "op", "value")  # `ok.` rules are the default of these if `return` is missing.
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
 
 
@@ -204,12 +206,23 @@ class FieldMapping:
         """Return whether a record holds a whole operation. The same rules may also serve files of single events."""
 
         def has(name: str) -> bool:
-            values = (rule.value(of, node) for rule in self.rules if rule.name == name)
-            return name in defaults or any(value is not ABSENT and value is not None for value in values)
+            rules = (rule for rule in self.rules if rule.name == name and self._reaches_operation(rule, of, defaults))
+            values = chain([defaults.get(name)], (rule.value(of, node) for rule in rules))
+            return any(value is not ABSENT and value is not None and (value != "" or name == "f") for value in values)
 
         with suppress(ValueError):  # `record` reports it
             return (has("call") or has("return")) and has("f")
         return True
+
+    def _reaches_operation(self, rule: Rule, of: Mapping[str, Any], defaults: Mapping[str, Any]) -> bool:
+        """Return whether a rule would apply to a record if that held a whole operation."""
+        if rule.kind in (None, "invoke"):
+            return True
+        logged = kind if (kind := str(defaults.get("kind")).lower()) in KINDS else "ok"
+        known = {"kind": self.text_of("kind", of, logged).lower() or logged, "return": defaults.get("return")}
+        if rule.kind == known["kind"]:
+            return True
+        return rule.kind == "info" and rule.name != "return" and self._is_open(of, known)
 
     def _is_open(self, of: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
         """Return whether a whole operation is `info` for lack of a `return`, before the rules for that have run."""
@@ -253,17 +266,22 @@ class FieldMapping:
         if not self.rules:
             return defaults
         native = {name: value for name, value in defaults.items() if name not in self.replaced}
+        for name in ("call", "f") if "call" in native else ():
+            if type(of.get(name)) is Mapped and self.kind_of(of) == "internal":  # Its rule may be for another kind.
+                native.pop(name, None)
         node = self._node_in(of, str(native.get("node", node)))
         objects = _Objects(native, defaults, of, self.rules[0].lines[0].nodes)
         is_whole = self._depends_on_layout and self._holds_operation(of, node, native)
         given: dict[str, int] = {}  # the line of the rule that decides each field, and so makes earlier drops harmless
+        kinds: dict[str, str | None] = {}  # the kind to which that rule is restricted
         drops: list[tuple[str, Rule, Any]] = []
         of_ends = self._fields_of_ends if is_whole else ()
         values: list[tuple[Rule, Any]] = []
         for rule in self.rules:
             is_for_others = rule.kind is not None and rule.kind not in kinds_of_record(native, is_whole)
-            if is_whole and rule.kind in ("ok", "info") and rule.name in ("node", "call") and self._is_open(of, native):
-                is_for_others = rule.kind == "ok" and rule.name in native  # The operation cannot do without these.
+            if is_whole and rule.kind in ("ok", "info") and rule.name in _NEEDED and self._is_open(of, native):
+                is_given = rule.name != "value" and rule.name in native and kinds.get(rule.name) != "ok"
+                is_for_others = rule.kind == "ok" and is_given
             if is_for_others and not (rule.name in of_ends and rule.kind == outcome_of(native)):
                 continue
             value = self._outcome(rule, of, node, place)
@@ -284,11 +302,12 @@ class FieldMapping:
                 objects.set(rule.name, value)
             elif is_whole_result:
                 native["result"] = value
-                if "value" not in native and not self._maps_argument:  # The completion of a write may repeat it.
-                    native["value"] = value
+                is_missing = "value" not in native or kinds.get("value") in ("ok", rule.kind)
+                if is_missing and not self._maps_argument:  # The completion of a write may repeat it.
+                    native["value"], kinds["value"] = value, rule.kind
                     rule.lines[0].gives_argument = True
             else:
-                native[rule.name] = value
+                native[rule.name], kinds[rule.name] = value, rule.kind
                 if rule.name == "node":
                     node = str(value)
         if of_ends:

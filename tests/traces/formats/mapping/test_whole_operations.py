@@ -113,3 +113,40 @@ def test_own_reads_the_entry_of_that_node(tmp_path):
     log = as_log([WRITE | {"m": "a", "c": {"a": 1}}, {"n": "b", "m": "a", "f": "read", "s": 4, "c": {"b": 1}}])
     mapping = f"{WHOLE}{LEADERS}term = 1\nok.node = m\nkeep = own(c)"
     assert verify({"a.log": log}, tmp_path, mapping=mapping, model="register").outcome == "rejected"
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("rules", "fields"),
+    [
+        ("node = node\ncall = t\nfail.f = g\nok.term = y", {}),
+        ("node = node\ncall = t\nreturn = t\ninfo.f = g\nok.term = y", {}),
+        ("node = node\ncall = t\nkind = k\nok.f = g\ninvoke.term = y", {"k": "internal"}),
+        ("node = node\ncall = s\nok.f = g\nok.term = y", {"s": ""}),
+        ("fail.f = g\ninvoke.term = y", {"call": 1}),
+        ("fail.call = t\ninvoke.term = y", {"f": "read", "result": None}),
+    ],
+)
+def test_a_rule_that_does_not_apply_makes_no_whole_operation(rules, fields, tmp_path):
+    records = [{"node": node, "g": "read", "t": y, "y": y} | fields for y, node in enumerate("ab", 1)]
+    report = verify({"a.log": as_log(records)}, tmp_path, mapping=f"{LEADERS}term = 1\n{rules}")
+    assert report.outcome == "rejected"
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    "rules",
+    [
+        "value = v\ninfo.key = y\nok.key = x",
+        "value = v\ninfo.f = g\nok.f = f",
+        "value = v\nok.call = s\nok.call = late",
+        "ok.value = v\ninfo.value = w",
+        "info.value = w\nok.value = v",
+        "ok.value = v\nok.value = w",
+    ],
+)
+def test_the_last_applicable_rule_completes_an_operation_without_return(rules, tmp_path):
+    write = WRITE | {"e": None, "x": 1, "y": 2, "g": "read", "late": 9, "w": 2}
+    shared = "".join(f"{rule}\n" for rule in ("f = f", "call = s") if f"ok.{rule}" not in rules)
+    report = report_on([write, READ | {"x": 1}], f"node = n\nreturn = e\n{shared}{rules}", tmp_path)
+    assert report.outcome == "rejected"
