@@ -36,14 +36,14 @@ def test_a_rotation_continues_the_last_execution(
     assert dscheck.verify([newer, *(executions[at] for at in chosen)]).exit_code() == exit_code
 
 
-@pytest.mark.parametrize(("read", "other", "runs"), [((0, 1), 2, 1), ((1, 2), 0, 1), ((0, 2), 1, 2)])
+@pytest.mark.parametrize(("read", "other", "ending"), [((0, 1), 2, (0, 1)), ((1, 2), 0, (0, 1)), ((0, 2), 1, (3, 2))])
 def test_joined_rotations_continue_unless_another_lies_between_them(
-    tmp_path: Path, read: Sequence[int], other: int, runs: int
+    tmp_path: Path, read: Sequence[int], other: int, ending: tuple[int, int]
 ) -> None:
     names = ("x.jsonl.2", "x.jsonl.1", "x.jsonl")
     files = [written(tmp_path / name, follower(term), leader(term)) for term, name in enumerate(names, 1)]
     result = dscheck.verify([*dscheck.read_traces([files[at] for at in read]), files[other]])
-    assert (result.exit_code(), len(result.traces)) == (0, runs)
+    assert (result.exit_code(), len(result.traces)) == ending
 
 
 def test_joined_rotations_may_be_one_run_with_another_log(tmp_path: Path) -> None:
@@ -144,3 +144,46 @@ def test_the_numbers_of_a_restart_are_kept_for_any_later_join(tmp_path: Path, na
     restarted = dscheck.read_trace([log(names[0], "b", (1, 1), (2, 2)), log(names[1], "b", (1, 3), (2, 4))], merge=True)
     others = [log(names[2], "a", (1, 1)), log("y.jsonl", "b", (5, 5))]
     assert dscheck.verify([restarted, *others], merge=True).exit_code() == 1
+
+
+def clock(time: int, node: str = "a", **fields: int) -> dict[str, object]:
+    return {"node": node, "lc": time, **fields}
+
+
+def section(node: str) -> list[dict[str, object]]:
+    return [{"node": node, "lock": "L", "hold": holds} for holds in (True, False)]
+
+
+MERGED = {  # `merge`, the files that are read first, and those that are passed with them
+    "two logs": (
+        None,
+        {"x.log.1": [clock(6), clock(7)], "y.log.1": [clock(1, "b")]},
+        {"x.log": [clock(4), clock(5)]},
+    ),
+    "clock set back": (
+        True,
+        {"x.log.1": [clock(7, ts=9)], "y.log": [clock(1, "b", ts=1)]},
+        {"x.log": [clock(6, ts=5)]},
+    ),
+    "executions": (
+        True,
+        {"x.log.1": [HEADER, clock(6, ts=10), HEADER, clock(5, ts=5)]},
+        {"x.log": [clock(8, ts=6)]},
+    ),
+    "order": (True, {"x.log": [*section("a"), HEADER, *section("b")]}, {"x.log.1": [TOTAL, *section("a")]}),
+}
+
+
+@pytest.mark.parametrize("case", MERGED)
+def test_a_trace_that_can_no_longer_be_joined_like_its_files_is_not_accepted(tmp_path: Path, case: str) -> None:
+    merge, *groups = MERGED[case]
+    first, others = ([written(tmp_path / name, *records) for name, records in group.items()] for group in groups)
+    assert dscheck.verify([*first, *others], merge=merge).exit_code() != 0
+    assert dscheck.verify([*dscheck.read_traces(first, merge=merge), *others], merge=merge).exit_code() == 3
+
+
+def test_no_rotation_is_called_missing_because_it_is_in_memory(tmp_path: Path) -> None:
+    names = ("x.log.3", "x.log.2", "x.log.1")
+    oldest, middle, newest = (written(tmp_path / name, clock(time)) for time, name in enumerate(names, 1))
+    assert "missing" not in str(dscheck.verify([oldest, dscheck.read_trace(middle), newest]).traces[0].notes)
+    assert "missing" in str(dscheck.verify([dscheck.read_trace(oldest), newest]).traces[0].notes)

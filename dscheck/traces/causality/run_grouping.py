@@ -37,6 +37,9 @@ _MERGE_PRESUMED = "The inputs are assumed to be one run, because they are listed
 _HOLDS_NEXT_EXECUTION = (
     "The trace {} continues one execution of an older rotation and begins another. Read all rotations together."
 )
+_JOINED_EARLIER = (
+    "The trace {} was joined before its other rotations were known, so their order is lost. Read all files together."
+)
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MAX_SUFFIXES = 12  # in a note
 _MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
@@ -151,9 +154,10 @@ class Runs:
         files = [file for part in parts for file in part.trace.files or (part.file,)]
         why = f"The {len(files)} files from {files[0]} to {files[-1]} are read as one rotated log."
         doubts = SkippedLines(oldest, permitted=skips_unmatched(self.reading))
-        if (gap := missing_rotation(oldest, self.reading.files)) is not None:
+        known = [*dict.fromkeys((*self.reading.files, *files))]
+        if (gap := missing_rotation(oldest, known)) is not None:
             why += f" Its file number {gap} is missing, so those lines are not checked."
-        if suffixes := assumed_order(oldest, [*dict.fromkeys((*self.reading.files, *(part.file for part in parts)))]):
+        if suffixes := assumed_order(oldest, known):
             why += f" Their names are assumed to mean this order: {listed(suffixes, _MAX_SUFFIXES)}."
         try:
             trace = joined(parts, why, doubts, rotated=True)
@@ -204,7 +208,8 @@ class Runs:
 def _by_log(sources: Sequence[str | Trace]) -> Iterator[list[str | Trace]]:
     """Yield the rotations of each log, oldest first, and each other source alone.
 
-    A trace in memory stands for the files that it was read from, unless they are not consecutive rotations.
+    A trace in memory stands for the files that it was read from, unless they are not consecutive rotations. If it
+    is merged or they are not, it cannot be accepted beside other rotations of them.
     """
     keys = [getattr(source, "execution_of", "") or at for at, source in enumerate(sources)]
     inputs: dict[str | int, list[str | Trace]] = {}
@@ -216,11 +221,21 @@ def _by_log(sources: Sequence[str | Trace]) -> Iterator[list[str | Trace]]:
     stretches = Counter(chain.from_iterable(groups))
     logs = ([key for key in group if stretches[key] == 1] for group in groups)
     log_of = {key: log for log in logs if len(log) > 1 for key in log}
-    for key, source in zip(keys, sources, strict=True):
+    beside_rotations = {key for group in groups if len(set(group)) > 1 for key in group}
+    for key in beside_rotations:
+        inputs[key] = [_with_join_doubt(member, is_scattered=stretches[key] > 1) for member in inputs[key]]
+    for key in keys:
         if key not in log_of:
-            yield [source]
+            yield [inputs[key].pop(0)]
         elif key in inputs:
             yield [member for part in log_of[key] for member in sorted(inputs.pop(part), key=_position_in_file)]
+
+
+def _with_join_doubt(source: str | Trace, *, is_scattered: bool) -> str | Trace:
+    """Prevent the acceptance of a trace whose events cannot take the place of its files among other rotations."""
+    if isinstance(source, str) or not (is_scattered or source.edges.is_merged):
+        return source
+    return replace(source, unparsed=tuple(dict.fromkeys((*source.unparsed, _JOINED_EARLIER.format(source.name)))))
 
 
 def files_of(*sources: str | Trace) -> list[str]:

@@ -164,12 +164,12 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
     notes += () if rotated else mixed_scale_notes(several - wrapping, unread["time_bases"])
     rotations = rotations_of(*traces)
-    if rotated:
+    if not unread["edges"].is_merged:
         orders = {_order_of(trace) for trace in traces[1:] if trace.has_header} | {_order_of(traces[0], is_oldest=True)}
         header = replace(header, order=max(orders, key=ORDERS.index))
         if len(orders) > 1:
             notes = (*notes, "The files declare different orders, of which the weakest counts.")
-    elif several and not wrapping and all(marks_of(trace.events, "time").all() for trace in traces):
+    elif not rotated and several and not wrapping and all(marks_of(trace.events, "time").all() for trace in traces):
         traces.sort(key=lambda trace: (trace.events[0].time or 0) if len(trace.events) else 0)
     by_time = header_value(header, "sort") == "time"
     continued = [
