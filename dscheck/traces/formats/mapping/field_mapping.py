@@ -136,10 +136,15 @@ class FieldMapping:
     def text_of(self, name: str, of: Mapping[str, Any], kind: str = "") -> str:
         """Return the value that the rules give a field of a record, whose kind may be known, as text; else empty."""
         rules = (rule for rule in reversed(self.rules) if rule.name == name and (not kind or rule.kind in (None, kind)))
-        values = (rule.value(of, "") for rule in rules)
-        with suppress(ValueError):  # `record` reports it
-            return next((str(value) for value in values if value is not ABSENT and value is not None), "")
-        return ""
+        return _first_text(rules, of)
+
+    def context_of(self, name: str, of: Mapping[str, Any], kind: str = "") -> str:
+        """Like `text_of`, but take `call` and `f` from the rules that apply to a whole operation of the logged kind."""
+        if name not in ("call", "f"):
+            return self.text_of(name, of, kind)
+        logged = {key: one for key, one in (("kind", kind), ("return", of.get("return"))) if key not in self.replaced}
+        rules = (rule for rule in reversed(self.rules) if rule.name == name)
+        return _first_text((rule for rule in rules if self._reaches_operation(rule, of, logged)), of)
 
     def _keep_value(self, of: Mapping[str, Any], place: Place | None = None, node: str = "") -> bool | None:
         """Return the decision of the last `keep` rule that has a value. In a record, 0 may be the id of a node."""
@@ -266,8 +271,8 @@ class FieldMapping:
         if not self.rules:
             return defaults
         native = {name: value for name, value in defaults.items() if name not in self.replaced}
-        for name in ("call", "f") if "call" in native else ():
-            if type(of.get(name)) is Mapped and self.kind_of(of) == "internal":  # Its rule may be for another kind.
+        for name in ("call", "f") if "call" in defaults else ():
+            if type(of.get(name)) is Mapped:  # Its rule gives it again, with its type.
                 native.pop(name, None)
         node = self._node_in(of, str(native.get("node", node)))
         objects = _Objects(native, defaults, of, self.rules[0].lines[0].nodes)
@@ -382,6 +387,14 @@ class FieldMapping:
     def names_a_spec(self) -> bool:
         """Whether the mapping names a spec, in which case every field of the events may be needed."""
         return any(rule.name == "spec" for rule in self.header_rules)
+
+
+def _first_text(rules: Iterable[Rule], of: Mapping[str, Any]) -> str:
+    """Return the first value that one of the rules gives a record, as text; else empty."""
+    values = (rule.value(of, "") for rule in rules)
+    with suppress(ValueError):  # `record` reports it
+        return next((str(value) for value in values if value is not ABSENT and value is not None), "")
+    return ""
 
 
 def _has_null(rule: Rule, value: Any) -> bool:

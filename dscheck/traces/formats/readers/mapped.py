@@ -305,7 +305,7 @@ class MappedReader:
                 self.skipped.doubt(line, IS_OMITTED)
             logged[FILE] = file_node
             if maps_context:
-                add_mapped_context(logged, mapping.text_of, mapped_keys)
+                add_mapped_context(logged, mapping.context_of, mapped_keys)
             defaults = self._default_fields(logged) if uses_defaults else {}
             self._sample.add(logged)
             if mapping.detect is not None and is_overlooked(mapping, text := str(logged.get(LINE, ""))):

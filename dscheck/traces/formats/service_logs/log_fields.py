@@ -158,10 +158,10 @@ def add_mapped_context(record: dict[str, Any], text_of: Callable[..., str], mapp
     has_id = any(key != "msg" for key in _alias_candidates(tuple(record)).get("msg", ()))
     has_result = "result" in record and "result" not in mapped_keys
     has_return = "return" in record and "return" not in mapped_keys
-    if (has_result or has_return) and "call" not in record and (call := text_of("call", record)):
+    if (has_result or has_return) and "call" not in record and (call := text_of("call", record, _kind_of(record))):
         record["call"] = Mapped(call)
     is_timed = "call" in record and (str(record["call"]).lstrip("-")[:1].isdecimal() or resembles_time(record["call"]))
-    if is_timed and "f" not in record and (name := text_of("f", record)):
+    if is_timed and "f" not in record and (name := text_of("f", record, _kind_of(record))):
         record["f"] = Mapped(name)
     if "kind" not in record and (has_id or has_result):
         kind = text_of("kind", record, "internal").lower()
