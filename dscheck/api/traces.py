@@ -9,7 +9,7 @@ from typing import Any
 
 from dscheck.options import names_in, setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
-from dscheck.traces.causality.run_grouping import Runs, raised
+from dscheck.traces.causality.run_grouping import Runs, raised, remembering_parts, with_copies
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.durations import Duration
 from dscheck.traces.events.event import OrderKind, Trace
@@ -103,7 +103,7 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
     skipped: list[str] = []
     names = trace_files(paths, skipped)
     runs = Runs(options, len(names), raised)
-    parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
+    parts = list(runs.of(names, lambda name: with_copies(read_files([name], form, runs.reading), name, len(names))))
     executions = Counter(part.file for part in parts)
     traces = (
         replace(
@@ -114,7 +114,7 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
         )
         for part in parts
     )
-    return tuple(traces), runs.apart
+    return tuple(remembering_parts(trace, skipped_files_notes(skipped)) for trace in traces), runs.apart
 
 
 def _reading(

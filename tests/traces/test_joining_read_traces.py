@@ -2,7 +2,9 @@
 
 import json
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
+from random import Random
 
 import pytest
 
@@ -42,7 +44,9 @@ def test_joined_rotations_continue_unless_another_lies_between_them(
 ) -> None:
     names = ("x.jsonl.2", "x.jsonl.1", "x.jsonl")
     files = [written(tmp_path / name, follower(term), leader(term)) for term, name in enumerate(names, 1)]
-    result = dscheck.verify([*dscheck.read_traces([files[at] for at in read]), files[other]])
+    trace = dscheck.read_trace([files[at] for at in read])
+    assert dscheck.verify([trace, files[other]]).exit_code() == 0
+    result = dscheck.verify([replace(trace), files[other]])  # A copy does not remember its parts.
     assert (result.exit_code(), len(result.traces)) == ending
 
 
@@ -133,7 +137,8 @@ def test_joined_rotations_do_not_extend_an_execution_past_the_next_header(tmp_pa
     later = dscheck.read_trace(
         [written(tmp_path / "x.jsonl.1", follower(1)), written(tmp_path / "x.jsonl", HEADER, RECEIVE)]
     )
-    assert dscheck.verify([oldest, later], checks="delivery").traces[-1].outcome == "unknown"
+    assert dscheck.verify([oldest, later], checks="delivery").traces[-1].outcome == "rejected"
+    assert dscheck.verify([oldest, replace(later)], checks="delivery").traces[-1].outcome == "unknown"
 
 
 @pytest.mark.parametrize("names", [("x.jsonl.2", "x.jsonl.1", "x.jsonl"), ("p.jsonl", "q.jsonl", "r.jsonl")])
@@ -178,8 +183,11 @@ MERGED = {  # `merge`, the files that are read first, and those that are passed 
 def test_a_trace_that_can_no_longer_be_joined_like_its_files_is_not_accepted(tmp_path: Path, case: str) -> None:
     merge, *groups = MERGED[case]
     first, others = ([written(tmp_path / name, *records) for name, records in group.items()] for group in groups)
-    assert dscheck.verify([*first, *others], merge=merge).exit_code() != 0
-    assert dscheck.verify([*dscheck.read_traces(first, merge=merge), *others], merge=merge).exit_code() == 3
+    by_name = dscheck.verify([*first, *others], merge=merge).exit_code()
+    trace = dscheck.read_trace(first, merge=merge)
+    assert by_name != 0
+    assert dscheck.verify([trace, *others], merge=merge).exit_code() == (by_name if merge else 3)
+    assert dscheck.verify([replace(trace), *others], merge=merge).exit_code() == 3
 
 
 def test_no_rotation_is_called_missing_because_it_is_in_memory(tmp_path: Path) -> None:
@@ -187,3 +195,40 @@ def test_no_rotation_is_called_missing_because_it_is_in_memory(tmp_path: Path) -
     oldest, middle, newest = (written(tmp_path / name, clock(time)) for time, name in enumerate(names, 1))
     assert "missing" not in str(dscheck.verify([oldest, dscheck.read_trace(middle), newest]).traces[0].notes)
     assert "missing" in str(dscheck.verify([dscheck.read_trace(oldest), newest]).traces[0].notes)
+
+
+def random_log(random: Random, nodes: str) -> list[object]:
+    records: list[object] = []
+    for execution in range(random.choice((1, 1, 1, 2))):
+        if execution or random.random() < 0.4:
+            records.append(random.choice((HEADER, TOTAL)))
+        node, start = random.choice(nodes), random.randint(1, 6)
+        numbers = {"seq": random.randint(1, 2)} if random.random() < 0.2 else {}
+        records.append(clock(start, node, ts=random.randint(1, 9), **numbers))
+        records += random.choice(([], [], [], [leader(1, node)], [{**SEND, "node": node}], [{**RECEIVE, "node": node}]))
+    return records
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seed", range(12))
+def test_joining_some_files_first_changes_no_verdict(tmp_path: Path, seed: int) -> None:
+    random = Random(seed)
+    for _ in range(12):
+        names = random.sample(("x.log.2", "x.log.1", "x.log", "y.log.1", "y.log", "z.log"), random.randint(3, 4))
+        logs = {name: random_log(random, name[0] * 5 + "x") for name in names}
+        files = [written(tmp_path / name, *records) for name, records in logs.items()]
+        merge, count = random.choice((None, True)), random.randint(2, len(files) - 1)
+        traces = dscheck.read_traces(files[:count], merge=merge)
+        by_name, in_memory = (
+            dscheck.verify([*first, *files[count:]], merge=merge).exit_code() for first in (files[:count], traces)
+        )
+        stays_whole = merge is None and any(trace.edges.is_merged for trace in traces)
+        assert in_memory == by_name or (stays_whole and in_memory != 0), (logs, merge, count)
+
+
+def test_a_changed_copy_does_not_stand_for_its_files(tmp_path: Path) -> None:
+    names = ("x.log.2", "x.log.1", "x.log")
+    *older, newest = (written(tmp_path / name, clock(time)) for time, name in enumerate(names, 1))
+    trace = dscheck.read_trace(older)
+    changed = replace(trace, events=(trace.events[0], replace(trace.events[1], lamport=9)))
+    assert [dscheck.verify([one, newest]).exit_code() for one in (trace, changed, trace)] == [0, 1, 0]

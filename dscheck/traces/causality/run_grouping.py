@@ -5,6 +5,8 @@ continue in the next file. Different logs are one run if no node appears in two 
 node or one refers to another, by a message or by an entry of a vector clock. `--merge` and `--separate` override these
 rules. Where a list stands for the logs of one run, as in assertions, only a file with several executions separates
 them.
+
+Events are joined only once: a trace that the API has joined remembers its parts, which take its place in a later join.
 """
 
 from collections import Counter
@@ -40,6 +42,7 @@ _HOLDS_NEXT_EXECUTION = (
 _JOINED_EARLIER = (
     "The trace {} was joined before its other rotations were known, so their order is lost. Read all files together."
 )
+_PARTS = "parts"  # in `Trace.derived`, so that a changed copy does not stand for its files
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MAX_SUFFIXES = 12  # in a note
 _MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
@@ -86,7 +89,7 @@ class Runs:
         """
         held: list[Part] = []
         file_of_node: dict[str, str] = {}
-        sources = list(sources)
+        sources = unjoined(list(sources), merge=self._merge)
         shared = _files_of_executions(sources)
         apart = f"{min(shared.values())} holds several executions" if shared and self._merge is None else ""
         self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
@@ -98,8 +101,7 @@ class Runs:
             if compares_nodes and not apart and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
                 apart = _in_two(nodes_at_first(file, self._form, self.reading), file, file_of_node)
                 yield from self._each(held if apart else [])
-            names = list(map(_input_of, log)) if len(log) > 1 else [shared.get(file, file)]
-            parts = [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
+            parts = _parts_in(log, shared.get(file, file), read)
             if (files := len({part.file for part in parts})) > 1:
                 groups = _continuations(_oldest_first(parts))
                 is_split |= len(parts) - len(groups) < files - 1
@@ -118,12 +120,27 @@ class Runs:
             with limited():
                 held, unclear = _with_names(held)
                 why = self._why_together(held)
-                runs = list(self._together(held, why, unclear)) if why else []
+                if why and any(map(parts_of, sources)):
+                    held, unclear = _with_names(list(self._unmerged(held, sources, read)))
+                runs = list(self._together(held, why, unclear)) if why and held else []
             if why:
                 yield from runs
                 return
         self.apart = (apart or _NO_LINK) if self.reading.among_others and is_split else ""
         yield from self._each(held)
+
+    def _unmerged(
+        self, held: Sequence[Part], sources: Sequence[str | Trace], read: Callable[[Any], Sequence[Trace]]
+    ) -> Iterator[Part]:
+        """Replace each source that was merged earlier by the executions of its logs, unless it is in doubt."""
+        merged = {(_name_of(source), *files_of(source)): parts_of(source) for source in sources}
+        for part in held:
+            originals = () if part.trace.unparsed else merged.get((part.trace.name, *part.trace.files), ())
+            if not originals:
+                yield part
+            for log in self._logs(originals):
+                parts = _parts_in(log, _input_of(log[0]), read)
+                yield from self._join_continuations(_continuations(_oldest_first(parts))) if len(log) > 1 else parts
 
     def _why_together(self, parts: Sequence[Part]) -> str:
         """Return the note that explains why the parts are one run, or an empty string if they are not."""
@@ -205,6 +222,51 @@ class Runs:
         return Part(part.file, replace(trace, events=events, notes=notes, spans=()))
 
 
+def with_copies(traces: Sequence[Trace], file: str, files: int) -> Sequence[Trace]:
+    """Give each execution of a file a copy of itself, if it may be joined with another."""
+    if files == len(traces) == 1:
+        return traces
+    execution_of = file if len(traces) > 1 else ""
+    copies = (replace(trace, events=packed(trace.events).copied(), execution_of=execution_of) for trace in traces)
+    return [replace(one, edges=replace(one.edges, parts=(copy,))) for one, copy in zip(traces, copies, strict=True)]
+
+
+def remembering_parts(trace: Trace, notes: Sequence[str]) -> Trace:
+    """Let a joined trace remember the copies that `with_copies` made, with further notes."""
+    whole = replace(trace, edges=replace(trace.edges, parts=()))
+    whole.derived[_PARTS] = tuple(
+        replace(part, notes=(*part.notes, *notes), execution_of=_input_of(part))
+        if trace.execution_of
+        else replace(part, notes=(*part.notes, *notes))
+        for part in trace.edges.parts
+        if trace.files
+    )
+    return whole
+
+
+def parts_of(source: str | Trace) -> tuple[Trace, ...]:
+    """Return the executions that the API joined into a source, as they were read; otherwise nothing."""
+    return () if isinstance(source, str) else source.derived.get(_PARTS, ())
+
+
+def unjoined(sources: Sequence[str | Trace], *, merge: bool | None) -> Sequence[str | Trace]:
+    """Replace joined traces among other sources by their parts. A merged run stays whole unless it is merged again."""
+    if len(sources) == 1 or merge is False:
+        return sources
+    return [
+        part
+        for source in sources
+        for part in (isinstance(source, Trace) and (merge or not source.edges.is_merged) and parts_of(source))
+        or (source,)
+    ]
+
+
+def _parts_in(log: Sequence[str | Trace], file: str, read: Callable[[Any], Sequence[Trace]]) -> list[Part]:
+    """Read the rotations of a log. If there is only one, `file` names it."""
+    names = list(map(_input_of, log)) if len(log) > 1 else [file]
+    return [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
+
+
 def _by_log(sources: Sequence[str | Trace]) -> Iterator[list[str | Trace]]:
     """Yield the rotations of each log, oldest first, and each other source alone.
 
@@ -277,7 +339,7 @@ def _oldest_first(parts: list[Part]) -> list[Part]:
 
 def _continuations(parts: list[Part]) -> list[list[Part]]:
     """Group the executions in the rotations of a log, oldest first, into those that continue one another."""
-    if len(parts) == len({part.file for part in parts}):
+    if len(parts) == len({part.file for part in parts}) and not any(part.trace.execution_of for part in parts):
         return [parts]
     has_headers = any(part.trace.has_header for part in parts)
     groups = [parts[:1]]

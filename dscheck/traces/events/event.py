@@ -251,6 +251,7 @@ class FileEdges:
         is_one_log: the events are the lines of a log's rotations, unsorted and all read in one direction.
         is_merged: the events come from several logs or executions, so no order applies to all its lines.
         rotations: if the trace joins rotations, each of them without its events, oldest first.
+        parts: while the API reads files, an untouched copy of each execution that went into the trace.
         merges_histories: the operations come from several logs, whatever their `src` says.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for a node of several joined files, what these record about the order of its events.
@@ -269,6 +270,7 @@ class FileEdges:
     is_one_log: bool = False
     is_merged: bool = False
     rotations: "tuple[Trace, ...]" = ()
+    parts: "tuple[Trace, ...]" = ()
     merges_histories: bool = False
     numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)

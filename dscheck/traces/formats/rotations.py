@@ -140,6 +140,7 @@ def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileEdges:
     return FileEdges(
         is_merged=not rotated or any(trace.edges.is_merged for trace in traces),
         rotations=tuple(replace(one, events=(), spans=()) for one in rotations_of(*traces) if rotated),
+        parts=tuple(part for trace in traces for part in trace.edges.parts),
         times=tuple(time for trace in traces for time in trace.edges.times),
         messages=sum((trace.edges.messages for trace in traces), Counter()),
         numbered=dict(entry for trace in traces for entry in trace.edges.numbered.items()),
