@@ -232,3 +232,9 @@ def test_a_changed_copy_does_not_stand_for_its_files(tmp_path: Path) -> None:
     trace = dscheck.read_trace(older)
     changed = replace(trace, events=(trace.events[0], replace(trace.events[1], lamport=9)))
     assert [dscheck.verify([one, newest]).exit_code() for one in (trace, changed, trace)] == [0, 1, 0]
+
+
+def test_a_header_begins_a_run_after_one_chosen_execution(tmp_path: Path) -> None:
+    older = written(tmp_path / "x.log.1", HEADER, clock(1), HEADER, SEND)
+    newer = written(tmp_path / "x.log", HEADER, RECEIVE)
+    assert dscheck.verify([dscheck.read_traces(older)[1], newer]).exit_code() == 1
