@@ -223,6 +223,7 @@ def _joined(terms: list[Term], *, is_id: bool) -> Term:
     """Concatenate terms as a string. A single term keeps its type. In an id, a number or a cell `1.0` is 1."""
     if len(terms) == 1:
         return terms[0]
+    logged = [term for term in terms if term({}, "") is ABSENT]  # all but the constants
 
     def joined(of: Mapping[str, Any], node: str) -> Any:
         parts = []
@@ -237,7 +238,7 @@ def _joined(terms: list[Term], *, is_id: bool) -> Term:
             elif value.__class__ is Dropped:
                 return value
             elif value is ABSENT or value is NULL:
-                return _other_part(terms, of, node)
+                return _other_part(logged, of, node)
             elif value.__class__ is float and value.is_integer():
                 parts.append(typed("msg", as_text(value)) if is_id else Text(as_text(value)))
                 kind = kind or JoinedWithPoint
@@ -256,11 +257,13 @@ def _other_part(terms: list[Term], of: Mapping[str, Any], node: str) -> Any:
     """Return a logged value that a concatenation drops because another of its parts has none, else NULL or ABSENT."""
     missing = ABSENT
     for term in terms:
-        with suppress(ValueError):  # an invalid date
+        try:
             if (part := term(of, node)) is NULL or part.__class__ is NullText:
                 missing = NULL
-            elif part is not ABSENT and term({}, node) is ABSENT:  # no constant
+            elif part is not ABSENT:
                 return Dropped(as_text(part))
+        except ValueError:  # an invalid date
+            continue
     return missing
 
 
@@ -316,6 +319,8 @@ def _decoded(text: str) -> Any:
 
 def entered(value: Any) -> Any:
     """Return a value as the object or list in which a path continues, if it is or holds one."""
+    if value.__class__ is dict and len(value) != 1:  # A tag is the only key of its object.
+        return value
     value = _decoded(value) if isinstance(value, str) else value
     match value:  # Python's tuples and its dicts with other keys than strings have tags, unless they were decoded.
         case tuple():
@@ -375,10 +380,12 @@ def _look_up(names: list[str], line: MappingLine) -> Term:
     def look_up(of: Mapping[str, Any], _: str) -> Any:
         found: Any = of
         for name in names:
-            if not isinstance(found, dict) or name not in found:
-                found = entered(found)
-                if found.__class__ is str and _may_have_key(found, name):
-                    line.invalid_json = line.invalid_json or found
+            if isinstance(found, dict) and name in found:
+                found = found[name]
+                continue
+            found = entered(found)
+            if found.__class__ is str and _may_have_key(found, name):
+                line.invalid_json = line.invalid_json or found
             if isinstance(found, dict) and name in found:
                 found = found[name]
             elif isinstance(found, list) and name.isdecimal() and name.isascii() and index_of(name) < len(found):

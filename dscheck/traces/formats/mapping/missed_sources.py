@@ -38,12 +38,15 @@ class MissedPaths:
         self._logged = logged
         self._read = read
         self._texts: dict[str, bytes] = {}  # of the objects at which paths end, without separators
+        self._sources: dict[tuple[str, ...], str] = {}  # by path, since many rules may share one
 
     def account(self, line: MappingLine, place: Place, source: str = "") -> None:
         """Count the record in the line of a rule if it has an unread source, which the caller may know."""
         for names, look_up in () if source else line.paths:
             # The search comes first, since it rarely finds anything and then spares the slower look-up.
-            if (source := self._source(names)) and look_up(self._logged, "") in (ABSENT, NULL):
+            if (path := tuple(names)) not in self._sources:
+                self._sources[path] = self._source(names)
+            if (source := self._sources[path]) and look_up(self._logged, "") in (ABSENT, NULL):
                 break
             source = ""
         if source:
