@@ -186,7 +186,7 @@ def test_a_trace_that_can_no_longer_be_joined_like_its_files_is_not_accepted(tmp
     by_name = dscheck.verify([*first, *others], merge=merge).exit_code()
     trace = dscheck.read_trace(first, merge=merge)
     assert by_name != 0
-    assert dscheck.verify([trace, *others], merge=merge).exit_code() == (by_name if merge else 3)
+    assert dscheck.verify([trace, *others], merge=merge).exit_code() == by_name
     assert dscheck.verify([replace(trace), *others], merge=merge).exit_code() == 3
 
 
@@ -238,3 +238,30 @@ def test_a_header_begins_a_run_after_one_chosen_execution(tmp_path: Path) -> Non
     older = written(tmp_path / "x.log.1", HEADER, clock(1), HEADER, SEND)
     newer = written(tmp_path / "x.log", HEADER, RECEIVE)
     assert dscheck.verify([dscheck.read_traces(older)[1], newer]).exit_code() == 1
+
+
+@pytest.mark.parametrize("merge", [None, True])
+def test_only_a_detected_run_is_regrouped_for_another_rotation(tmp_path: Path, merge: bool | None) -> None:
+    logs = [written(tmp_path / "x.log", clock(2, seq=2)), written(tmp_path / "y.log", clock(1, "b"), clock(2, "b"))]
+    result = dscheck.verify([*dscheck.read_traces(logs, merge=merge), written(tmp_path / "x.log.1", clock(1, seq=1))])
+    assert (result.exit_code() == 0, len(result.traces)) == ((False, 2) if merge else (True, 1))
+
+
+@pytest.mark.parametrize("earlier", [[], [HEADER, clock(1), HEADER]])
+def test_traces_that_were_read_from_the_same_names_keep_their_own_rotations(
+    tmp_path: Path, earlier: list[object]
+) -> None:
+    def read(older: int, newer: int) -> Sequence[dscheck.Trace]:
+        files = [written(tmp_path / "x.log.1", *earlier, clock(older)), written(tmp_path / "x.log", clock(newer))]
+        return dscheck.read_traces(files)
+
+    falling, rising = read(6, 5), read(1, 9)
+    copies = [replace(trace) for trace in rising]
+    for others in (
+        rising,
+        copies,
+        [tmp_path / "x.log"],
+        [tmp_path / "x.log.1"],
+        dscheck.read_traces(tmp_path / "x.log"),
+    ):
+        assert [dscheck.verify(one).exit_code() for one in ([*others, *falling], [*falling, *others])] == [1, 1]

@@ -14,6 +14,7 @@ from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Se
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
 from itertools import chain, groupby, pairwise
+from os.path import normpath
 from pathlib import Path
 from typing import Any
 
@@ -250,15 +251,41 @@ def parts_of(source: str | Trace) -> tuple[Trace, ...]:
 
 
 def unjoined(sources: Sequence[str | Trace], *, merge: bool | None) -> Sequence[str | Trace]:
-    """Replace joined traces among other sources by their parts. A merged run stays whole unless it is merged again."""
-    if len(sources) == 1 or merge is False:
+    """Replace joined traces among other sources by their parts, except for merged runs that should stay whole."""
+    if len(sources) == 1 or merge is False or not any(map(parts_of, sources)):
         return sources
+    sources = _without_ambiguous_parts(sources)
+    whole = set() if merge else _whole_runs(sources)
+    return [part for at, source in enumerate(sources) for part in (at not in whole and parts_of(source)) or (source,)]
+
+
+def _without_ambiguous_parts(sources: Sequence[str | Trace]) -> list[str | Trace]:
+    """Make a trace forget its parts if another source comes from the same file, which may have been rewritten."""
+    parts = [part for source in sources for part in parts_of(source) or (source,)]
+    executions = Counter(normpath(_name_of(part)) for part in parts if _is_one_execution(part))
+    files = Counter(normpath(file) for part in parts if not _is_one_execution(part) for file in files_of(part))
+
+    def is_ambiguous(part: Trace) -> bool:
+        return executions[normpath(part.name)] + files[normpath(_input_of(part))] > 1
+
     return [
-        part
-        for source in sources
-        for part in (isinstance(source, Trace) and (merge or not source.edges.is_merged) and parts_of(source))
-        or (source,)
+        replace(one) if isinstance(one, Trace) and any(map(is_ambiguous, parts_of(one))) else one for one in sources
     ]
+
+
+def _is_one_execution(source: str | Trace) -> bool:
+    return isinstance(source, Trace) and bool(source.execution_of) and not source.files
+
+
+def _whole_runs(sources: Sequence[str | Trace]) -> set[int]:
+    """Return the positions of the merged runs, except those that were detected without all rotations of their logs."""
+    merged = {at: one.notes for at, one in enumerate(sources) if isinstance(one, Trace) and one.edges.is_merged}
+    files = [(at, file) for at, source in enumerate(sources) for file in files_of(source)] if merged else []
+    logs = ({files[at][0] for at in group} for group in group_rotations([file for _, file in files]))
+    incomplete = {at for log in logs if len(log) > 1 for at in log}
+    return {
+        at for at, notes in merged.items() if at not in incomplete or {_MERGE_REQUESTED, _MERGE_PRESUMED} & {*notes}
+    }
 
 
 def _parts_in(log: Sequence[str | Trace], file: str, read: Callable[[Any], Sequence[Trace]]) -> list[Part]:
