@@ -1,5 +1,6 @@
 """Traces that `read_traces` returns are grouped and joined like the files that they were read from."""
 
+import gzip
 import json
 from collections.abc import Sequence
 from dataclasses import replace
@@ -265,3 +266,18 @@ def test_traces_that_were_read_from_the_same_names_keep_their_own_rotations(
         dscheck.read_traces(tmp_path / "x.log"),
     ):
         assert [dscheck.verify(one).exit_code() for one in ([*others, *falling], [*falling, *others])] == [1, 1]
+
+
+@pytest.mark.parametrize("earlier", [[], [HEADER, clock(1), HEADER]])
+@pytest.mark.second_tier
+@pytest.mark.parametrize("name", ["x.log.1", "./x.log.1", "x.log.1.gz", "x.1.log", "x.log"])
+def test_an_execution_from_another_reading_does_not_split_joined_rotations(
+    tmp_path: Path, earlier: list[object], name: str
+) -> None:
+    files = [written(tmp_path / "x.log.1", *earlier, clock(6)), written(tmp_path / "x.log", clock(5))]
+    falling = dscheck.read_traces(files)[-1]
+    other = written(tmp_path / name, *[HEADER, clock(1), clock(2)] * 3)
+    if name.endswith(".gz"):
+        other.write_bytes(gzip.compress(other.read_bytes()))
+    for execution in dscheck.read_traces(f"{tmp_path}/{name}"):
+        assert [dscheck.verify(one).exit_code() for one in ([execution, falling], [falling, execution])] == [1, 1]

@@ -260,17 +260,36 @@ def unjoined(sources: Sequence[str | Trace], *, merge: bool | None) -> Sequence[
 
 
 def _without_ambiguous_parts(sources: Sequence[str | Trace]) -> list[str | Trace]:
-    """Make a trace forget its parts if another source comes from the same file, which may have been rewritten."""
-    parts = [part for source in sources for part in parts_of(source) or (source,)]
-    executions = Counter(normpath(_name_of(part)) for part in parts if _is_one_execution(part))
-    files = Counter(normpath(file) for part in parts if not _is_one_execution(part) for file in files_of(part))
+    """Make a trace forget its parts if another source could take the place of one of them."""
+    of_file: dict[str, list[str | Trace]] = {}
+    for part in (part for source in sources for part in parts_of(source) or (source,)):
+        for file in files_of(part):
+            of_file.setdefault(_plain_name(file), []).append(part)
+    repeated = {file for file, parts in of_file.items() if len(parts) > 1 and not _are_distinct_executions(parts)}
+    last = {file: max(map(_position_in_file, parts)) for file, parts in of_file.items()}
+    files = list(of_file)
+    log_of = {files[at]: log[0] for log in group_rotations(files) for at in log}
 
-    def is_ambiguous(part: Trace) -> bool:
-        return executions[normpath(part.name)] + files[normpath(_input_of(part))] > 1
+    def is_ambiguous(source: str | Trace) -> bool:
+        ends = {_plain_name(_input_of(part)): _position_in_file(part) for part in parts_of(source)}
+        own = list(ends)
+        is_split = any(len({log_of.get(own[at]) for at in log}) > 1 for log in group_rotations(own))
+        return is_split or not repeated.isdisjoint(own) or any(ends[file] < last[file] for file in own[:-1])
 
-    return [
-        replace(one) if isinstance(one, Trace) and any(map(is_ambiguous, parts_of(one))) else one for one in sources
-    ]
+    if not any(map(is_ambiguous, sources)):
+        return list(sources)
+    kept = [replace(one) if isinstance(one, Trace) and is_ambiguous(one) else one for one in sources]
+    return _without_ambiguous_parts(kept)  # A trace that stays whole claims all of its files.
+
+
+def _plain_name(file: str) -> str:
+    return normpath(file).removesuffix(".gz")
+
+
+def _are_distinct_executions(parts: Sequence[str | Trace]) -> bool:
+    """Return whether some sources are different executions of a file, which they all spell alike."""
+    is_distinct = len(set(map(_name_of, parts))) == len(parts)
+    return is_distinct and all(map(_is_one_execution, parts)) and len(set(map(_input_of, parts))) == 1
 
 
 def _is_one_execution(source: str | Trace) -> bool:
