@@ -9,7 +9,7 @@ from typing import Any
 
 from dscheck.options import names_in, setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
-from dscheck.traces.causality.run_grouping import Runs, raised, remembering_parts, with_copies
+from dscheck.traces.causality.run_grouping import Runs, logs_of, raised, remembering_parts, with_copies
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.durations import Duration
 from dscheck.traces.events.event import OrderKind, Trace
@@ -114,7 +114,8 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
         )
         for part in parts
     )
-    return tuple(remembering_parts(trace, skipped_files_notes(skipped)) for trace in traces), runs.apart
+    logs = logs_of(names)
+    return tuple(remembering_parts(trace, skipped_files_notes(skipped), logs) for trace in traces), runs.apart
 
 
 def _reading(

@@ -281,3 +281,19 @@ def test_an_execution_from_another_reading_does_not_split_joined_rotations(
         other.write_bytes(gzip.compress(other.read_bytes()))
     for execution in dscheck.read_traces(f"{tmp_path}/{name}"):
         assert [dscheck.verify(one).exit_code() for one in ([execution, falling], [falling, execution])] == [1, 1]
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("merge", [None, True])
+@pytest.mark.parametrize("newest", [[], [HEADER, clock(1), clock(2)]])
+def test_rotations_stay_joined_without_the_file_that_showed_them_to_be_one_log(
+    tmp_path: Path, newest: list[object], merge: bool | None
+) -> None:
+    files = [
+        written(tmp_path / "x.2.log", *(HEADER, clock(1), HEADER) * bool(newest), {**clock(6), "ts": 9}),
+        written(tmp_path / "x.1.log", {**clock(5), "ts": 1}),
+        written(tmp_path / "x.log", *newest),
+    ]
+    (falling,) = (trace for trace in dscheck.read_traces(files) if len(trace.files) == 2)
+    other = written(tmp_path / "y.log", *({"node": "b", "lc": at, "ts": at} for at in (1, 2)))
+    assert [dscheck.verify(one, merge=merge).exit_code() for one in ([falling], [other, falling])] == [1, 1]

@@ -44,6 +44,7 @@ _JOINED_EARLIER = (
     "The trace {} was joined before its other rotations were known, so their order is lost. Read all files together."
 )
 _PARTS = "parts"  # in `Trace.derived`, so that a changed copy does not stand for its files
+_LOGS = "logs"  # likewise; `x.2.log` and `x.1.log` are rotations only beside `x.log`, which may not be among the parts
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MAX_SUFFIXES = 12  # in a note
 _MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
@@ -232,9 +233,15 @@ def with_copies(traces: Sequence[Trace], file: str, files: int) -> Sequence[Trac
     return [replace(one, edges=replace(one.edges, parts=(copy,))) for one, copy in zip(traces, copies, strict=True)]
 
 
-def remembering_parts(trace: Trace, notes: Sequence[str]) -> Trace:
-    """Let a joined trace remember the copies that `with_copies` made, with further notes."""
+def logs_of(files: Sequence[str]) -> dict[str, int]:
+    """Map each file to a number that it shares with the other rotations of its log."""
+    return {_plain_name(files[at]): log[0] for log in group_rotations(files) for at in log}
+
+
+def remembering_parts(trace: Trace, notes: Sequence[str], logs: Mapping[str, int]) -> Trace:
+    """Let a joined trace remember the copies that `with_copies` made, with further notes, and their `logs_of`."""
     whole = replace(trace, edges=replace(trace.edges, parts=()))
+    whole.derived[_LOGS] = logs
     whole.derived[_PARTS] = tuple(
         replace(part, notes=(*part.notes, *notes), execution_of=_input_of(part))
         if trace.execution_of
@@ -267,13 +274,14 @@ def _without_ambiguous_parts(sources: Sequence[str | Trace]) -> list[str | Trace
             of_file.setdefault(_plain_name(file), []).append(part)
     repeated = {file for file, parts in of_file.items() if len(parts) > 1 and not _are_distinct_executions(parts)}
     last = {file: max(map(_position_in_file, parts)) for file, parts in of_file.items()}
-    files = list(of_file)
-    log_of = {files[at]: log[0] for log in group_rotations(files) for at in log}
+    log_of = logs_of(list(of_file))
 
     def is_ambiguous(source: str | Trace) -> bool:
         ends = {_plain_name(_input_of(part)): _position_in_file(part) for part in parts_of(source)}
         own = list(ends)
-        is_split = any(len({log_of.get(own[at]) for at in log}) > 1 for log in group_rotations(own))
+        as_read = {} if isinstance(source, str) else source.derived.get(_LOGS, {})
+        moves = {(as_read.get(file, file), log_of.get(file)) for file in own}
+        is_split = len(moves) > len(dict(moves))
         return is_split or not repeated.isdisjoint(own) or any(ends[file] < last[file] for file in own[:-1])
 
     if not any(map(is_ambiguous, sources)):
