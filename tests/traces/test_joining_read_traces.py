@@ -297,3 +297,15 @@ def test_rotations_stay_joined_without_the_file_that_showed_them_to_be_one_log(
     (falling,) = (trace for trace in dscheck.read_traces(files) if len(trace.files) == 2)
     other = written(tmp_path / "y.log", *({"node": "b", "lc": at, "ts": at} for at in (1, 2)))
     assert [dscheck.verify(one, merge=merge).exit_code() for one in ([falling], [other, falling])] == [1, 1]
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("merge", [None, True])
+def test_rotations_stay_joined_without_the_execution_that_has_the_only_header(
+    tmp_path: Path, merge: bool | None
+) -> None:
+    older = written(tmp_path / "x.log.1", {**clock(6), "ts": 9})
+    newer = written(tmp_path / "x.log", {**clock(5), "ts": 1}, HEADER, clock(1))
+    other = written(tmp_path / "y.log", *({"node": "b", "lc": at, "ts": at} for at in (1, 2)))
+    for sources in ([other, dscheck.read_traces([older, newer])[0]], [older, dscheck.read_traces(newer)[0]]):
+        assert dscheck.verify(sources, merge=merge).exit_code() == 1

@@ -395,7 +395,8 @@ def _continuations(parts: list[Part]) -> list[list[Part]]:
     """Group the executions in the rotations of a log, oldest first, into those that continue one another."""
     if len(parts) == len({part.file for part in parts}) and not any(part.trace.execution_of for part in parts):
         return [parts]
-    has_headers = any(part.trace.has_header for part in parts)
+    # Only headers separate native executions, even if none of those with a header is among the parts.
+    has_headers = any(part.trace.has_header or part.trace.format == "native" for part in parts)
     groups = [parts[:1]]
     for before, part in pairwise(parts):
         if has_headers and not rotations_of(part.trace)[0].has_header and part.file != before.file:
