@@ -238,6 +238,14 @@ def logs_of(files: Sequence[str]) -> dict[str, int]:
     return {_plain_name(files[at]): log[0] for log in group_rotations(files) for at in log}
 
 
+def with_empty_rotations(sources: Sequence[str | Trace], files: Sequence[str]) -> list[str | Trace]:
+    """Add the empty `x.log` among some files, without which `x.2.log` and `x.1.log` would be no rotations."""
+    own = set(files_of(*sources))
+    logs = ([files[at] for at in log] for log in group_rotations(files))
+    newest = (log[-1] for log in logs if len(own.intersection(log)) > 1 and log[-1] not in own)
+    return [*sources, *filter(_is_empty_file, newest)]
+
+
 def remembering_parts(trace: Trace, notes: Sequence[str], logs: Mapping[str, int]) -> Trace:
     """Let a joined trace remember the copies that `with_copies` made, with further notes, and their `logs_of`."""
     whole = replace(trace, edges=replace(trace.edges, parts=()))

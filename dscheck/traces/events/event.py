@@ -247,6 +247,7 @@ class FileEdges:
         messages: for `messages = in-order`, the number of events with each kind and message.
         node_key: the source of the node in a service log.
         constants: if that is the file name, the keys that could name a node but have only one value.
+        file_node: the name that stands for the file, if events depend on it. It depends on the other files.
         named: for `carry`, how each file or container names its nodes.
         is_one_log: the events are the lines of a log's rotations, unsorted and all read in one direction.
         is_merged: the events come from several logs or executions, so no order applies to all its lines.
@@ -266,6 +267,7 @@ class FileEdges:
     messages: Counter[tuple[str, str]] = field(default_factory=Counter)
     node_key: str = ""
     constants: Mapping[str, Any] = field(default_factory=dict)
+    file_node: str = ""
     named: Mapping[str, Naming] = field(default_factory=dict)
     is_one_log: bool = False
     is_merged: bool = False

@@ -121,11 +121,26 @@ def _renamed(trace: Trace, names: Mapping[str, str], replaced: str) -> Trace:
 
 
 def naming_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
-    """Yield each rotation that takes other nodes from another key, so that one node may have two names."""
+    """Yield each rotation that takes its nodes from another source, so that one node may have two names."""
     for older, newer in pairwise(trace for trace in traces if trace.edges.node_key and len(trace.events)):
         has_other_key = older.edges.node_key != newer.edges.node_key
         if has_other_key and set(nodes_in(older.events)).isdisjoint(nodes_in(newer.events)):
             yield Place(newer.name, 0), f"takes the names of its nodes from another source than {older.name}"
+    rotations = rotations_of(*traces)
+    for older, newer in pairwise(one for one in rotations if one.edges.file_node):
+        if (before := older.edges.file_node) != (after := newer.edges.file_node):
+            yield Place(newer.name, 0), f"is named {after} by its file, but {older.name} was read as {before}"
+    if len(rotations) > len(traces) and _name_nodes_differently(rotations):
+        whole = next(trace for trace in traces if trace.edges.rotations)
+        yield Place(whole.name, 0), "was joined before its other rotations were known, which may name its nodes"
+
+
+def _name_nodes_differently(rotations: Sequence[Trace]) -> bool:
+    """Return whether the nodes of some rotation may depend on the others, by their key or by `carry`."""
+    namings = [entry for one in rotations for entry in one.edges.named.items()]
+    carried = {writer for writer, naming in namings if naming.unnamed}
+    names = {(writer, naming.nodes) for writer, naming in namings if writer in carried}
+    return len(names) > len(carried) or len({one.edges.node_key for one in rotations} - {""}) > 1
 
 
 def _at_node(names: Mapping[str, str], event: Event) -> Event:

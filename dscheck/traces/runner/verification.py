@@ -17,7 +17,7 @@ from dscheck.progress import Observer, Progress, quiet
 from dscheck.spelling import closest
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
-from dscheck.traces.causality.run_grouping import Runs, files_of, parts_of, raised, unjoined
+from dscheck.traces.causality.run_grouping import Runs, files_of, parts_of, raised, unjoined, with_empty_rotations
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
 from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import words_of
@@ -204,6 +204,7 @@ class _Verification:
             return read_traces([source], self._options.format, reading)
 
         with self._limits.enforced():
+            sources = with_empty_rotations(sources, reading.files)
             return list(Runs(replace(reading, merge=merge), len(sources), raised).of(sources, read))
 
     def _remember_separate_run(

@@ -152,6 +152,7 @@ class MappedReader:
         self._named: dict[str, Any] = {}
         self._is_sorted = False
         self._node_key = "node"
+        self._file_node = ""
         self._constants: dict[str, Any] = {}
         self._claims = LeaderClaims()
         self._pending_claims: list[Claim] = []  # These wait until the key of the node is known.
@@ -257,6 +258,8 @@ class MappedReader:
                     times.append((found.time, found.scale))
         is_mapped = bool(self.mapping.rules or self.mapping.pattern or self._options.pattern)
         edges = replace(self.skipped.edges(), node_key=self._node_key, constants=self._constants, named=self._named)
+        if FILE in (self._node_key, *self.mapping.source_paths) or self._file_node in self._named:
+            edges = replace(edges, file_node=self._file_node)
         return replace(edges, is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
@@ -295,7 +298,7 @@ class MappedReader:
         maps_context = uses_defaults and self._has_chatter and any(one.name in _CONTEXT_FIELDS for one in mapping.rules)
         mapped_keys = mapping.source_keys
         translates_values = any(rule.table and rule.name in ("key", "value", "result") for rule in mapping.rules)
-        file_node = node_of_file(self._file, self._options.files)
+        file_node = self._file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
             outcome = logged.pop(OUTCOME) if isinstance(logged.get(OUTCOME), Outcome) else None
             origin = logged.pop(ORIGIN) if isinstance(logged.get(ORIGIN), Origin) else None
