@@ -58,3 +58,31 @@ def test_a_file_name_may_give_another_node_beside_other_logs(tmp_path: Path, map
     assert dscheck.verify(files, mapping=mapping, merge=True).exit_code() == 1
     older = dscheck.read_trace(files[:2], mapping=mapping)
     assert dscheck.verify([older, *files[2:]], mapping=mapping, merge=True).exit_code() == 3
+
+
+@pytest.mark.parametrize("merge", [None, True])
+@pytest.mark.parametrize(
+    ("mapping", "pattern"), [(None, None), (CARRY, None), ("node = @file\n", r"role=(?<role>\w+) term=(?<term>\d+)")]
+)
+def test_directories_that_are_read_apart_do_not_pass_as_one_node(
+    tmp_path: Path, mapping: str | None, pattern: str | None, merge: bool | None
+) -> None:
+    follows = EARLY.replace("leader", "follower")
+    written(tmp_path, {"n1/app.log": EARLY, "n1/db.log": follows, "n2/app.log": EARLY, "n2/db.log": follows})
+    directories = [tmp_path / "n1", tmp_path / "n2"]
+    assert dscheck.verify(directories, mapping=mapping, pattern=pattern, merge=merge).exit_code() == 1
+    traces = [dscheck.read_trace(directory, mapping=mapping, pattern=pattern) for directory in directories]
+    assert dscheck.verify(traces, merge=merge).exit_code() == 3
+
+
+def test_namesakes_that_name_their_nodes_may_be_read_apart(tmp_path: Path) -> None:
+    files = written(tmp_path, {"day1/app.log": f"node=a {EARLY}", "day2/app.log": f"node=a {LATE}node=b {LATE}"})
+    assert dscheck.verify([dscheck.read_trace(file, mapping=CARRY) for file in files], merge=True).exit_code() == 0
+
+
+def test_logs_of_one_node_that_are_read_apart_do_not_pass_as_two(tmp_path: Path) -> None:
+    first, *rest = written(tmp_path, {"n1/app.out": LATE, "n1/app.log": EARLY, "n2/app.log": LATE})
+    mapping = "node = @file\n"
+    assert dscheck.verify([first, *rest], mapping=mapping, merge=True).exit_code() == 1
+    trace = dscheck.read_trace(first, mapping=mapping)
+    assert dscheck.verify([trace, *rest], mapping=mapping, merge=True).exit_code() == 3

@@ -40,6 +40,7 @@ from dscheck.traces.formats.rotations import (
     boundary_problems,
     carry_problems,
     joined_edges,
+    namesake_problems,
     naming_problems,
     rotations_of,
     with_common_node_key,
@@ -117,7 +118,8 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         else:
             differences += (f"{forwards.name} {problem}.",)
     traces = list(with_common_node_key(list(with_nodes_of_other_rotations(traces)))) if rotated else traces
-    for place, problem in chain(naming_problems(traces), carry_problems(traces)) if rotated else ():
+    problems = chain(naming_problems(traces), carry_problems(traces)) if rotated else namesake_problems(traces)
+    for place, problem in problems:
         doubts.doubt_at(place, problem)
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     formats = tuple(dict.fromkeys(trace.format for trace in traces))

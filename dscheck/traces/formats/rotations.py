@@ -6,10 +6,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import combinations, groupby, pairwise
+from os.path import normpath
+from pathlib import Path
 
 from dscheck.traces.events.event import Event, FileEdges, Place, Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.formats.service_logs.log_lines import FILE, LEVEL, leading_time, split_prefix
@@ -133,6 +136,24 @@ def naming_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
     if len(rotations) > len(traces) and _name_nodes_differently(rotations):
         whole = next(trace for trace in traces if trace.edges.rotations)
         yield Place(whole.name, 0), "was joined before its other rotations were known, which may name its nodes"
+
+
+def namesake_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
+    """Yield each log that was read apart from another, so that their file names confuse or split their nodes."""
+    of_node: dict[str, tuple[Path, str]] = {}
+    of_log: dict[tuple[Path, str], tuple[str, str]] = {}
+    for trace in traces:
+        named = next((one for one in rotations_of(trace)[::-1] if one.edges.file_node), None)
+        if named is None or not any(named.edges.file_node in node for node in nodes_in(trace.events)):
+            continue
+        file, node = named.execution_of or named.name, named.edges.file_node
+        directory = Path(normpath(Path(file).absolute())).parent
+        other_directory, other = of_node.setdefault(node, (directory, file))
+        if other_directory != directory:
+            yield Place(file, 0), f"was read apart from {other}, so both are named {node} by their files"
+        other_node, other = of_log.setdefault((directory, node_of_file(file)), (node, file))
+        if other_node != node:
+            yield Place(file, 0), f"is named {node} by its file, but {other} was read as {other_node}"
 
 
 def _name_nodes_differently(rotations: Sequence[Trace]) -> bool:
