@@ -1,5 +1,7 @@
 """Rotations of a service log name their nodes alike when they are read again, or joined with further ones."""
 
+import json
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
@@ -86,3 +88,53 @@ def test_logs_of_one_node_that_are_read_apart_do_not_pass_as_two(tmp_path: Path)
     assert dscheck.verify([first, *rest], mapping=mapping, merge=True).exit_code() == 1
     trace = dscheck.read_trace(first, mapping=mapping)
     assert dscheck.verify([trace, *rest], mapping=mapping, merge=True).exit_code() == 3
+
+
+def test_copies_of_merged_directories_do_not_pass_as_one_node(tmp_path: Path) -> None:
+    follows = EARLY.replace("leader", "follower")
+    written(tmp_path, {"n1/app.log": EARLY, "n1/db.log": follows, "n2/app.log": EARLY, "n2/db.log": follows})
+    copies = [replace(dscheck.read_trace(tmp_path / name, mapping="node = @file\n")) for name in ("n1", "n2")]
+    assert dscheck.verify(copies, merge=True).exit_code() == 3
+
+
+def service_log(roles: dict[str, str]) -> str:
+    return "".join(f"node={node} role={role} term=3\n" for node, role in roles.items())
+
+
+def shiviz_log(roles: dict[str, str]) -> str:
+    return "".join(f'{node} {{"{node}":1}}\n{role} 3\n' for node, role in roles.items())
+
+
+def span_log(roles: dict[str, str]) -> str:
+    def attributes(values: dict[str, str]) -> dict[str, object]:
+        return {"attributes": [{"key": key, "value": {"stringValue": value}} for key, value in values.items()]}
+
+    def resource(node: str, role: str) -> dict[str, object]:
+        span = {"traceId": node * 32, "spanId": node * 16, "name": "work", "startTimeUnixNano": 1, "endTimeUnixNano": 2}
+        spans = [span | attributes({"role": role, "term": "3"})]
+        return {"resource": attributes({"service.name": node}), "scopeSpans": [{"spans": spans}]}
+
+    return json.dumps({"resourceSpans": [resource(*entry) for entry in roles.items()]})
+
+
+@pytest.mark.parametrize("log", [service_log, shiviz_log, span_log])
+def test_a_group_from_the_file_name_is_not_split(tmp_path: Path, log: Callable[[dict[str, str]], str]) -> None:
+    texts = {
+        "n1/app.out": log({"a": "leader", "b": "follower"}),
+        "n1/app.log": log({"c": "leader", "d": "follower"}),
+        "n2/app.log": log({"e": "leader", "f": "follower"}),
+    }
+    first, *rest = written(tmp_path, texts)
+    mapping = "group = @file\nrole = role\nterm = term\n" + ("node = node\n" if log is service_log else "")
+    pattern = r"(?<host>\S+) (?<clock>{.*})\n(?<event>(?<role>\w+) (?<term>\d+))" if log is shiviz_log else None
+    assert dscheck.verify([first, *rest], mapping=mapping, pattern=pattern, merge=True).exit_code() == 1
+    trace = dscheck.read_trace(first, mapping=mapping, pattern=pattern)
+    assert dscheck.verify([trace, *rest], mapping=mapping, pattern=pattern, merge=True).exit_code() == 3
+
+
+def test_translated_file_names_are_compared(tmp_path: Path) -> None:
+    texts = {"n1/app.log": EARLY, "n2/app.log": EARLY, "n2/db.log": LATE}
+    files = written(tmp_path, texts)
+    mapping = "node = @file\n  /^(..)/ -> \\1\nrole = role\nterm = term\n"
+    assert dscheck.verify(files, mapping=mapping, merge=True).exit_code() == 1
+    assert dscheck.verify([dscheck.read_trace(file, mapping=mapping) for file in files], merge=True).exit_code() == 3

@@ -248,6 +248,7 @@ class FileEdges:
         node_key: the source of the node in a service log.
         constants: if that is the file name, the keys that could name a node but have only one value.
         file_node: the name that stands for the file, if events depend on it. It depends on the other files.
+        file_names: for each log in the trace, its file, such a name, and whether a mapping rule reads that.
         named: for `carry`, how each file or container names its nodes.
         is_one_log: the events are the lines of a log's rotations, unsorted and all read in one direction.
         is_merged: the events come from several logs or executions, so no order applies to all its lines.
@@ -268,6 +269,7 @@ class FileEdges:
     node_key: str = ""
     constants: Mapping[str, Any] = field(default_factory=dict)
     file_node: str = ""
+    file_names: tuple[tuple[str, str, bool], ...] = ()
     named: Mapping[str, Naming] = field(default_factory=dict)
     is_one_log: bool = False
     is_merged: bool = False

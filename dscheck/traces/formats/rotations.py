@@ -142,11 +142,7 @@ def namesake_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
     """Yield each log that was read apart from another, so that their file names confuse or split their nodes."""
     of_node: dict[str, tuple[Path, str]] = {}
     of_log: dict[tuple[Path, str], tuple[str, str]] = {}
-    for trace in traces:
-        named = next((one for one in rotations_of(trace)[::-1] if one.edges.file_node), None)
-        if named is None or not any(named.edges.file_node in node for node in nodes_in(trace.events)):
-            continue
-        file, node = named.execution_of or named.name, named.edges.file_node
+    for file, node in (entry for trace in traces for entry in _used_file_names(trace)):
         directory = Path(normpath(Path(file).absolute())).parent
         other_directory, other = of_node.setdefault(node, (directory, file))
         if other_directory != directory:
@@ -154,6 +150,12 @@ def namesake_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
         other_node, other = of_log.setdefault((directory, node_of_file(file)), (node, file))
         if other_node != node:
             yield Place(file, 0), f"is named {node} by its file, but {other} was read as {other_node}"
+
+
+def _used_file_names(trace: Trace) -> list[tuple[str, str]]:
+    """Return each file and the name that stands for it, if a rule reads that name or a node still has it."""
+    nodes = set(nodes_in(trace.events)) if trace.edges.file_names else set()
+    return [(file, name) for file, name, by_rule in trace.edges.file_names if by_rule or name in nodes]
 
 
 def _name_nodes_differently(rotations: Sequence[Trace]) -> bool:
@@ -173,7 +175,9 @@ def _at_node(names: Mapping[str, str], event: Event) -> Event:
 
 def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileEdges:
     """Return what a later comparison with other files needs to know of these."""
+    names = tuple(name for trace in traces for name in trace.edges.file_names)
     return FileEdges(
+        file_names=names[-1:] if rotated else names,
         is_merged=not rotated or any(trace.edges.is_merged for trace in traces),
         rotations=tuple(replace(one, events=(), spans=()) for one in rotations_of(*traces) if rotated),
         parts=tuple(part for trace in traces for part in trace.edges.parts),

@@ -17,7 +17,7 @@ from dataclasses import replace
 from typing import Any, Literal
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import EventKind, Place, Trace
+from dscheck.traces.events.event import EventKind, FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import EventBuilder
@@ -289,11 +289,13 @@ def trace_of_spans(
         raise no_event(file, "no span was found")
     mapping = mapping_of(options)
     competing: dict[str, Place] = {}
+    edges = FileEdges()
     if mapping.rules and maps_attributes(mapping):
         # `with_mapped_header` applies the header rules, and `with_unused_settings` names the other ones.
         mapping = replace(mapping, rules=tuple(rule for rule in mapping.rules if rule.kind is None), header_rules=())
         paths, stem = mapping.source_paths, node_of_file(file, options.files)
         spans = [_with_mapped_attributes(span, mapping, paths, stem, competing) for span in spans]
+        edges = FileEdges(file_names=((file, stem, True),) if FILE in paths else ())
     read = tuple(spans)
     spans, repeated = _deduplicate(spans)
     states = SpanStates(spans)
@@ -365,7 +367,8 @@ def trace_of_spans(
         notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))
         notes = (*notes, *(f"{note}, first at {place}." for note, place in competing.items()))
     doubts = tuple(map(AboutSpans, (*states.doubts, *_shared_id(spans, messages))))
-    return invalid.attach_to(Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=doubts))
+    trace = Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=doubts, edges=edges)
+    return invalid.attach_to(trace)
 
 
 def _assumed(spans: list[Span], claim: str) -> str:

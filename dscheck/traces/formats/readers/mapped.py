@@ -259,7 +259,8 @@ class MappedReader:
         is_mapped = bool(self.mapping.rules or self.mapping.pattern or self._options.pattern)
         edges = replace(self.skipped.edges(), node_key=self._node_key, constants=self._constants, named=self._named)
         if FILE in (self._node_key, *self.mapping.source_paths) or self._file_node in self._named:
-            edges = replace(edges, file_node=self._file_node)
+            name = (self._file, self._file_node, FILE in self.mapping.source_paths)
+            edges = replace(edges, file_node=self._file_node, file_names=(name,))
         return replace(edges, is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
 
     def _timing(self, events: Sequence[Event]) -> Timing:

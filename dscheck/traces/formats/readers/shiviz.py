@@ -160,7 +160,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             trace = Trace(
                 name, NAME, why, header, named, notes, time_bases=timing.bases, spellings=reader.spellings.first
             )
-            edges = FileEdges(numbered=reader.builder.numbered_nodes)
+            edges = FileEdges(numbered=reader.builder.numbered_nodes, file_names=reader.file_names)
             trace = replace(trace, has_header=reader.header is not None, edges=edges, declared_nodes=declared)
             trace = replace(trace, time_readings=reader.builder.times.readings())
             traces.append(reader.skipped.attach_to(with_unread_zeros(trace, reader.zeros)))
@@ -235,6 +235,7 @@ class _Execution:
         self.skip = options.unmatched != "refuse"  # skipping is ShiViz's own behaviour
         self.mapping = mapping
         self._file_node = node_of_file(file, options.files) if FILE in mapping.source_paths else ""
+        self.file_names = ((file, self._file_node, True),) if self._file_node else ()
         self.builder = EventBuilder(times=options.times)
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self.header: TraceHeader | None = None
