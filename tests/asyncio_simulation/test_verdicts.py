@@ -32,6 +32,8 @@ from dscheck.host.assumption_log import collecting
 from tests.support import discarded_assertions
 from tests.support.asyncio_systems import explore_node, udp
 
+pytestmark = pytest.mark.second_tier
+
 COUNTER = itertools.count()
 
 
@@ -594,7 +596,6 @@ def tickets(variant, world):
         world.frame = lambda data: data.find(b"\n") + 1
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("variant", "error", "phrase"),
     [
@@ -961,19 +962,16 @@ def explore_record(tmp_path, fields, **options):
     return assert_explored(lambda world: world.node("A", main), spec, samples=0, **options)
 
 
-@pytest.mark.second_tier
 def test_conformance_alone_reports_the_fields_that_it_does_not_read(tmp_path):
     with pytest.raises(SimulationUnknown, match="`Vars`, which is not read as `vars`"):
         explore_record(tmp_path, {"Vars": {"n": 0}}, checks="conformance")
     assert "No check reads `var`" in str(explore_record(tmp_path, {"var": {"n": 0}}, checks="conformance"))
 
 
-@pytest.mark.second_tier
 def test_values_before_a_step_need_no_other_check(tmp_path):
     assert explore_record(tmp_path, {"vars_before": {"n": 1}}).checks == ("conformance",)
 
 
-@pytest.mark.second_tier
 def test_a_recorded_header_does_not_hide_later_events(tmp_path):
     with pytest.raises(ValueError, match="not the header of a trace"):
         explore_record(tmp_path, {"format": "dscheck-trace/1"})
@@ -1024,7 +1022,6 @@ def test_a_crash_releases_a_lock_that_is_recorded_in_variables():
     assert explore_events({"a": events}, crash=1).checks == ("mutual-exclusion",)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "events",
     [
@@ -1055,7 +1052,6 @@ faults:
 """
 
 
-@pytest.mark.second_tier
 def test_the_end_of_a_role_in_a_crash_is_no_step_of_the_spec(tmp_path):
     spec = tmp_path / "win.dsc"
     spec.write_text(WIN)
@@ -1135,7 +1131,6 @@ def operation(function, argument, result=None):
     return [{"kind": "invoke", "f": function, "value": argument}, {"kind": "ok", "f": function, "value": result}]
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("update", "good", "bad", "options", "check"),
     [
@@ -1159,7 +1154,6 @@ def test_a_model_or_an_initial_value_needs_operations(options):
         explore_events({"a": [LEADER]}, **options)
 
 
-@pytest.mark.second_tier
 def test_the_initial_value_of_operations_is_no_variable_of_the_spec(tmp_path):
     def explore(result):
         return explore_events({"A": [{"action": "win"}, *operation("read", None, result)]}, spec, initial=5)
@@ -1178,7 +1172,6 @@ def test_a_field_for_another_check_may_also_be_a_variable_of_the_spec(tmp_path):
     assert "left to other checks, if any: the field `term`" in " ".join(str(result).split())
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("in_job", [False, True])
 @pytest.mark.parametrize("is_awaited", [False, True])
 def test_a_crash_in_a_sample_neither_hides_an_exception_nor_keeps_it_from_being_retrieved(in_job, is_awaited):
@@ -1216,7 +1209,6 @@ def test_a_crash_in_a_sample_neither_hides_an_exception_nor_keeps_it_from_being_
             assert is_awaited or not raised
 
 
-@pytest.mark.second_tier
 def test_a_crash_in_a_sample_does_not_hide_an_exception_that_a_task_group_holds():
     async def fail():
         raise ValueError
@@ -1279,7 +1271,6 @@ def explore_pair(tmp_path, first, second, **options):
     return assert_explored(scenario, tmp_path / "pair.dsc", samples=0, **options)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("begin", "end"), [({"role": "leader"}, {"role": "follower"}), (HOLDS, RELEASES)])
 @pytest.mark.parametrize("others", [[], [*operation("write", 1, 1), *operation("read", None, 1)]])
 def test_a_crash_ends_a_role_or_a_lock_in_the_variables_of_a_spec(tmp_path, begin, end, others):
@@ -1290,7 +1281,6 @@ def test_a_crash_ends_a_role_or_a_lock_in_the_variables_of_a_spec(tmp_path, begi
     assert "there is no spec" not in str(result)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("check", "claim"), [("single-leader", {"role": "leader"}), ("mutual-exclusion", HOLDS)])
 def test_a_named_check_reads_the_variables_of_a_spec_in_every_run(tmp_path, check, claim):
     flip = [{"action": "flip", "vars": claim}]
@@ -1327,7 +1317,6 @@ def explore_terms(tmp_path, states, **options):
     return assert_explored(lambda world: world.node("N", main), tmp_path / "terms.dsc", skew=1, samples=0, **options)
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("states", [[{"term": 2}, {"term": 1}], [{"term": 1, "reported_leader": one} for one in "ab"]])
 def test_terms_in_the_variables_of_a_spec_are_checked_or_noted_in_a_run_without_roles(tmp_path, states):
     with pytest.raises(SimulationFailure, match="rejected by single-leader"):
@@ -1346,7 +1335,6 @@ process Counter:
 """
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("fields", [{}, {"seq": 9}, {"ts": 1}, {"ts": 1, "ts_err": 1}])
 def test_a_pass_states_that_a_spec_does_not_check_the_time_or_number_of_a_send(tmp_path, fields):
     (tmp_path / "ping.dsc").write_text(PING_TO_SELF)

@@ -21,6 +21,8 @@ from dscheck.report.exports.junit import report_as_junit
 from dscheck.source import examples_folder
 from dscheck.traces.checks import WrongQuestion
 
+pytestmark = pytest.mark.second_tier
+
 LAMP = """protocol Lamp
 process Lamp:
     var lit: bool = false

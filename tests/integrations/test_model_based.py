@@ -15,6 +15,8 @@ from dscheck.integrations.model_based.driver import AnotherWay, Deviation, Prope
 from dscheck.integrations.model_based.roles import WrongAdapter, roles_of
 from dscheck.runs.labelled import SpecRuns, UnknownVariable
 
+pytestmark = pytest.mark.second_tier
+
 LOCK = Path(__file__).resolve().parents[2] / "specs" / "centralized_lock.dsc"
 FAST = settings(
     RuleBasedStateMachine.TestCase.settings,
@@ -197,7 +199,6 @@ def test_step_properties_are_checked(ticket):
     assert "grows of Ticket is violated" in str(fails(dscheck.machine_for(ticket, Resets), PropertyBroken))
 
 
-@pytest.mark.second_tier
 def test_adapter_controls_every_delivery(tmp_path):
     machine = partial(dscheck.machine_for, LOCK, left_out=["tell", "on Asked"], N=3, save_to=tmp_path / "x.jsonl")
     run_state_machine_as_test(machine(Post), settings=FAST)

@@ -9,6 +9,8 @@ from dscheck.options import REDUCTIONS, CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
 
+pytestmark = pytest.mark.second_tier
+
 CASES = sorted((Path(__file__).parents[1] / "cases" / "soundness").glob("*.dsc"))
 MODES = [
     ("auto", "none"),

@@ -18,6 +18,8 @@ from dscheck.model.system import System
 from dscheck.source import SourceFile
 from tests.support.agreement import ENGINES
 
+pytestmark = pytest.mark.second_tier
+
 FOLDER = Path(__file__).resolve().parents[1] / "cases"
 CASES = sorted(path for kind in ("semantics", "liveness") for path in (FOLDER / kind).glob("*.dsc"))
 

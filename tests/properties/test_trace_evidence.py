@@ -17,6 +17,8 @@ from tests.support.logged_runs import (
     without_some,
 )
 
+pytestmark = pytest.mark.second_tier
+
 VIOLATIONS = tomllib.loads(Path(__file__).with_name("trace_violations.toml").read_text("utf-8"))
 CLOCK = {"clock": {"unit": "ms", "skew": SKEW}}
 PAST_EVERY_THRESHOLD = 70_000  # events: more than bulk reading, restorable fields and chunked arrays start at

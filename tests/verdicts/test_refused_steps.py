@@ -20,6 +20,8 @@ from tests.support.generator import EVERYTHING, FEATURE_SETS, random_spec
 from tests.support.manual import ROOT
 from tests.support.sweeps import seed_blocks
 
+pytestmark = pytest.mark.second_tier
+
 SPEC = """protocol Example
 message M(v: 0..2, seen: set[0..2])
 process P[2]:

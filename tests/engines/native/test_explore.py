@@ -25,6 +25,8 @@ from tests.support.sweeps import one_in
 from tests.support.systems import ricart_agrawala
 from tests.support.unusual_systems import ZOO
 
+pytestmark = pytest.mark.second_tier
+
 WAYS: list[NativeOptions] = [
     NativeOptions(workers=1),
     NativeOptions(workers=2),

@@ -21,6 +21,8 @@ from tests.support.conformance_oracle import is_behaviour
 from tests.support.recorded import SPECS, delivers_before_sending, ordered_by_lines, system_of, systems_of
 from tests.support.sweeps import one_in
 
+pytestmark = pytest.mark.second_tier
+
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 NAMES = sorted(path.stem for path in SPECS.glob("*.dsc"))
 SMALL = [
@@ -139,7 +141,6 @@ def mutations(trace: Trace, random: Random) -> Iterator[tuple[str, Trace]]:
             yield "peer", with_events(trace, [*events[:at], replace(events[at], peer=peers[0]), *events[at + 1 :]])
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("spec", "check"), SMALL)
 def test_mutations_are_rejected_whenever_no_behaviour_records_them(spec: str, check: str) -> None:
     of = system(spec, check)
@@ -190,7 +191,6 @@ def test_trace_with_fewer_fields_is_still_accepted(seed: int, case: tuple[str, s
         assert check_trace(with_events(trace, events), of, effort=3_000).outcome is not REJECTED
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize(("spec", "check"), SMALL)
 def test_steps_that_are_missing_must_be_hidden(spec: str, check: str) -> None:
     of = system(spec, check)

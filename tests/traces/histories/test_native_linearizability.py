@@ -26,6 +26,8 @@ from tests.support.history_traces import history_trace, sequential_trace
 from tests.support.plain_history import checked_history
 from tests.support.simulated_histories import simulated_lines, simulated_trace
 
+pytestmark = pytest.mark.second_tier
+
 MODELS = ["register", "cas-register", "kv", "lock", "owned-lock", "counter", "element-set"]
 INITIAL_VALUES = {"register": 1, "cas-register": "", "kv": 2, "lock": True, "counter": 0, "element-set": ["x"]}
 

@@ -14,6 +14,8 @@ from dscheck.traces.formats.mapping.named_mappings import mapping_names
 from tests.support import real_failovers
 from tests.support.log_reading import one, refused
 
+pytestmark = pytest.mark.second_tier
+
 FAILOVERS = Path(__file__).with_name("failovers")
 # An expression for the line in which a leader announces itself, whose group increases with its term, and one for the
 # identity of a node within a line.
@@ -495,7 +497,6 @@ def test_a_timestamp_in_data_is_no_sign_of_life(line, tmp_path):
     assert verify(as_files({"a": [*a, line], "b": b}), tmp_path).ok
 
 
-@pytest.mark.second_tier
 @pytest.mark.parametrize("message", ["Failed to renew lease", "Attempting to acquire leader lease..."])
 @pytest.mark.parametrize(
     "layout", ['"msg"="{}" "lock"="ns/{}"', r'"{}" lock=\"ns/{}\"', r'{} {{"lock": "ns\/{}"}}', "{} lock: ns/{}"]
