@@ -9,14 +9,14 @@ from typing import Any
 
 from dscheck.options import names_in, setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
-from dscheck.traces.causality.run_grouping import Runs, logs_of, raised, remembering_parts, with_copies
+from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.durations import Duration
 from dscheck.traces.events.event import OrderKind, Trace
 from dscheck.traces.formats.readers import read_traces as read_files
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import TimeDefaults, TimeUnit
-from dscheck.traces.input_files import skipped_files_notes, trace_files
+from dscheck.traces.input_files import absolute_name, skipped_files_notes, trace_files
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner.verification import verify as verify_traces
 from dscheck.traces.trace_inputs import TraceLike, trace_sources
@@ -103,19 +103,24 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
     skipped: list[str] = []
     names = trace_files(paths, skipped)
     runs = Runs(options, len(names), raised)
-    parts = list(runs.of(names, lambda name: with_copies(read_files([name], form, runs.reading), name, len(names))))
+    parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
     executions = Counter(part.file for part in parts)
-    traces = (
+    together = frozenset(map(absolute_name, names))
+
+    def read_with(file: str) -> frozenset[str]:
+        return frozenset({absolute_name(file)}) if options.merge is False else together
+
+    traces = tuple(
         replace(
             part.trace,
             events=tuple(part.trace.events),
             notes=(*part.trace.notes, *skipped_files_notes(skipped)),
             execution_of=part.file if executions[part.file] > 1 else "",
+            edges=replace(part.trace.edges, read_with=read_with(part.file)),
         )
         for part in parts
     )
-    logs = logs_of(names)
-    return tuple(remembering_parts(trace, skipped_files_notes(skipped), logs) for trace in traces), runs.apart
+    return traces, runs.apart
 
 
 def _reading(

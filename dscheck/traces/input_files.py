@@ -118,9 +118,14 @@ def assumed_order(file: str, files: Sequence[str]) -> list[str]:
     return [match["number"] or match["date"] or "old" for match in rotations]
 
 
+def absolute_name(file: str) -> str:
+    """Return the absolute path of a file without `.gz`, so that two spellings of it are equal."""
+    return os.path.abspath(file).removesuffix(".gz")  # noqa: PTH100  (Path.resolve follows links)
+
+
 def group_rotations(files: Sequence[str]) -> list[list[int]]:
     """Group the files of each rotated log, oldest first, as indices into `files`. Any other file is its own group."""
-    names = [os.path.normpath(file).removesuffix(".gz") for file in files]
+    names = list(map(absolute_name, files))
     present = set(names)
     logs: dict[str | int, dict[tuple[bool, int, str], int]] = {}
     for index, name in enumerate(names):

@@ -1,4 +1,4 @@
-"""Traces that `read_traces` returns are grouped and joined like the files that they were read from."""
+"""Traces that `read_traces` returns are never split, and are not accepted without a rotation of their log."""
 
 import gzip
 import json
@@ -13,6 +13,7 @@ import dscheck
 from dscheck.traces.events.event import OrderKind
 
 HEADER = {"format": "dscheck-trace/1"}
+AS_READ = "Traces in memory are compared"
 
 
 def follower(term: int) -> dict[str, object]:
@@ -28,27 +29,73 @@ def written(path: Path, *records: object) -> Path:
     return path
 
 
-@pytest.mark.parametrize("chosen", [[0, 1], [1, 0], [1]])
-@pytest.mark.parametrize(("first", "last", "exit_code"), [(1, 7, 1), (7, 1, 0)])
-def test_a_rotation_continues_the_last_execution(
-    tmp_path: Path, chosen: Sequence[int], first: int, last: int, exit_code: int
-) -> None:
-    older = written(tmp_path / "x.jsonl.1", HEADER, follower(first), leader(1), HEADER, follower(last), leader(1))
-    newer = written(tmp_path / "x.jsonl", follower(6), leader(2))
-    executions = dscheck.read_traces(older)
-    assert dscheck.verify([newer, *(executions[at] for at in chosen)]).exit_code() == exit_code
+def clock(time: int, node: str = "a", **fields: int) -> dict[str, object]:
+    return {"node": node, "lc": time, **fields}
 
 
-@pytest.mark.parametrize(("read", "other", "ending"), [((0, 1), 2, (0, 1)), ((1, 2), 0, (0, 1)), ((0, 2), 1, (3, 2))])
-def test_joined_rotations_continue_unless_another_lies_between_them(
-    tmp_path: Path, read: Sequence[int], other: int, ending: tuple[int, int]
+def rotations(directory: Path, *times: int) -> list[Path]:
+    names = ("x.log.2", "x.log.1", "x.log")
+    return [written(directory / name, clock(2 * at), clock(2 * at + 1)) for name, at in zip(names, times, strict=True)]
+
+
+@pytest.mark.parametrize(("times", "exit_code"), [((1, 2, 3), 0), ((1, 3, 2), 1)])
+def test_a_trace_of_one_file_takes_its_place_among_rotations(
+    tmp_path: Path, times: Sequence[int], exit_code: int
 ) -> None:
-    names = ("x.jsonl.2", "x.jsonl.1", "x.jsonl")
-    files = [written(tmp_path / name, follower(term), leader(term)) for term, name in enumerate(names, 1)]
-    trace = dscheck.read_trace([files[at] for at in read])
-    assert dscheck.verify([trace, files[other]]).exit_code() == 0
-    result = dscheck.verify([replace(trace), files[other]])  # A copy does not remember its parts.
-    assert (result.exit_code(), len(result.traces)) == ending
+    oldest, middle, newest = rotations(tmp_path, *times)
+    report = dscheck.verify([dscheck.read_trace(newest), oldest, dscheck.read_trace(middle)])
+    assert (report.exit_code(), len(report.traces)) == (exit_code, 1)
+    assert AS_READ in str(report)
+
+
+@pytest.mark.parametrize("merge", [None, True])
+@pytest.mark.parametrize("other", range(3))
+def test_joined_rotations_are_not_accepted_beside_another(tmp_path: Path, other: int, merge: bool | None) -> None:
+    files = rotations(tmp_path, 1, 2, 3)
+    rest = files.pop(other)
+    trace = dscheck.read_trace(files)
+    for source in (rest, dscheck.read_trace(rest)):
+        report = dscheck.verify([trace, source], merge=merge)
+        assert report.exit_code() != 0
+        assert f"cannot be joined with {rest}" in " ".join(str(report).split())
+    assert dscheck.verify([trace, rest], merge=False).exit_code() == 0
+
+
+@pytest.mark.parametrize("chosen", [[0, 1], [1]])
+@pytest.mark.parametrize("merge", [None, False])
+def test_executions_are_not_accepted_beside_a_rotation_that_they_were_not_joined_with(
+    tmp_path: Path, chosen: Sequence[int], merge: bool | None
+) -> None:
+    older = written(tmp_path / "x.log.1", HEADER, clock(1), clock(2), HEADER, clock(7), clock(8))
+    newer = written(tmp_path / "x.log", clock(5), clock(6))
+    executions = dscheck.read_traces(older if merge is None else [older, newer], merge=merge)
+    assert dscheck.verify([newer, *(executions[at] for at in chosen)]).exit_code() == 3
+
+
+def test_a_second_reading_of_rotations_is_not_accepted_file_by_file(tmp_path: Path) -> None:
+    rising = [dscheck.read_trace(file) for file in rotations(tmp_path, 1, 2, 3)]
+    falling = [dscheck.read_trace(file) for file in rotations(tmp_path, 3, 2, 1)]
+    assert dscheck.verify([*rising, *falling]).exit_code() == 3
+
+
+def test_the_runs_of_one_call_are_accepted_as_they_are(tmp_path: Path) -> None:
+    older = written(tmp_path / "x.log.1", HEADER, clock(1), clock(2), HEADER, clock(1))
+    runs = dscheck.read_traces([older, written(tmp_path / "x.log", clock(2))])
+    report = dscheck.verify(runs)
+    assert (report.exit_code(), len(report.traces)) == (0, 2)
+    assert AS_READ not in str(report)
+
+
+def test_an_absolute_path_is_a_rotation_of_a_relative_one(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    _, older, newer = rotations(tmp_path, 1, 3, 2)
+    assert dscheck.verify([older.name, newer]).exit_code() == 1
+
+
+def test_a_joint_test_uses_a_trace_in_memory_and_not_the_file_of_its_name(tmp_path: Path) -> None:
+    trace = dscheck.read_trace(written(tmp_path / "x.log", follower(1), leader(1)))
+    rewritten = written(tmp_path / "x.log", follower(1), leader(1, "c"))
+    assert dscheck.verify([trace, rewritten]).exit_code() == 3
 
 
 def test_joined_rotations_may_be_one_run_with_another_log(tmp_path: Path) -> None:
@@ -78,49 +125,6 @@ def test_joined_rotations_stay_in_a_run_that_is_read_again_for_their_spec(tmp_pa
 
 TOTAL = {**HEADER, "order": "total"}
 RECEIVE, SEND = {"node": "b", "kind": "recv", "msg": "m"}, {"node": "a", "kind": "send", "msg": "m"}
-ROTATIONS = {  # the exit code, the first of the two rotations that are read together, and all three
-    "last execution": (
-        1,
-        1,
-        [[HEADER, follower(1), leader(1), HEADER, follower(7), leader(1)], [follower(6)], [HEADER, leader(3)]],
-    ),
-    "order": (1, 1, [[TOTAL, RECEIVE], [SEND], [TOTAL, {"node": "a", "lc": 1}]]),
-    "nodes": (
-        1,
-        0,
-        [
-            [{**HEADER, "nodes": ["a", "b"]}, {"node": "a", "vc": [1, 0]}],
-            [{**HEADER, "nodes": ["b", "a"]}, {"node": "a", "vc": [0, 2]}],
-            [{"node": "a", "vc": [3, 0]}],
-        ],
-    ),
-    "sort": (
-        3,
-        0,
-        [
-            [{**HEADER, "sort": "time"}, {**leader(1), "ts": 1}],
-            [{**follower(2), "ts": 3}],
-            [{**follower(3), "ts": 8}, {**follower(4), "ts": 7}, {**follower(5), "ts": 9}],
-        ],
-    ),
-}
-
-
-@pytest.mark.parametrize("case", ROTATIONS)
-def test_joined_rotations_keep_what_the_header_of_each_means_for_its_neighbours(tmp_path: Path, case: str) -> None:
-    exit_code, start, contents = ROTATIONS[case]
-    names = ("x.jsonl.2", "x.jsonl.1", "x.jsonl")
-    files = [written(tmp_path / name, *records) for name, records in zip(names, contents, strict=True)]
-    sources = [*files[:start], *dscheck.read_traces(files[start : start + 2]), *files[start + 2 :]]
-    assert (dscheck.verify(files).exit_code(), dscheck.verify(sources).exit_code()) == (exit_code, exit_code)
-
-
-def test_a_line_may_repeat_the_end_of_joined_rotations(tmp_path: Path) -> None:
-    texts = {"t.log.2": "node=a kind=send msg=m\n", "t.log.1": "node=b kind=recv msg=m\n"}
-    for name, text in {**texts, "t.log": "last message repeated 2 times\nnode=a lc=1\n"}.items():
-        (tmp_path / name).write_text(text)
-    older = dscheck.read_trace([tmp_path / name for name in texts])
-    assert dscheck.verify([older, tmp_path / "t.log"]).exit_code() == 3
 
 
 @pytest.mark.parametrize(("mapping", "order"), [('header.order = "total"\n', None), ("header.gaps = false\n", "total")])
@@ -133,62 +137,13 @@ def test_a_mapping_does_not_order_a_merged_run(tmp_path: Path, mapping: str, ord
     assert dscheck.verify(run, mapping=mapping, order=order).exit_code() == 3
 
 
-def test_joined_rotations_do_not_extend_an_execution_past_the_next_header(tmp_path: Path) -> None:
-    oldest = written(tmp_path / "x.jsonl.2", HEADER, follower(1), leader(1), HEADER, SEND)
-    later = dscheck.read_trace(
-        [written(tmp_path / "x.jsonl.1", follower(1)), written(tmp_path / "x.jsonl", HEADER, RECEIVE)]
-    )
-    assert dscheck.verify([oldest, later], checks="delivery").traces[-1].outcome == "rejected"
-    assert dscheck.verify([oldest, replace(later)], checks="delivery").traces[-1].outcome == "unknown"
-
-
-@pytest.mark.parametrize("names", [("x.jsonl.2", "x.jsonl.1", "x.jsonl"), ("p.jsonl", "q.jsonl", "r.jsonl")])
-def test_the_numbers_of_a_restart_are_kept_for_any_later_join(tmp_path: Path, names: Sequence[str]) -> None:
+def test_the_numbers_of_a_restart_are_kept_for_a_later_merge(tmp_path: Path) -> None:
     def log(name: str, node: str, *events: tuple[int, int]) -> Path:
         return written(tmp_path / name, *({"node": node, "seq": seq, "lc": time, "ts": time} for seq, time in events))
 
-    restarted = dscheck.read_trace([log(names[0], "b", (1, 1), (2, 2)), log(names[1], "b", (1, 3), (2, 4))], merge=True)
-    others = [log(names[2], "a", (1, 1)), log("y.jsonl", "b", (5, 5))]
+    restarted = dscheck.read_trace([log("p.log", "b", (1, 1), (2, 2)), log("q.log", "b", (1, 3), (2, 4))], merge=True)
+    others = [log("r.log", "a", (1, 1)), log("y.log", "b", (5, 5))]
     assert dscheck.verify([restarted, *others], merge=True).exit_code() == 1
-
-
-def clock(time: int, node: str = "a", **fields: int) -> dict[str, object]:
-    return {"node": node, "lc": time, **fields}
-
-
-def section(node: str) -> list[dict[str, object]]:
-    return [{"node": node, "lock": "L", "hold": holds} for holds in (True, False)]
-
-
-MERGED = {  # `merge`, the files that are read first, and those that are passed with them
-    "two logs": (
-        None,
-        {"x.log.1": [clock(6), clock(7)], "y.log.1": [clock(1, "b")]},
-        {"x.log": [clock(4), clock(5)]},
-    ),
-    "clock set back": (
-        True,
-        {"x.log.1": [clock(7, ts=9)], "y.log": [clock(1, "b", ts=1)]},
-        {"x.log": [clock(6, ts=5)]},
-    ),
-    "executions": (
-        True,
-        {"x.log.1": [HEADER, clock(6, ts=10), HEADER, clock(5, ts=5)]},
-        {"x.log": [clock(8, ts=6)]},
-    ),
-    "order": (True, {"x.log": [*section("a"), HEADER, *section("b")]}, {"x.log.1": [TOTAL, *section("a")]}),
-}
-
-
-@pytest.mark.parametrize("case", MERGED)
-def test_a_trace_that_can_no_longer_be_joined_like_its_files_is_not_accepted(tmp_path: Path, case: str) -> None:
-    merge, *groups = MERGED[case]
-    first, others = ([written(tmp_path / name, *records) for name, records in group.items()] for group in groups)
-    by_name = dscheck.verify([*first, *others], merge=merge).exit_code()
-    trace = dscheck.read_trace(first, merge=merge)
-    assert by_name != 0
-    assert dscheck.verify([trace, *others], merge=merge).exit_code() == by_name
-    assert dscheck.verify([replace(trace), *others], merge=merge).exit_code() == 3
 
 
 def test_no_rotation_is_called_missing_because_it_is_in_memory(tmp_path: Path) -> None:
@@ -212,7 +167,7 @@ def random_log(random: Random, nodes: str) -> list[object]:
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("seed", range(12))
-def test_joining_some_files_first_changes_no_verdict(tmp_path: Path, seed: int) -> None:
+def test_joining_some_files_first_never_turns_a_failure_into_a_pass(tmp_path: Path, seed: int) -> None:
     random = Random(seed)
     for _ in range(12):
         names = random.sample(("x.log.2", "x.log.1", "x.log", "y.log.1", "y.log", "z.log"), random.randint(3, 4))
@@ -223,29 +178,7 @@ def test_joining_some_files_first_changes_no_verdict(tmp_path: Path, seed: int) 
         by_name, in_memory = (
             dscheck.verify([*first, *files[count:]], merge=merge).exit_code() for first in (files[:count], traces)
         )
-        stays_whole = merge is None and any(trace.edges.is_merged for trace in traces)
-        assert in_memory == by_name or (stays_whole and in_memory != 0), (logs, merge, count)
-
-
-def test_a_changed_copy_does_not_stand_for_its_files(tmp_path: Path) -> None:
-    names = ("x.log.2", "x.log.1", "x.log")
-    *older, newest = (written(tmp_path / name, clock(time)) for time, name in enumerate(names, 1))
-    trace = dscheck.read_trace(older)
-    changed = replace(trace, events=(trace.events[0], replace(trace.events[1], lamport=9)))
-    assert [dscheck.verify([one, newest]).exit_code() for one in (trace, changed, trace)] == [0, 1, 0]
-
-
-def test_a_header_begins_a_run_after_one_chosen_execution(tmp_path: Path) -> None:
-    older = written(tmp_path / "x.log.1", HEADER, clock(1), HEADER, SEND)
-    newer = written(tmp_path / "x.log", HEADER, RECEIVE)
-    assert dscheck.verify([dscheck.read_traces(older)[1], newer]).exit_code() == 1
-
-
-@pytest.mark.parametrize("merge", [None, True])
-def test_only_a_detected_run_is_regrouped_for_another_rotation(tmp_path: Path, merge: bool | None) -> None:
-    logs = [written(tmp_path / "x.log", clock(2, seq=2)), written(tmp_path / "y.log", clock(1, "b"), clock(2, "b"))]
-    result = dscheck.verify([*dscheck.read_traces(logs, merge=merge), written(tmp_path / "x.log.1", clock(1, seq=1))])
-    assert (result.exit_code() == 0, len(result.traces)) == ((False, 2) if merge else (True, 1))
+        assert in_memory != 0 or by_name == 0, (logs, merge, count)
 
 
 @pytest.mark.parametrize("earlier", [[], [HEADER, clock(1), HEADER]])
@@ -307,5 +240,4 @@ def test_rotations_stay_joined_without_the_execution_that_has_the_only_header(
     older = written(tmp_path / "x.log.1", {**clock(6), "ts": 9})
     newer = written(tmp_path / "x.log", {**clock(5), "ts": 1}, HEADER, clock(1))
     other = written(tmp_path / "y.log", *({"node": "b", "lc": at, "ts": at} for at in (1, 2)))
-    for sources in ([other, dscheck.read_traces([older, newer])[0]], [older, dscheck.read_traces(newer)[0]]):
-        assert dscheck.verify(sources, merge=merge).exit_code() == 1
+    assert dscheck.verify([other, dscheck.read_traces([older, newer])[0]], merge=merge).exit_code() == 1

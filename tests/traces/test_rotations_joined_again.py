@@ -33,33 +33,13 @@ def test_a_joint_test_keeps_rotations_whose_newest_file_is_empty(tmp_path: Path)
     assert dscheck.verify(files).exit_code() == 3
 
 
-@pytest.mark.parametrize(
-    ("mapping", "older", "newer", "exit_codes"),
-    [
-        (None, f"host=a {LATE}host=b {LATE}", f"host=a {EARLY}", (1, 3)),
-        (None, f"host=a {LATE}", f"host=a {EARLY}host=b {LATE}", (1, 3)),
-        (None, f"node=a {LATE}", f"node_id=1 {EARLY}", (3, 3)),
-        (None, f"node=a {LATE}", f"node=b {EARLY}", (0, 0)),
-        (CARRY, f"node=a {LATE}", EARLY, (1, 3)),
-        (CARRY, LATE, f"node=a {LATE.replace('7', '1')}node=b {EARLY}", (1, 3)),
-        (CARRY, f"node=a {LATE}", f"node=b {EARLY}", (0, 0)),
-    ],
-)
-def test_a_copy_of_joined_rotations_is_not_accepted_with_other_names(
-    tmp_path: Path, mapping: str | None, older: str, newer: str, exit_codes: tuple[int, int]
-) -> None:
-    *old, new = written(tmp_path, {"x.log.2": older, "x.log.1": older, "x.log": newer})
-    copy = replace(dscheck.read_trace(old, mapping=mapping))
-    assert tuple(dscheck.verify([*rest, new], mapping=mapping).exit_code() for rest in (old, [copy])) == exit_codes
-
-
-@pytest.mark.parametrize("mapping", [None, CARRY, "node = @file\nrole = role\nterm = term\n"])
-def test_a_file_name_may_give_another_node_beside_other_logs(tmp_path: Path, mapping: str | None) -> None:
+@pytest.mark.parametrize("mapping", [CARRY, "node = @file\nrole = role\nterm = term\n"])
+def test_a_file_name_may_give_another_node_beside_other_logs(tmp_path: Path, mapping: str) -> None:
     texts = {"n1/app.log.2": LATE, "n1/app.log.1": LATE, "n1/app.log": EARLY, "n2/app.log": LATE}
     files = written(tmp_path, texts)
     assert dscheck.verify(files, mapping=mapping, merge=True).exit_code() == 1
-    older = dscheck.read_trace(files[:2], mapping=mapping)
-    assert dscheck.verify([older, *files[2:]], mapping=mapping, merge=True).exit_code() == 3
+    older = [dscheck.read_trace(file, mapping=mapping) for file in files[:2]]
+    assert dscheck.verify([*older, *files[2:]], mapping=mapping, merge=True).exit_code() == 3
 
 
 @pytest.mark.parametrize("merge", [None, True])

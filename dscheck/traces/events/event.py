@@ -252,8 +252,7 @@ class FileEdges:
         named: for `carry`, how each file or container names its nodes.
         is_one_log: the events are the lines of a log's rotations, unsorted and all read in one direction.
         is_merged: the events come from several logs or executions, so no order applies to all its lines.
-        rotations: if the trace joins rotations, each of them without its events, oldest first.
-        parts: while the API reads files, an untouched copy of each execution that went into the trace.
+        read_with: if the API has read the trace, the absolute names of all files that could have become part of it.
         merges_histories: the operations come from several logs, whatever their `src` says.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for a node of several joined files, what these record about the order of its events.
@@ -273,8 +272,7 @@ class FileEdges:
     named: Mapping[str, Naming] = field(default_factory=dict)
     is_one_log: bool = False
     is_merged: bool = False
-    rotations: "tuple[Trace, ...]" = ()
-    parts: "tuple[Trace, ...]" = ()
+    read_with: frozenset[str] = frozenset()
     merges_histories: bool = False
     numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)

@@ -42,7 +42,6 @@ from dscheck.traces.formats.rotations import (
     joined_edges,
     namesake_problems,
     naming_problems,
-    rotations_of,
     with_common_node_key,
     with_nodes_of_other_rotations,
 )
@@ -165,24 +164,23 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}
     wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
     notes += () if rotated else mixed_scale_notes(several - wrapping, unread["time_bases"])
-    rotations = rotations_of(*traces)
-    if not unread["edges"].is_merged:
-        orders = {_order_of(trace) for trace in traces[1:] if trace.has_header} | {_order_of(traces[0], is_oldest=True)}
+    if rotated:
+        orders = {_order_of(trace) for trace in traces if trace.has_header or trace is traces[0]}
         header = replace(header, order=max(orders, key=ORDERS.index))
         if len(orders) > 1:
             notes = (*notes, "The files declare different orders, of which the weakest counts.")
-    elif not rotated and several and not wrapping and all(marks_of(trace.events, "time").all() for trace in traces):
+    elif several and not wrapping and all(marks_of(trace.events, "time").all() for trace in traces):
         traces.sort(key=lambda trace: (trace.events[0].time or 0) if len(trace.events) else 0)
     by_time = header_value(header, "sort") == "time"
     continued = [
         Place(newer.name, 0)
-        for older, newer in pairwise(rotations)
+        for older, newer in pairwise(traces)
         if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
     ]
     remarks = {node: found for trace in traces for node, found in trace.edges.remarks.items()}
     outdated = {note for trace in traces for note in notes_on(trace.edges.remarks)}
-    is_sorted = any(header_value(trace.header, "sort") or trace.edges.is_merged for trace in rotations)
-    is_one_log = rotated and not is_sorted and len({NEWEST_FIRST in trace.notes for trace in rotations}) == 1
+    is_sorted = any(header_value(trace.header, "sort") for trace in traces)
+    is_one_log = rotated and not is_sorted and len({NEWEST_FIRST in trace.notes for trace in traces}) == 1
     merges_histories = not rotated and sum(kinds_of(trace.events, _CALLS).any() for trace in traces) > 1
     merges_histories |= any(trace.edges.merges_histories for trace in traces)
     as_read = {node: read for trace in traces for node, read in trace.edges.as_read.items() if node not in several}
@@ -210,25 +208,20 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     return doubts.attach_to(with_recounted_messages(whole) if rotated else whole)
 
 
-def _order_of(trace: Trace, *, is_oldest: bool = False) -> OrderKind:
-    """Return the order that a part declares. A rotation without a header declares one only if it continues none."""
-    first, *later = rotations_of(trace)
-    continues = not (is_oldest or first.has_header)
-    headers = [one.header for one in later if one.has_header] if continues else [trace.header]
-    orders: list[OrderKind] = ["per-node" if header_value(one, "sort") else one.order for one in headers]
-    return max(orders, key=ORDERS.index)
+def _order_of(trace: Trace) -> OrderKind:
+    """Return the order that a rotation declares. Sorting by time leaves only that within each node."""
+    return "per-node" if header_value(trace.header, "sort") else trace.header.order
 
 
 def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:
     """Apply the nodes and the unit of each header to the rotations that continue it without one."""
     declaring: Trace | None = None
-    names: tuple[str, ...] = ()
     for part in parts:
         trace = part.trace
         if trace.has_header:
             declaring = trace
-            names = [one.declared_nodes for one in rotations_of(trace) if one.has_header][-1]
         elif declaring is not None:
+            names = declaring.declared_nodes
             nodes = frozenset(names)
             if nodes and not (is_named := at_nodes(trace.events, nodes)).all():
                 event = trace.events[int(is_named.argmin())]

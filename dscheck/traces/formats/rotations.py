@@ -6,7 +6,6 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from itertools import combinations, groupby, pairwise
-from os.path import normpath
 from pathlib import Path
 
 from dscheck.traces.events.event import Event, FileEdges, Place, Trace
@@ -17,17 +16,12 @@ from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.formats.service_logs.log_lines import FILE, LEVEL, leading_time, split_prefix
 from dscheck.traces.formats.skipped_lines import may_hold_event, repeats_previous_line
-
-
-def rotations_of(*traces: Trace) -> list[Trace]:
-    """Replace each trace that joins rotations by these, of which only the events are not kept."""
-    return [rotation for trace in traces for rotation in trace.edges.rotations or (trace,)]
+from dscheck.traces.input_files import absolute_name
 
 
 def boundary_problems(traces: Sequence[Trace], *, rotated: bool) -> Iterator[tuple[Place, str]]:
     """Yield the location and the problem of each line that cannot be read without another file."""
-    for before, after in pairwise(traces) if rotated else ():
-        older, newer = rotations_of(before)[-1], rotations_of(after)[0]
+    for older, newer in pairwise(traces) if rotated else ():
         end, start = older.edges, newer.edges.first_line
         is_event = end.is_mapped or may_hold_event(end.last_line + start)
         if end.ending == "part" or (is_event and end.ending == "open" and _continues(end, start)):
@@ -129,13 +123,9 @@ def naming_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
         has_other_key = older.edges.node_key != newer.edges.node_key
         if has_other_key and set(nodes_in(older.events)).isdisjoint(nodes_in(newer.events)):
             yield Place(newer.name, 0), f"takes the names of its nodes from another source than {older.name}"
-    rotations = rotations_of(*traces)
-    for older, newer in pairwise(one for one in rotations if one.edges.file_node):
+    for older, newer in pairwise(one for one in traces if one.edges.file_node):
         if (before := older.edges.file_node) != (after := newer.edges.file_node):
             yield Place(newer.name, 0), f"is named {after} by its file, but {older.name} was read as {before}"
-    if len(rotations) > len(traces) and _name_nodes_differently(rotations):
-        whole = next(trace for trace in traces if trace.edges.rotations)
-        yield Place(whole.name, 0), "was joined before its other rotations were known, which may name its nodes"
 
 
 def namesake_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
@@ -143,7 +133,7 @@ def namesake_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
     of_node: dict[str, tuple[Path, str]] = {}
     of_log: dict[tuple[Path, str], tuple[str, str]] = {}
     for file, node in (entry for trace in traces for entry in _used_file_names(trace)):
-        directory = Path(normpath(Path(file).absolute())).parent
+        directory = Path(absolute_name(file)).parent
         other_directory, other = of_node.setdefault(node, (directory, file))
         if other_directory != directory:
             yield Place(file, 0), f"was read apart from {other}, so both are named {node} by their files"
@@ -158,14 +148,6 @@ def _used_file_names(trace: Trace) -> list[tuple[str, str]]:
     return [(file, name) for file, name, by_rule in trace.edges.file_names if by_rule or name in nodes]
 
 
-def _name_nodes_differently(rotations: Sequence[Trace]) -> bool:
-    """Return whether the nodes of some rotation may depend on the others, by their key or by `carry`."""
-    namings = [entry for one in rotations for entry in one.edges.named.items()]
-    carried = {writer for writer, naming in namings if naming.unnamed}
-    names = {(writer, naming.nodes) for writer, naming in namings if writer in carried}
-    return len(names) > len(carried) or len({one.edges.node_key for one in rotations} - {""}) > 1
-
-
 def _at_node(names: Mapping[str, str], event: Event) -> Event:
     """Rename the node of an event, also in a generated operation id, which would otherwise count as recorded."""
     node = names.get(event.node, event.node)
@@ -178,9 +160,7 @@ def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileEdges:
     names = tuple(name for trace in traces for name in trace.edges.file_names)
     return FileEdges(
         file_names=names[-1:] if rotated else names,
-        is_merged=not rotated or any(trace.edges.is_merged for trace in traces),
-        rotations=tuple(replace(one, events=(), spans=()) for one in rotations_of(*traces) if rotated),
-        parts=tuple(part for trace in traces for part in trace.edges.parts),
+        is_merged=not rotated,
         times=tuple(time for trace in traces for time in trace.edges.times),
         messages=sum((trace.edges.messages for trace in traces), Counter()),
         numbered=dict(entry for trace in traces for entry in trace.edges.numbered.items()),

@@ -1,6 +1,6 @@
 """Runs the selected checks on each trace and collects their findings in a report."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
 from functools import partial
@@ -17,7 +17,8 @@ from dscheck.progress import Observer, Progress, quiet
 from dscheck.spelling import closest
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
-from dscheck.traces.causality.run_grouping import Runs, files_of, parts_of, raised, unjoined, with_empty_rotations
+from dscheck.traces.causality.run_grouping import Runs, raised, with_empty_rotations
+from dscheck.traces.causality.traces_in_memory import files_of
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
 from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import words_of
@@ -137,7 +138,6 @@ class _Verification:
     def run(self, sources: Sequence[str | Trace]) -> TraceReport:
         """Verify all sources, or as many as the limits and Ctrl-C allow."""
         options = self._options
-        sources = unjoined(sources, merge=options.reading.merge)
         # Only conformance reads these fields. A reader keeps them anyway if the header names a spec.
         unread = frozenset[str]() if CONFORMANCE in options.checks or options.spec is not None else _CONFORMANCE_FIELDS
         reading = replace(options.reading, unread=unread)
@@ -162,9 +162,7 @@ class _Verification:
 
     def _verify_runs(self, runs: Runs, sources: Sequence[str | Trace]) -> None:
         files = len(files_of(*sources))
-        by_file: dict[str, list[str | Trace]] = {}
-        for source in sources:
-            by_file.setdefault(files_of(source)[0], []).append(source)
+        in_memory = {name for one in sources if isinstance(one, Trace) for name in (one.name, *files_of(one))}
         for run in runs.of(sources, lambda source: self._read(source, runs.reading), self._limits.enforced):
             try:
                 trace = self._read_for_spec(run.trace, sources, runs.reading)
@@ -173,7 +171,7 @@ class _Verification:
                     trace = replace(trace, header=replace(trace.header, gaps=True), notes=(*trace.notes, note))
                 result = self._verify_trace(trace, run.file)
                 if runs.reading.merge is None and len(trace.files or (run.file,)) < files:
-                    self._remember_separate_run(trace, run.file, runs.reading, by_file)
+                    self._remember_separate_run(trace, run.file, in_memory)
                 self._results.append(result)
             except TraceError as error:
                 self._report_unreadable(error)
@@ -207,23 +205,16 @@ class _Verification:
             sources = with_empty_rotations(sources, reading.files)
             return list(Runs(replace(reading, merge=merge), len(sources), raised).of(sources, read))
 
-    def _remember_separate_run(
-        self, trace: Trace, file: str, reading: ReadOptions, by_file: Mapping[str, Sequence[str | Trace]]
-    ) -> None:
+    def _remember_separate_run(self, trace: Trace, file: str, in_memory: set[str]) -> None:
         """Keep what is needed to check the trace of the next result together with others."""
         words = words_of(trace, self._options)
         outline = outline_of(with_promoted_variables(trace, words), words)
         files = trace.files or (file,)
-        is_on_disk = all(name in reading.files and _is_on_disk(name) for name in files)
         position = len(self._results)
-        own = [source for name in trace.files for source in by_file.get(name, ())]
-        if trace.edges.is_merged:  # Another run may begin with the same file.
-            own = [source for source in own if parts_of(source) and files_of(source) == list(files)][:1]
-        elif not all(_is_on_disk(one) if isinstance(one, str) else not one.files for one in own):
-            own = []
-        is_named = file in reading.files or trace.execution_of or (own and not trace.edges.is_merged)
-        log = file if is_named else position  # Traces in memory may share a name.
-        sources = files if is_on_disk else (*own,) or (replace(trace, execution_of=file if log == file else ""),)
+        is_named = in_memory.isdisjoint((file, *files))
+        log = file if is_named or trace.execution_of else position  # Traces in memory may share a name.
+        is_on_disk = is_named and all(map(_is_on_disk, files))
+        sources = files if is_on_disk else (replace(trace, execution_of=file if log == file else ""),)
         self._separate_logs.setdefault(log, []).append(SeparateRun(position, sources, outline))
 
     def _review_separate_runs(self, reading: ReadOptions) -> None:

@@ -1,0 +1,69 @@
+"""The rule for traces that the API has read and that are then passed to `verify` with other inputs.
+
+Such a trace is never split or read again. If it is all of one file, it takes the place of that file among rotations.
+Any other is a finished run, which no rotation continues. What was decided without the other inputs is reported.
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from dscheck.traces.events.event import Trace
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.input_files import absolute_name, group_rotations
+
+_READ_EARLIER = (
+    "Traces in memory are compared as they were read. The names of their nodes and clock entries, their order, their "
+    "skipped lines and the links between their spans are assumed not to depend on the other inputs. Pass the files "
+    "themselves to check that."
+)
+_WITHOUT_ROTATION = (
+    "The trace {} cannot be joined with {}, another rotation of its log. Read all rotations in one call, or pass "
+    "merge=False if they are separate runs."
+)
+
+Log = list[str | Trace]  # rotations, oldest first, or one other source
+
+
+def files_of(*sources: str | Trace) -> list[str]:
+    """Return the files that some sources name, or were read from."""
+    return [file for source in sources for file in _files_of(source)]
+
+
+def _files_of(source: str | Trace) -> Sequence[str]:
+    return (source,) if isinstance(source, str) else source.files or (source.execution_of or source.name,)
+
+
+def is_one_file(source: str | Trace) -> bool:
+    """Return whether a source is a file, or a trace with all of one file and nothing else."""
+    return isinstance(source, str) or not (source.files or source.execution_of)
+
+
+def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[Log]:
+    """Add a note to each trace that was read without the other inputs, and a doubt if it lacks one of its rotations."""
+    sources = [source for log in logs for source in log]
+    calls = {_read_with(source) for source in sources}
+    if len(sources) < 2 or not any(calls):
+        return logs
+    is_regrouped = options.merge or options.presumes_one_run or len(logs) < len(sources)
+    notes = (_READ_EARLIER,) if is_regrouped or len(calls) > 1 else ()
+    given = {absolute_name(file): file for file in files_of(*sources)}
+    names = sorted(set(given).union(*calls))
+    rotations = [{names[at] for at in group} for group in group_rotations(names)]
+    log_of = {name: log for log in rotations for name in log}
+
+    def limited(source: str | Trace, log: Log) -> str | Trace:
+        if isinstance(source, str) or not source.edges.read_with:
+            return source
+        own = {absolute_name(file) for file in files_of(*log)}
+        seen = own if is_one_file(source) else own | source.edges.read_with
+        trace = replace(source, notes=tuple(dict.fromkeys((*source.notes, *notes))))
+        if unseen := {name for file in own for name in log_of[file] if name in given and name not in seen}:
+            doubt = _WITHOUT_ROTATION.format(trace.name, given[min(unseen)])
+            return replace(trace, unparsed=tuple(dict.fromkeys((*trace.unparsed, doubt))), advice="")
+        return trace
+
+    return [[limited(source, log) for source in log] for log in logs]
+
+
+def _read_with(source: str | Trace) -> frozenset[str]:
+    return frozenset() if isinstance(source, str) else source.edges.read_with
