@@ -83,32 +83,26 @@ def _rotation(file: str) -> re.Match[str] | None:
     return _SUFFIXED.fullmatch(plain := file.removesuffix(".gz")) or _INFIXED.fullmatch(plain)
 
 
-def _log_of(file: str, files: Sequence[str]) -> list[str]:
-    """Return the rotations of a file's log, oldest first."""
-    logs = ([files[index] for index in group] for group in group_rotations(files))
-    return next((log for log in logs if file in log), [])
-
-
 def rotation_number(file: str) -> int | None:
     """Return the number of a rotated file, such as 2 for `app.log.2.gz`; None if it has none."""
     match = _rotation(file)
     return int(match["number"]) if match and match["number"] else None
 
 
-def missing_rotation(file: str, files: Sequence[str]) -> int | None:
-    """Return a number that the rotations of a file's log skip, such as 2 for `app.log.3` and `app.log.1`."""
-    numbers = {rotation_number(name) or 0 for name in _log_of(file, files)}
+def missing_rotation(log: Sequence[str]) -> int | None:
+    """Return a number that the rotations of a log skip, such as 2 for `app.log.3` and `app.log.1`."""
+    numbers = {rotation_number(name) or 0 for name in log}
     return next(
         (number for number in range(min(numbers, default=0), max(numbers, default=0)) if number not in numbers), None
     )
 
 
-def assumed_order(file: str, files: Sequence[str]) -> list[str]:
-    """Return the suffixes of the rotations of a file's log, oldest first, if they may mean another order.
+def assumed_order(log: Sequence[str]) -> list[str]:
+    """Return the suffixes of the rotations of a log, which are given oldest first, if they may mean another order.
 
     They cannot if they are short numbers, Unix times, or year-first dates of one layout without an offset or counter.
     """
-    rotations = list(filter(None, map(_rotation, _log_of(file, files))))
+    rotations = list(filter(None, map(_rotation, log)))
     dates = [match["date"] or "old" for match in rotations if not match["number"]]
     dates += [match["number"] for match in rotations if len(match["number"] or "") == len("2025")]
     layouts = {re.sub(r"\d", "0", date) for date in dates}

@@ -87,7 +87,9 @@ class Runs:
         logs = self._logs(sources)
         compares_nodes = self._merge is None and not self._is_presumed
         is_split = len(logs) > 1
-        for log in logs:
+        for rotations in logs:
+            # Rotation can leave an empty file.
+            log = [source for source in rotations if len(rotations) > 1 and not _is_empty_file(source)] or rotations
             file = _name_of(log[0])
             if compares_nodes and not apart and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
                 apart = _in_two(nodes_at_first(file, self._form, self.reading), file, file_of_node)
@@ -98,7 +100,7 @@ class Runs:
                 groups = _continuations(_oldest_first(parts))
                 is_split |= len(parts) - len(groups) < files - 1
                 with limited():
-                    parts = self._join_continuations(groups)
+                    parts = self._join_continuations(groups, list(map(_name_of, rotations)))
                 del groups
             if self._merge is None and not apart and len(parts) > 1:
                 apart = f"{file} holds {len(parts):,} executions"
@@ -125,33 +127,30 @@ class Runs:
             return _MERGE_REQUESTED
         return _MERGE_PRESUMED if self._is_presumed else _link(parts) or _one_node_each(parts)
 
-    def _logs(self, sources: Sequence[str | Trace]) -> list[Log]:
-        """Group the sources by log, oldest file first. Rotation can leave an empty file, which is dropped."""
+    def _logs(self, sources: Sequence[str | Trace]) -> Sequence[Log]:
+        """Group the sources by log, oldest file first."""
         if self._merge is False:
             return [[source] for source in sources]
-        logs = with_reading_limits(_by_log(sources), self.reading)
-        return [[source for source in log if len(log) > 1 and not _is_empty_file(source)] or log for log in logs]
+        return with_reading_limits(_by_log(sources), self.reading)
 
-    def _join_continuations(self, groups: list[list[Part]]) -> list[Part]:
-        """Join each group. If that ties files together, all runs count as executions of the oldest file."""
+    def _join_continuations(self, groups: list[list[Part]], log: Sequence[str]) -> list[Part]:
+        """Join each group of a log's executions. If that ties files together, all count as those of the oldest file."""
         if all(len(group) == 1 for group in groups):
             return [group[0] for group in groups]
         oldest = groups[0][0].file
         return [
             Part(oldest, self._as_execution(part))
             for group in groups
-            for part in (self._join_rotations(group) if len(group) > 1 else group)
+            for part in (self._join_rotations(group, log) if len(group) > 1 else group)
         ]
 
-    def _join_rotations(self, parts: list[Part]) -> list[Part]:
+    def _join_rotations(self, parts: list[Part], log: Sequence[str]) -> list[Part]:
         oldest = parts[0].file
-        files = [part.file for part in parts]
-        why = f"The {len(files)} files from {files[0]} to {files[-1]} are read as one rotated log."
+        why = f"The {len(parts)} files from {oldest} to {parts[-1].file} are read as one rotated log."
         doubts = SkippedLines(oldest, permitted=skips_unmatched(self.reading))
-        known = [*dict.fromkeys((*self.reading.files, *files))]
-        if (gap := missing_rotation(oldest, known)) is not None:
+        if (gap := missing_rotation(log)) is not None:
             why += f" Its file number {gap} is missing, so those lines are not checked."
-        if suffixes := assumed_order(oldest, known):
+        if suffixes := assumed_order(log):
             why += f" Their names are assumed to mean this order: {listed(suffixes, _MAX_SUFFIXES)}."
         try:
             trace = joined(parts, why, doubts, rotated=True)
