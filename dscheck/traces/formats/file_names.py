@@ -3,6 +3,7 @@
 import re
 from collections.abc import Collection
 from functools import lru_cache
+from itertools import compress, zip_longest
 from pathlib import Path
 
 from dscheck.traces.input_files import DAY_IN_NAME, UNIX_TIME_IN_NAME, group_rotations
@@ -28,23 +29,36 @@ def node_of_file(path: str, other_paths: Collection[str] = ()) -> str:
     >>> node_of_file("run/n1/raft.log", ["run/n2/raft.log"])
     'n1'
     """
-    names = _log_names(tuple(other_paths) if path in other_paths else (*other_paths, path))
-    name = names[path]
-    directory = Path(path).absolute().parent.parts
-    namesakes = [Path(other).absolute().parent.parts for other in names if names[other] == name]
-    distinctive = [
-        part for depth, part in enumerate(directory) if any(other[depth : depth + 1] != (part,) for other in namesakes)
-    ]
-    is_like_parent = distinctive == [name] and directory[:-1] in namesakes  # raft/raft.log next to raft.log
-    if not distinctive or is_like_parent or len(namesakes) < len(names):
-        distinctive.append(name)  # one directory may hold the logs of several nodes
-    return "/".join(distinctive)
+    paths = tuple(other_paths) if path in other_paths else (*other_paths, path)
+    return _nodes_of_files(paths, _working_directory())[path]
+
+
+def _working_directory() -> Path:
+    try:
+        return Path.cwd()
+    except FileNotFoundError:  # It was deleted, so only absolute paths can be read.
+        return Path("/")
 
 
 @lru_cache(maxsize=1)
-def _log_names(paths: tuple[str, ...]) -> dict[str, str]:
-    """Name each file after the newest rotation of its log."""
-    return {paths[index]: _log_name(paths[group[-1]]) for group in group_rotations(paths) for index in group}
+def _nodes_of_files(paths: tuple[str, ...], base: Path) -> dict[str, str]:
+    """Name the nodes of all files at once, each after the newest rotation of its log."""
+    namesakes: dict[str, dict[str, tuple[str, ...]]] = {}
+    paths = tuple(dict.fromkeys(paths))  # A repeated file would be a log of its own.
+    for group in group_rotations(paths):
+        files = namesakes.setdefault(_log_name(paths[group[-1]]), {})
+        files.update((paths[index], (base / paths[index]).parent.parts) for index in group)
+    nodes = {}
+    for name, files in namesakes.items():
+        directories = set(files.values())
+        differs = [len(set(parts)) > 1 for parts in zip_longest(*directories)]
+        for path, directory in files.items():
+            distinctive = list(compress(directory, differs))
+            is_like_parent = distinctive == [name] and directory[:-1] in directories  # raft/raft.log next to raft.log
+            if not distinctive or is_like_parent or len(namesakes) > 1:
+                distinctive.append(name)  # one directory may hold the logs of several nodes
+            nodes[path] = "/".join(distinctive)
+    return nodes
 
 
 def _log_name(path: str) -> str:
