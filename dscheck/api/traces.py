@@ -16,7 +16,13 @@ from dscheck.traces.events.event import OrderKind, Trace
 from dscheck.traces.formats.readers import read_traces as read_files
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.timestamps import TimeDefaults, TimeUnit
-from dscheck.traces.input_files import absolute_name, skipped_files_notes, trace_files
+from dscheck.traces.input_files import (
+    absolute_name,
+    group_rotations,
+    skipped_files_notes,
+    trace_files,
+    working_directory,
+)
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner.verification import verify as verify_traces
 from dscheck.traces.trace_inputs import TraceLike, trace_sources
@@ -105,6 +111,9 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
     runs = Runs(options, len(names), raised)
     parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
     executions = Counter(part.file for part in parts)
+    for log in group_rotations(names) if options.merge is not False else ():
+        files = [names[at] for at in log if names[at] in executions]
+        executions.update(files if len(files) > 1 else ())  # Rotations that were not joined are executions of one log.
     together = frozenset(map(absolute_name, names))
 
     def read_with(file: str) -> frozenset[str]:
@@ -116,7 +125,7 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
             events=tuple(part.trace.events),
             notes=(*part.trace.notes, *skipped_files_notes(skipped)),
             execution_of=part.file if executions[part.file] > 1 else "",
-            edges=replace(part.trace.edges, read_with=read_with(part.file)),
+            edges=replace(part.trace.edges, read_with=read_with(part.file), read_in=working_directory()),
         )
         for part in parts
     )

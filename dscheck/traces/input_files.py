@@ -21,8 +21,8 @@ _YEAR_FIRST = r"(?:19|20)\d\d-?(?:0[1-9]|1[0-2])-?\d\d"
 _SORTS_AS_TEXT = rf"(?!{_YEAR_LAST})(?:{_YEAR_FIRST}(?:{_TIME_OF_DAY})?|{UNIX_TIME_IN_NAME})"
 _DAILY = rf"{DAY_IN_NAME}.{{0,2}}|{_YEAR_LAST}"
 _ROTATION = r"(?:\.old|\.(?P<number>\d{1,4})|[._-](?P<date>\d{4}-?\d\d-?\d\d[\dT_.:-]*))"
-_SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}")  # app.log.1, app.log-20250314
-_INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log")  # app.1.log, app-2025-03-14T10-00-00.000.log
+_SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}", re.DOTALL)  # app.log.1, app.log-20250314
+_INFIXED = re.compile(rf"(?P<stem>.+?){_ROTATION}\.log", re.DOTALL)  # app.1.log, app-2025-03-14T10-00-00.000.log
 
 
 def trace_files(paths: Iterable[str], skipped: list[str] | None = None) -> list[str]:
@@ -112,9 +112,18 @@ def assumed_order(log: Sequence[str]) -> list[str]:
     return [match["number"] or match["date"] or "old" for match in rotations]
 
 
+def working_directory() -> str:
+    """Return the working directory, or an empty string if it was removed."""
+    try:
+        return os.getcwd()  # noqa: PTH109  (called for each file)
+    except OSError:
+        return ""
+
+
 def absolute_name(file: str) -> str:
     """Return the absolute path of a file without `.gz`, so that two spellings of it are equal."""
-    return os.path.abspath(file).removesuffix(".gz")  # noqa: PTH100  (Path.resolve follows links)
+    path = os.path.join(working_directory(), file)  # noqa: PTH118  (Path is slow, and keeps `..`)
+    return os.path.normpath(path).removesuffix(".gz")
 
 
 def group_rotations(files: Sequence[str]) -> list[list[int]]:

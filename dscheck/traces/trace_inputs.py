@@ -5,6 +5,7 @@ from dataclasses import replace
 from os import PathLike, fspath
 from typing import Any
 
+from dscheck.traces.causality.traces_in_memory import located
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
@@ -38,7 +39,7 @@ def _source(item: object) -> str | Trace:
     if isinstance(item, TraceRecorder):
         return item.trace
     if isinstance(item, Trace):
-        return item
+        return located(item)
     if isinstance(item, str | PathLike):
         return str(fspath(item))
     raise TypeError(f"expected paths, traces and recorders, or only records; found {type(item).__name__}")

@@ -241,3 +241,39 @@ def test_rotations_stay_joined_without_the_execution_that_has_the_only_header(
     newer = written(tmp_path / "x.log", {**clock(5), "ts": 1}, HEADER, clock(1))
     other = written(tmp_path / "y.log", *({"node": "b", "lc": at, "ts": at} for at in (1, 2)))
     assert dscheck.verify([other, dscheck.read_traces([older, newer])[0]], merge=merge).exit_code() == 1
+
+
+def test_rotations_that_one_call_found_to_be_separate_runs_stay_so(tmp_path: Path) -> None:
+    run = (HEADER, clock(1), clock(2))
+    files = [written(tmp_path / name, *run * count) for name, count in (("x.log.2", 1), ("x.log.1", 2), ("x.log", 1))]
+    report = dscheck.verify(dscheck.read_traces(files))
+    assert (report.exit_code(), len(report.traces)) == (0, 4)
+
+
+@pytest.mark.parametrize(("names", "exit_code"), [(["x.log.1"], 1), (["x.log.2", "x.log.1"], 3)])
+def test_a_trace_keeps_its_directory(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, names: list[str], exit_code: int
+) -> None:
+    newest = rotations(tmp_path, 1, 3, 2)[-1]
+    monkeypatch.chdir(tmp_path)
+    trace = dscheck.read_trace(names)
+    (elsewhere := tmp_path / "elsewhere").mkdir()
+    monkeypatch.chdir(elsewhere)
+    assert dscheck.verify([trace, newest]).exit_code() == exit_code
+    assert len(dscheck.verify([trace, rotations(elsewhere, 1, 2, 4)[-1].name]).traces) == 2
+
+
+def test_rotations_are_joined_whatever_the_working_directory_is_called(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (directory := tmp_path / "a\nb").mkdir()
+    monkeypatch.chdir(directory)
+    assert dscheck.verify([file.name for file in rotations(directory, 1, 3, 2)]).exit_code() == 1
+
+
+def test_no_working_directory_is_needed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (removed := tmp_path / "removed").mkdir()
+    monkeypatch.chdir(removed)
+    removed.rmdir()
+    assert dscheck.verify([clock(1), clock(2)]).exit_code() == 0
+    assert dscheck.verify(dscheck.read_trace(rotations(tmp_path, 1, 2, 3))).exit_code() == 0

@@ -253,6 +253,7 @@ class FileEdges:
         is_one_log: the events are the lines of a log's rotations, unsorted and all read in one direction.
         is_merged: the events come from several logs or executions, so no order applies to all its lines.
         read_with: if the API has read the trace, the absolute names of all files that could have become part of it.
+        read_in: if the API has read the trace, the working directory at that time.
         merges_histories: the operations come from several logs, whatever their `src` says.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for a node of several joined files, what these record about the order of its events.
@@ -273,6 +274,7 @@ class FileEdges:
     is_one_log: bool = False
     is_merged: bool = False
     read_with: frozenset[str] = frozenset()
+    read_in: str = ""
     merges_histories: bool = False
     numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
@@ -302,7 +304,7 @@ class Trace:
         mentioned: the nodes that the lines refer to, if the mapping is that of a known system; otherwise None.
         spellings: for each noun and value that was read, its first text and location, to compare with other files.
         claims: the lines that announce a leader in a file without roles, and their words.
-        execution_of: the input that the API read it from, if that holds several executions; otherwise empty.
+        execution_of: the input that the API read it from, if that or its log holds several executions; otherwise empty.
         overlap: a sentence if the files of a node have timestamps that conflict with its operations or its `seq`.
         edges: the beginning and the end of its file.
         unit_doubt: a sentence and a remedy if times may have been read in the wrong unit, so must not be compared.
