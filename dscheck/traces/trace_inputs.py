@@ -3,12 +3,13 @@
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from os import PathLike, fspath
+from pathlib import Path
 from typing import Any
 
-from dscheck.traces.causality.traces_in_memory import located
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.input_files import working_directory
 from dscheck.traces.recorder import TraceRecorder
 
 Recorded = str | PathLike[str] | Trace | TraceRecorder
@@ -39,7 +40,26 @@ def _source(item: object) -> str | Trace:
     if isinstance(item, TraceRecorder):
         return item.trace
     if isinstance(item, Trace):
-        return located(item)
+        return _located(item)
     if isinstance(item, str | PathLike):
         return str(fspath(item))
     raise TypeError(f"expected paths, traces and recorders, or only records; found {type(item).__name__}")
+
+
+def _located(trace: Trace) -> Trace:
+    """Make the file names of a trace absolute if the working directory has changed since it was read."""
+    directory = trace.edges.read_in
+    if not directory or directory == working_directory():
+        return trace
+
+    def absolute(name: str) -> str:
+        return name if not name or Path(name).is_absolute() else str(Path(directory, name))
+
+    file_names = tuple((absolute(file), node, by_rule) for file, node, by_rule in trace.edges.file_names)
+    return replace(
+        trace,
+        name=absolute(trace.name),
+        files=tuple(map(absolute, trace.files)),
+        execution_of=absolute(trace.execution_of),
+        edges=replace(trace.edges, file_names=file_names),
+    )

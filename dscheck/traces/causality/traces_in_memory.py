@@ -6,11 +6,10 @@ Any other is a finished run, which no rotation continues. What was decided witho
 
 from collections.abc import Sequence
 from dataclasses import replace
-from pathlib import Path
 
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.input_files import absolute_name, group_rotations, working_directory
+from dscheck.traces.input_files import absolute_name, group_rotations
 
 _READ_EARLIER = (
     "Traces in memory are compared as they were read. The names of their nodes and clock entries, their order, their "
@@ -23,25 +22,6 @@ _WITHOUT_ROTATION = (
 )
 
 Log = list[str | Trace]  # rotations, oldest first, or one other source
-
-
-def located(trace: Trace) -> Trace:
-    """Make the file names of a trace absolute if the working directory has changed since it was read."""
-    directory = trace.edges.read_in
-    if not directory or directory == working_directory():
-        return trace
-
-    def absolute(name: str) -> str:
-        return name if not name or Path(name).is_absolute() else str(Path(directory, name))
-
-    file_names = tuple((absolute(file), node, by_rule) for file, node, by_rule in trace.edges.file_names)
-    return replace(
-        trace,
-        name=absolute(trace.name),
-        files=tuple(map(absolute, trace.files)),
-        execution_of=absolute(trace.execution_of),
-        edges=replace(trace.edges, file_names=file_names),
-    )
 
 
 def files_of(*sources: str | Trace) -> list[str]:
