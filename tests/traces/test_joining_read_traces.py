@@ -3,6 +3,7 @@
 import gzip
 import json
 from collections.abc import Sequence
+from contextlib import chdir
 from dataclasses import replace
 from pathlib import Path
 from random import Random
@@ -277,3 +278,61 @@ def test_no_working_directory_is_needed(tmp_path: Path, monkeypatch: pytest.Monk
     removed.rmdir()
     assert dscheck.verify([clock(1), clock(2)]).exit_code() == 0
     assert dscheck.verify(dscheck.read_trace(rotations(tmp_path, 1, 2, 3))).exit_code() == 0
+
+
+def test_runs_of_one_call_that_are_merged_later_get_the_note(tmp_path: Path) -> None:
+    files = [written(tmp_path / f"{name}.log", clock(1, name[0]), clock(2, name[0])) for name in ("a1", "a2", "b")]
+    (result,) = dscheck.verify(dscheck.read_traces(files)[1:]).traces
+    assert AS_READ in str(result.notes)
+
+
+def test_recorders_are_no_rotations() -> None:
+    first, second = dscheck.TraceRecorder("raft.node.1"), dscheck.TraceRecorder("raft.node.2")
+    first.role("a", "leader", term=7)
+    first.role("b", "follower", term=7)
+    second.role("a", "follower", term=3)
+    assert dscheck.verify([first, second]).exit_code() == 1
+
+
+def read_in(directory: Path, *names: str, mapping: str | None = None) -> Sequence[dscheck.Trace]:
+    with chdir(directory):
+        return dscheck.read_traces(names, mapping=mapping)
+
+
+def test_equal_names_in_two_directories_are_different_files(tmp_path: Path) -> None:
+    named, executions = [], []
+    for node in "bc":
+        (directory := tmp_path / node).mkdir()
+        (directory / "app.log").write_text("role=leader term=1\n")
+        named += read_in(directory, "app.log", mapping="node = @file\nrole = role\nterm = term\n")
+        written(directory / "x.log", *(HEADER, leader(1, node), {**follower(1), "node": node * 2}) * 2)
+        executions += read_in(directory, "x.log")
+    assert dscheck.verify([*named, written(tmp_path / "a.log", follower(1))], merge=True).exit_code() == 3
+    assert dscheck.verify(executions).exit_code() == 3
+    assert dscheck.verify(executions[::2]).exit_code() == 3
+
+
+def test_a_path_through_the_parent_names_the_same_node(tmp_path: Path) -> None:
+    for name, line in {"n1/x.log.1": "follower", "n1/x.log": "leader", "n2/x.log": "follower"}.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(f"role={line} term=1\n")
+    with chdir(tmp_path / "n2"):
+        assert dscheck.verify(["../n1/x.log.1", tmp_path / "n1/x.log", "x.log"]).exit_code() == 0
+
+
+@pytest.mark.parametrize("name", ["x.log.1", "y.log"])
+def test_hosts_that_share_a_node_across_files_get_the_note(tmp_path: Path, name: str) -> None:
+    (tmp_path / name).write_text("node=n host=a role=leader term=1\n")
+    (tmp_path / "x.log").write_text("node=n host=b role=leader term=1\nnode=m host=c role=follower term=1\n")
+    (result,) = dscheck.verify(tmp_path, merge=True).traces
+    assert "The events of n differ in `host`" in str(result.notes)
+
+
+@pytest.mark.parametrize(("role", "exit_code"), [("follower", 0), ("leader", 1)])
+def test_rotations_that_are_named_by_their_hosts_may_differ_in_them(tmp_path: Path, role: str, exit_code: int) -> None:
+    (tmp_path / "x.log.2").write_text("host=a role=follower term=1\n")
+    (tmp_path / "x.log.1").write_text(f"host=b role={role} term=1\n")
+    (tmp_path / "x.log").write_text("host=a role=leader term=1\nhost=b role=follower term=1\n")
+    report = dscheck.verify(tmp_path)
+    assert report.exit_code() == exit_code
+    assert "differ in" not in str(report.traces[0].notes)

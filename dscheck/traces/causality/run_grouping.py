@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
-from dscheck.traces.causality.traces_in_memory import Log, is_one_file, with_reading_limits
+from dscheck.traces.causality.traces_in_memory import Log, is_one_file, with_reading_limits, with_reading_note
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
@@ -168,6 +168,7 @@ class Runs:
 
     def _together(self, held: list[Part], why: str, unclear: TraceError | None) -> Iterator[Part]:
         first = held[0].file
+        held[:] = [Part(part.file, with_reading_note(part.trace)) for part in held]
         try:
             if unclear is not None:
                 raise unclear

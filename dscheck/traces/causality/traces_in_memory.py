@@ -34,8 +34,13 @@ def _files_of(source: str | Trace) -> Sequence[str]:
 
 
 def is_one_file(source: str | Trace) -> bool:
-    """Return whether a source is a file, or a trace with all of one file and nothing else."""
-    return isinstance(source, str) or not (source.files or source.execution_of)
+    """Return whether a source is a file, or a trace that was read from all of one file and nothing else."""
+    return isinstance(source, str) or (bool(source.edges.read_with) and not (source.files or source.execution_of))
+
+
+def with_reading_note(trace: Trace) -> Trace:
+    """If the API has read a trace, add the note that it was read without the other inputs."""
+    return replace(trace, notes=tuple(dict.fromkeys((*trace.notes, _READ_EARLIER)))) if _read_with(trace) else trace
 
 
 def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[Log]:
@@ -44,8 +49,7 @@ def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[L
     calls = {_read_with(source) for source in sources}
     if len(sources) < 2 or not any(calls):
         return logs
-    is_regrouped = options.merge or options.presumes_one_run or len(logs) < len(sources)
-    notes = (_READ_EARLIER,) if is_regrouped or len(calls) > 1 else ()
+    is_regrouped = options.presumes_one_run or len(logs) < len(sources) or len(calls) > 1
     given = {absolute_name(file): file for file in files_of(*sources)}
     names = sorted(set(given).union(*calls))
     rotations = [{names[at] for at in group} for group in group_rotations(names)]
@@ -56,7 +60,7 @@ def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[L
             return source
         own = {absolute_name(file) for file in files_of(*log)}
         seen = own if is_one_file(source) else own | source.edges.read_with
-        trace = replace(source, notes=tuple(dict.fromkeys((*source.notes, *notes))))
+        trace = with_reading_note(source) if is_regrouped else source
         if unseen := {name for file in own for name in log_of[file] if name in given and name not in seen}:
             doubt = _WITHOUT_ROTATION.format(trace.name, given[min(unseen)])
             return replace(trace, unparsed=tuple(dict.fromkeys((*trace.unparsed, doubt))), advice="")

@@ -4,6 +4,7 @@ import re
 from collections.abc import Collection
 from functools import lru_cache
 from itertools import compress, zip_longest
+from os.path import normpath
 from pathlib import Path
 
 from dscheck.traces.input_files import DAY_IN_NAME, UNIX_TIME_IN_NAME, group_rotations
@@ -47,7 +48,7 @@ def _nodes_of_files(paths: tuple[str, ...], base: Path) -> dict[str, str]:
     paths = tuple(dict.fromkeys(paths))  # A repeated file would be a log of its own.
     for group in group_rotations(paths):
         files = namesakes.setdefault(_log_name(paths[group[-1]]), {})
-        files.update((paths[index], (base / paths[index]).parent.parts) for index in group)
+        files.update((paths[index], Path(normpath(base / paths[index])).parent.parts) for index in group)
     nodes = {}
     for name, files in namesakes.items():
         directories = set(files.values())

@@ -16,6 +16,7 @@ from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.formats.service_logs.log_lines import FILE, LEVEL, leading_time, split_prefix
 from dscheck.traces.formats.skipped_lines import may_hold_event, repeats_previous_line
+from dscheck.traces.formats.spellings import WRITER
 from dscheck.traces.input_files import absolute_name
 
 
@@ -55,7 +56,8 @@ def with_common_node_key(traces: Sequence[Trace]) -> Iterator[Trace]:
         if (key := next((key for key in keys if trace.edges.constants.get(key) is not None), None)) is None:
             yield trace
             continue
-        named = replace(trace, edges=replace(trace.edges, node_key=key))
+        spellings = {entry: text for entry, text in trace.spellings.items() if entry[0] != f"`{key}`"}  # now told apart
+        named = replace(trace, edges=replace(trace.edges, node_key=key), spellings=spellings)
         yield _renamed(named, dict.fromkeys(nodes_in(trace.events), str(trace.edges.constants[key])), "the file name")
 
 
@@ -106,12 +108,17 @@ def _names(trace: Trace) -> dict[str, tuple[str, ...]]:
 def _renamed(trace: Trace, names: Mapping[str, str], replaced: str) -> Trace:
     """Rename some nodes of a rotation, with a note that calls their former name `replaced`."""
     numbered = {names.get(node, node): flags for node, flags in trace.edges.numbered.items()}
+    spellings = {
+        (noun, (names.get(read[0], read[0]), read[1]) if noun == WRITER else read): text
+        for (noun, read), text in trace.spellings.items()
+    }
     notes = (f"As in other rotations, {new} replaces {replaced} as the node of {trace.name}." for new in names.values())
     return replace(
         trace,
         header=replace(trace.header, nodes=tuple(names.get(node, node) for node in trace.header.nodes)),
         events=packed(trace.events).mapped(partial(_at_node, names)),
         edges=replace(trace.edges, numbered=numbered),
+        spellings=spellings,
         time_bases={names.get(node, node): base for node, base in trace.time_bases.items()},
         notes=(*trace.notes, *notes),
     )

@@ -12,7 +12,7 @@ from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import normalized
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, SYSLOG_TAG, TEXT
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, IDENTIFYING_KEYS
-from dscheck.traces.formats.spellings import Spellings
+from dscheck.traces.formats.spellings import WRITER, Spellings
 
 _WRITER_KEYS = (CONTAINER, *HOST_KEYS, PID, "pid", "process_id", "process")
 
@@ -23,16 +23,12 @@ class NodeWriters:
     def __init__(self, spellings: Spellings) -> None:
         self._processes: dict[str, dict[tuple[Any, Any], None]] = {}  # for each node, in order of appearance
         self._spellings = spellings
-        self._first_values: dict[tuple[str, str], Any] = {}
-        self._restart = ""
         self._shared_key = ""
 
     def notes(self, name_of: Callable[[str], str]) -> Iterator[str]:
         """Yield what was assumed to be one node. `name_of` describes a key of the records."""
         if key := self._shared_key:
             yield f"Threads or processes that share {name_of(key)} are assumed to be one node."
-        if self._restart:
-            yield f"{self._restart} They are assumed to come from one node, as after a restart."
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str, place: Place) -> str:
         """Describe why the node of an event may be several, as the predicate of a sentence; empty if it is not.
@@ -48,9 +44,7 @@ class NodeWriters:
         if tag := SYSLOG_TAG.match(str(logged.get(TEXT, ""))):
             writer.setdefault("pid", tag[1] or tag[2])
         for key, value in writer.items():
-            first = self._first_values.setdefault((node, key), value)
-            if first != value and not self._restart:
-                self._restart = f"The events of {node} differ in `{key.lstrip('@')}` ({first}, {value})."
+            self._spellings.problem(WRITER, (node, key), value, place)
         pid = writer.get(PID) or (None if is_named else writer.get("pid"))
         other = None if pid is None else self._concurrent_process(node, pid, logged.get(INVOCATION))
         if other is None and pid is not None and not is_named and not logged.get(INVOCATION):
