@@ -7,7 +7,7 @@ from itertools import compress, zip_longest
 from os.path import normpath
 from pathlib import Path
 
-from dscheck.traces.input_files import DAY_IN_NAME, UNIX_TIME_IN_NAME, group_rotations
+from dscheck.traces.input_files import DAY_IN_NAME, UNIX_TIME_IN_NAME, group_rotations, working_directory
 
 _EXTENSION = r"\.(?:log|jsonl?|ndjson|logfmt|txt|out|err|stdout|stderr|csv|tsv)"
 _DATE = rf"[-._]{DAY_IN_NAME}(?:[-T_][\d.:-]+Z?)?"
@@ -31,24 +31,17 @@ def node_of_file(path: str, other_paths: Collection[str] = ()) -> str:
     'n1'
     """
     paths = tuple(other_paths) if path in other_paths else (*other_paths, path)
-    return _nodes_of_files(paths, _working_directory())[path]
-
-
-def _working_directory() -> Path:
-    try:
-        return Path.cwd()
-    except FileNotFoundError:  # It was deleted, so only absolute paths can be read.
-        return Path("/")
+    return _nodes_of_files(paths, working_directory())[path]
 
 
 @lru_cache(maxsize=1)
-def _nodes_of_files(paths: tuple[str, ...], base: Path) -> dict[str, str]:
+def _nodes_of_files(paths: tuple[str, ...], base: str) -> dict[str, str]:
     """Name the nodes of all files at once, each after the newest rotation of its log."""
     namesakes: dict[str, dict[str, tuple[str, ...]]] = {}
     paths = tuple(dict.fromkeys(paths))  # A repeated file would be a log of its own.
     for group in group_rotations(paths):
         files = namesakes.setdefault(_log_name(paths[group[-1]]), {})
-        files.update((paths[index], Path(normpath(base / paths[index])).parent.parts) for index in group)
+        files.update((paths[index], Path(normpath(Path(base, paths[index]))).parent.parts) for index in group)
     nodes = {}
     for name, files in namesakes.items():
         directories = set(files.values())
