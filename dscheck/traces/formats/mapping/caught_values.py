@@ -6,6 +6,7 @@ that resemble those of another line.
 
 import re
 from collections.abc import Collection, Iterator
+from functools import lru_cache
 from unicodedata import normalize
 
 from dscheck.traces.errors import shortened
@@ -70,6 +71,7 @@ def _is_cut_number(rule: Rule, value: str) -> bool:
     return rule.result_of(plain) not in ("", result, _WHOLE_NUMBER.sub(r"\1", result))
 
 
+@lru_cache(maxsize=MAX_VALUES)  # Many rules may translate the same values.
 def _loose(text: str) -> str:
     """Return the words of a text, with plain numbers and single spaces."""
     return _DECORATION.sub(" ", _WHOLE_NUMBER.sub(r"\1", normalize("NFKC", text))).strip().lower()

@@ -6,7 +6,7 @@ value that was logged without a type is a `Text`, and every other value has the 
 
 import json
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import field
 from functools import lru_cache, partial
@@ -130,7 +130,7 @@ class MappingLine:
     first_drop: Place | None = field(default=None, compare=False)
     drops_null: bool = field(default=False, compare=False)
     retyped: str = field(default="", compare=False)
-    paths: list[tuple[list[str], Term]] = field(default_factory=list, compare=False)
+    paths: list[tuple[tuple[str, ...], Term]] = field(default_factory=list, compare=False)
     miss_count: int = field(default=0, compare=False)
     first_miss: str = field(default="", compare=False)
     invalid_json: str = field(default="", compare=False)
@@ -156,6 +156,8 @@ def as_text(value: Any) -> str:
     """Return a string unchanged, and any other value as JSON with sorted keys. A whole number has no exponent."""
     if value.__class__ is float and value.is_integer() and abs(value) <= _LARGEST_ID:
         return f"{int(value)}.0"
+    if value.__class__ is bool:  # The encoder takes ten times as long.
+        return "true" if value else "false"
     try:
         return str(value) if value.__class__ is int else value if isinstance(value, str) else _ENCODER.encode(value)
     except TypeError:  # The default reading of a record has decoded a set or a map.
@@ -180,6 +182,12 @@ def expression(text: str, place: Place, line: MappingLine, name: str = "") -> Te
 def _terms_in(text: str) -> list[str]:
     """Split an expression at each `+` between spaces and outside quotes."""
     return [term.strip() for term in _PLUS.sub(lambda found: "\n" if found[1] else found[0], text).split("\n")]
+
+
+def is_plain_concatenation(text: str) -> bool:
+    """Return whether an expression joins several terms, none of which is a function."""
+    terms = _terms_in(text)
+    return len(terms) > 1 and not any(map(_FUNCTION.fullmatch, terms))
 
 
 def first_key(text: str) -> str:
@@ -357,10 +365,10 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
     if not segments or ".".join(segments) != text:
         raise TraceError(place, f"invalid path: {shortened(text)}", "write keys joined by dots, such as event.msg.from")
     try:
-        names = [json.loads(segment) if segment.startswith('"') else segment for segment in segments]
+        names = tuple(json.loads(segment) if segment.startswith('"') else segment for segment in segments)
     except ValueError as error:
         raise TraceError(place, f"invalid path: {shortened(text)} ({error})") from None
-    line.paths.append((names, look_up := _look_up(names, line)))
+    line.paths.append((names, look_up := path_term(names, line)))
     return look_up
 
 
@@ -369,7 +377,8 @@ def index_of(digits: str) -> int:
     return int(digits.lstrip("0")[:18] or 0)
 
 
-def _look_up(names: list[str], line: MappingLine) -> Term:
+def path_term(names: Sequence[str], line: MappingLine) -> Term:
+    """Return the function that follows the keys of a path, and notes invalid JSON on its way in `line`."""
     if len(names) == 1:
         only = names[0]
         return lambda of, _: _member(of, only)
@@ -403,7 +412,7 @@ def _look_up(names: list[str], line: MappingLine) -> Term:
     return look_up
 
 
-def _at_dotted_keys(of: Any, names: list[str]) -> Any:
+def _at_dotted_keys(of: Any, names: Sequence[str]) -> Any:
     """Return the value at a path, several of whose names may form one key, or ABSENT."""
     if not names:
         return of

@@ -20,6 +20,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import REPORTED_LEADER, OrderKind, Place, TraceHeader
 from dscheck.traces.formats.fields import FIELDS, KINDS, typed
 from dscheck.traces.formats.header_fields import check_setting, constant, header_with
+from dscheck.traces.formats.mapping.conditions import Conditions
 from dscheck.traces.formats.mapping.expressions import (
     ABSENT,
     Dropped,
@@ -174,6 +175,10 @@ class FieldMapping:
             missed.account(rule.lines[0], place, value if lacks_entry else "")
 
     @cached_property
+    def _conditions(self) -> Conditions:
+        return Conditions(self.rules)
+
+    @cached_property
     def _needs_node_early(self) -> bool:
         early = (*self.keep, *(rule for rule in self.rules if rule.name == "kind"))
         return any("own(" in rule.lines[0].text for rule in early)
@@ -282,14 +287,15 @@ class FieldMapping:
         drops: list[tuple[str, Rule, Any]] = []
         of_ends = self._fields_of_ends if is_whole else ()
         values: list[tuple[Rule, Any]] = []
-        for rule in self.rules:
+        conditions = self._conditions.outcomes(of)
+        for at, rule in enumerate(self.rules):
             is_for_others = rule.kind is not None and rule.kind not in kinds_of_record(native, is_whole)
             if is_whole and rule.kind in ("ok", "info") and rule.name in _NEEDED and self._is_open(of, native):
                 is_given = rule.name != "value" and rule.name in native and kinds.get(rule.name) != "ok"
                 is_for_others = rule.kind == "ok" and is_given
             if is_for_others and not (rule.name in of_ends and rule.kind == outcome_of(native)):
                 continue
-            value = self._outcome(rule, of, node, place)
+            value = conditions[at] if at in conditions else self._outcome(rule, of, node, place)
             is_whole_result = is_whole and rule.name == "value" and rule.gives_result
             name = "result" if is_whole_result else rule.name
             if value is ABSENT or value.__class__ is Dropped:

@@ -5,7 +5,7 @@ The search does not decode anything, so it also finds what is logged in a form t
 
 import re
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import Any
 
@@ -37,23 +37,23 @@ class MissedPaths:
     def __init__(self, logged: Mapping[str, Any], read: Container[str]) -> None:
         self._logged = logged
         self._read = read
-        self._texts: dict[str, bytes] = {}  # of the objects at which paths end, without separators
+        self._texts: dict[str, str] = {}  # of the objects at which paths end, without separators
         self._sources: dict[tuple[str, ...], str] = {}  # by path, since many rules may share one
 
     def account(self, line: MappingLine, place: Place, source: str = "") -> None:
         """Count the record in the line of a rule if it has an unread source, which the caller may know."""
         for names, look_up in () if source else line.paths:
             # The search comes first, since it rarely finds anything and then spares the slower look-up.
-            if (path := tuple(names)) not in self._sources:
-                self._sources[path] = self._source(names)
-            if (source := self._sources[path]) and look_up(self._logged, "") in (ABSENT, NULL):
+            if names not in self._sources:
+                self._sources[names] = self._source(names)
+            if (source := self._sources[names]) and look_up(self._logged, "") in (ABSENT, NULL):
                 break
             source = ""
         if source:
             line.miss_count += 1
             line.first_miss = line.first_miss or f"{shortened(source)} ({place})"
 
-    def _source(self, names: Sequence[str]) -> str:
+    def _source(self, names: tuple[str, ...]) -> str:
         """Return the value that a path cannot enter, or the text that names the key at which it ends, if any."""
         found: Any = self._logged
         for at, name in enumerate(names):
@@ -62,10 +62,9 @@ class MissedPaths:
             elif isinstance(found, list) and name.isdecimal():
                 found = next(iter(found[index_of(name) :]), None)
             elif isinstance(found, dict) and "#set" not in found:
-                path = "".join(f"{outer}." for outer in names[:at])
+                path, ends, key, pair = _spellings_of(names, at)
                 if path not in self._texts:
-                    self._texts[path] = repr(found).lower().encode(errors="replace").translate(None, _NOT_IN_KEYS)
-                ends, key, pair = _spellings_of(name, "".join(names[at:]))
+                    self._texts[path] = _without_separators(repr(found).lower())
                 is_candidate = any(map(self._texts[path].__contains__, ends))
                 return next(self._mentions(found, path, key, pair), "") if is_candidate else ""
             else:
@@ -88,6 +87,11 @@ class MissedPaths:
                     yield from (value[one.start() :] for one in unread)
 
 
+def _without_separators(text: str) -> str:
+    """Delete the ASCII characters other than letters, digits, `:` and `=`. This is much faster in bytes."""
+    return text.encode(errors="replace").translate(None, _NOT_IN_KEYS).decode()
+
+
 def _is_empty(value: Any) -> bool:
     if isinstance(value, str):
         return value.__class__ is Mapped or value.strip().lower() in ("", "-", "null", "none", "nil")
@@ -95,12 +99,17 @@ def _is_empty(value: Any) -> bool:
 
 
 @lru_cache(maxsize=1024)
-def _spellings_of(name: str, rest_of_path: str) -> tuple[list[bytes], re.Pattern[str], re.Pattern[str]]:
-    """Return the texts for a quick test, and expressions for a key and a pair in any case and with any separators."""
-    bare = [_SEPARATORS.sub("", one).lower() or one for one in dict.fromkeys((name, rest_of_path))]
+def _spellings_of(names: tuple[str, ...], at: int) -> tuple[str, list[str], re.Pattern[str], re.Pattern[str]]:
+    """Describe the key at position `at` of a path, in any case and with any separators.
+
+    Returns:
+        The path that leads to it, the texts for a quick test, and expressions for a key and for a pair.
+    """
+    bare = [_SEPARATORS.sub("", one).lower() or one for one in dict.fromkeys((names[at], "".join(names[at:])))]
     word = "|".join("[-_. ]?".join(map(re.escape, one)) for one in bare)
     return (
-        [f"{one}{sign}".encode(errors="replace").translate(None, _NOT_IN_KEYS) for one in bare for sign in ":="],
+        "".join(f"{outer}." for outer in names[:at]),
+        [_without_separators(f"{one}{sign}") for one in bare for sign in ":="],
         re.compile(rf"(?:.*\.)?[\W_]*(?:{word})[\W_]*", re.IGNORECASE),
         re.compile(rf"""(?<![^\W_])({word})[\\"'\s]{{0,9}}[:=]""", re.IGNORECASE),
     )

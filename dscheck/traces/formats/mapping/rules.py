@@ -24,6 +24,7 @@ from dscheck.traces.formats.mapping.expressions import (
     Term,
     Text,
     as_text,
+    is_plain_concatenation,
     paths_in,
     split_at_arrow,
 )
@@ -76,7 +77,7 @@ class Rule:
     known: dict[str, Any] = field(default_factory=dict, compare=False, repr=False)
     respellings: dict[str, str] = field(default_factory=dict, compare=False, repr=False)
 
-    @property
+    @cached_property
     def line(self) -> int:
         """The line number in the mapping file."""
         return self.lines[0].number
@@ -90,6 +91,11 @@ class Rule:
     def paths(self) -> list[str]:
         """The paths in its source."""
         return paths_in(self.lines[0].text.partition("=")[2])
+
+    @property
+    def concatenates_paths(self) -> bool:
+        """Whether its source joins the values at paths, with each other or with constants, and applies no function."""
+        return bool(self.lines[0].paths) and is_plain_concatenation(self.lines[0].text.partition("=")[2])
 
     @cached_property
     def gives_result(self) -> bool:

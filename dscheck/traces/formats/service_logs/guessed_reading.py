@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping
 from contextlib import suppress
-from functools import lru_cache
+from functools import lru_cache, partial
 from itertools import compress
 from typing import Any, NamedTuple
 
@@ -105,6 +105,7 @@ class GuessedReading:
         self._mapped_paths = mapping.source_paths
         self._examples: dict[Hashable, _Shape] = {}
         self._mapped_open_keys = [(key, field) for key, field in dict.fromkeys(mapping.sources) if is_open(field)]
+        self._mapped_open_keys_among = lru_cache(_MAX_SHAPES)(partial(self._in_any_case, self._mapped_open_keys))
         counts = Counter(rule.name for rule in mapping.rules)
         self._rival_rules = [rule for rule in mapping.rules if rule.kind or counts[rule.name] > 1]
         self._sole_keys = {rule.name: _key_of(rule) for rule in mapping.rules if rule not in self._rival_rules}
@@ -119,7 +120,7 @@ class GuessedReading:
         for text, reading in foreign_values(native):
             self._account.about(IRREGULAR_VALUES).add(place.file, place.line, text, reading)
         if not self._mapping.is_partial:
-            self._add_irregular_values(logged, self._in_any_case(self._mapped_open_keys, logged), place)
+            self._add_irregular_values(logged, self._mapped_open_keys_among(tuple(logged)), place)
             self._has_state |= not native.keys().isdisjoint(("role", "term", "hold", "f"))
             unread = dict(self._unread_members(logged.items(), ""))
             for key in logged.stand_ins.values() if isinstance(logged, LogRecord) else ():
@@ -179,13 +180,13 @@ class GuessedReading:
         if "role" in native or "term" in native:
             fields |= dict.fromkeys(GROUP_SYNONYMS, "group") | {REPORTED_LEADER: "node"}
         pairs = [*((key, field) for field, key in sources.items()), *fields.items(), *self._mapped_open_keys]
-        return self._in_any_case([(key, field) for key, field in dict.fromkeys(pairs) if is_open(field)], logged)
+        return self._in_any_case([(key, field) for key, field in dict.fromkeys(pairs) if is_open(field)], tuple(logged))
 
-    def _in_any_case(self, fields: list[tuple[str, str]], logged: Mapping[str, Any]) -> list[tuple[str, str]]:
+    def _in_any_case(self, fields: list[tuple[str, str]], keys: tuple[str, ...]) -> list[tuple[str, str]]:
         """Return the fields of the keys that a record has, also under a key such as `Lock`."""
-        respelled = other_spellings(tuple(logged), self._mapped_keys)
+        respelled = other_spellings(keys, self._mapped_keys)
         others = [(key, field) for key, known in respelled for source, field in fields if source == known]
-        return [pair for pair in fields if pair[0] in logged] + others
+        return [pair for pair in fields if pair[0] in keys] + others
 
     def _unread_members(self, members: Iterable[tuple[Any, Any]], prefix: str) -> Iterator[tuple[str, Any]]:
         for key, value in members:
