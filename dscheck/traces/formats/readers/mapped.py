@@ -142,7 +142,7 @@ class MappedReader:
         self._has_chatter = has_chatter
         self._is_table = bool(columns)
         self._sample = RecordSample()
-        self._draft = DraftReadings(self.mapping) if self.mapping.draft_line else None
+        self._draft = DraftReadings(self.mapping) if self.mapping.draft_line and not options.is_trial else None
         self._builder = EventBuilder()
         self._notes: list[str] = []
         self._envelope_notes = EnvelopeNotes()
@@ -335,7 +335,7 @@ class MappedReader:
                 self.skipped.doubt(line, problem)
             if not self._has_chatter:
                 if not uses_defaults:
-                    self._reading.add(logged, native, self._node_key, place)
+                    self._describe_reading(entry)
             elif self._screen(entry):
                 if problem := self._ambiguities.problem(logged, native, place):
                     self.skipped.doubt(line, problem)
@@ -408,8 +408,7 @@ class MappedReader:
             if entry.native.get("node") is not None:
                 if self._has_chatter:
                     self._claims.add_event(entry.native)
-                    rest = self._reading.add(entry.logged, entry.native, self._node_key, entry.place)
-                    self.skipped.add_unread(entry.place.line, rest)
+                    self.skipped.add_unread(entry.place.line, self._describe_reading(entry))
                 is_log = self._has_chatter or self.mapping.detect is not None
                 if is_log and ("role" in entry.native or "hold" in entry.native):
                     self._check_writer(entry)
@@ -422,6 +421,12 @@ class MappedReader:
                 self.skipped.add(entry.place.line)
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")
+
+    def _describe_reading(self, entry: Entry) -> str:
+        """Collect the notes on how an event was read, and return its text that was not read."""
+        if self._options.is_trial:
+            return ""
+        return self._reading.add(entry.logged, entry.native, self._node_key, entry.place)
 
     def _needs_node(self, entry: Entry) -> bool:
         """Return whether a record is an event. Logs mention terms in passing, but any cell may be a variable."""
