@@ -70,6 +70,8 @@ class IncludedWrites:
 
     def without_context(self, key: Key, siblings: Iterable[Version]) -> list[Dot]:
         """Return the dots of those siblings whose writes are missing, and whose contexts no message records."""
+        if not self._ceilings:
+            return []
         return [one.dot for one in siblings if one.dot and (key, one.dot) in self._ceilings]
 
     def may_have_read(self, key: Key, dots: Iterable[Dot], version: Version) -> bool:

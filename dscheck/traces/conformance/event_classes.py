@@ -9,6 +9,8 @@ from collections.abc import Hashable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
+from itertools import repeat
+from operator import is_not
 from typing import Any
 
 from dscheck.traces.events.event import Event
@@ -95,7 +97,8 @@ class EventClasses:
         columns += [[name in other for other in self._others] for name in (*own, *dotted)]
         # Readers share the values of equal lines, so most events need no fingerprint of their own.
         shared: dict[tuple[int, ...], int] = {}
-        identities = zip(*(map(id, column) for column in columns), strict=True)
+        recorded = [column for column in columns if any(map(is_not, column, repeat(None)))]  # at least `node`
+        identities = zip(*(map(id, column) for column in recorded), strict=True)
         originals = list(map(shared.setdefault, identities, range(len(events))))
         rows = zip(*(map(column.__getitem__, shared.values()) for column in columns), strict=True)
         first: dict[Hashable, int] = {}
