@@ -126,6 +126,19 @@ def absolute_name(file: str) -> str:
     return os.path.normpath(path).removesuffix(".gz")
 
 
+def repeated_files(files: Sequence[str]) -> dict[int, str]:
+    """Map the index of each file that is listed before, or is a symbolic link to a listed one, to that other file.
+
+    Links to an unlisted file are different files, since a store may keep one copy of equal contents.
+    """
+    paths = [Path(os.path.realpath(Path(file).parent), Path(file).name) for file in files if "\0" not in file]
+    if len(paths) < max(2, len(files)):
+        return {}
+    first = {path: index for index, path in reversed(list(enumerate(paths)))}
+    originals = (first.get(Path(os.path.realpath(path)), first[path]) for path in paths)
+    return {index: files[original] for index, original in enumerate(originals) if original != index}
+
+
 def group_rotations(files: Sequence[str]) -> list[list[int]]:
     """Group the files of each rotated log, oldest first, as indices into `files`. Any other file is its own group."""
     names = list(map(absolute_name, files))

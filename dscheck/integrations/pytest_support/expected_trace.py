@@ -15,6 +15,7 @@ import re
 import tomllib
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -40,6 +41,7 @@ from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.timestamps import TIME_UNITS, TimeDefaults
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
+from dscheck.wording import listed
 
 _OUTCOMES = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
 _TEXTS = ("spec", "check", "expect", "by", "model", "format", "mapping", "trace", "time_zone", "time_unit")
@@ -56,6 +58,7 @@ _SETTING_VALUES = {
     "mapping": tuple(mapping_names()),
 }
 _EXPECTATION = ("expect", "by", "line")
+_MAX_DIRECTORIES = 3  # in a note
 _SIMILARITY = 0.75  # A key that is this close to one of ours counts as misspelled.
 
 
@@ -76,6 +79,7 @@ class ExpectedTrace:
         files: the files that define the test. The spec of a header is one even if the sidecar replaces it, since it
             decides whether the header's settings apply. Other specs are recorded when the check reads them.
         arguments: the equivalent options of `dscheck verify`.
+        directories: those that a pattern of files matches too.
     """
 
     traces: tuple[Path, ...]
@@ -85,6 +89,7 @@ class ExpectedTrace:
     line: int
     files: tuple[Path, ...]
     arguments: tuple[str, ...]
+    directories: tuple[str, ...] = ()
 
     def command(self, *, is_one_run: bool = True) -> str:
         """Return the equivalent `dscheck verify` command."""
@@ -92,12 +97,15 @@ class ExpectedTrace:
         return dscheck_command("verify", self.traces, *together, *self.arguments)
 
     def notes(self) -> list[str]:
-        """Name the renamings that may have been meant as settings."""
-        return [
+        """Name the renamings that may have been meant as settings, and the directories that are not read."""
+        notes = [
             f"`{name}` is a renaming, not a setting, because it is below the heading of a table."
             for name in (*self.question.words, *self.question.processes)
             if name in (*_TEXTS, "initial")
         ]
+        if directories := listed(self.directories, _MAX_DIRECTORIES):
+            notes.append(f"`trace` also matches directories, which are not read: {directories}.")
+        return notes
 
 
 def expected_of(path: Path, shown: Path, timeout: float | None = None) -> ExpectedTrace:
@@ -120,14 +128,15 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
             beside = path.name.removesuffix(SIDECAR)
             raise WrongSidecar(f'{shown}: there is no {beside}.trace.jsonl, and no line `trace = "FILE"` names another')
         names = [table["trace"]] if isinstance(table["trace"], str) else table["trace"]
-        traces = tuple(file for name in names for file in _files_called(name, shown))
+        matches = tuple(file for name in names for file in _files_called(name, shown))
     else:
         _refuse_misnamed_sidecar(shown)
-        traces = (shown,)
+        matches = (shown,)
         if table.get("trace", path.name) not in (path.name, [path.name]):
             raise WrongSidecar(
                 f"{sidecar_of(shown)} belongs to {path.name}, so `trace` cannot name other files; rename it"
             )
+    traces = tuple(file for file in matches if not file.is_dir())
     reading = _read_options(table, shown, has_several_files=len(traces) > 1)
     found = [(file, header) for file in map(str, traces) for header in _headers_in(file, table.get("format"), reading)]
     specs = {resolve_spec_path(file, header.spec) for file, header in found if header.spec}
@@ -136,7 +145,9 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
     table = {**_expectation_in(headers, table, shown), **table}
     if not is_sidecar and (ignored := _ignored_in(headers, shown)):
         table["ignored"] = [*ignored, *table.get("ignored", ())]
-    return _expected(traces, (sidecar, *map(Path, sorted(specs))), shown, table, reading, timeout)
+    expected = _expected(traces, (sidecar, *map(Path, sorted(specs))), shown, table, reading, timeout)
+    unread = (file for file in matches if file.is_dir() and not any(file in trace.parents for trace in traces))
+    return replace(expected, directories=tuple(map(str, unread)))
 
 
 def is_other_toml(path: Path) -> bool:
@@ -187,14 +198,18 @@ def _mapping_in(table: Mapping[str, Any], shown: Path) -> Path | str | None:
 
 
 def _files_called(name: str, shown: Path) -> Iterable[Path]:
-    """Resolve a file name or glob pattern relative to the sidecar."""
+    """Resolve a file name or glob pattern relative to the sidecar. A pattern may match directories too."""
     file = shown.parent / name
-    pattern = "*" in name and not Path(name).is_absolute()
-    matches = sorted(item for item in shown.parent.glob(name) if not item.is_dir()) if pattern else [file]
-    for match in matches or [file]:
+    matches: list[Path] = []
+    if "*" in name and not Path(name).is_absolute():
+        with suppress(ValueError):  # An invalid pattern matches nothing.
+            # Only a wildcard finds broken links.
+            items = shown.parent.glob(name if "*" in file.name else str(Path(name).with_name("*")))
+            matches = sorted(item for item in items if item.match(file.name))
+    for match in [item for item in matches if not item.is_dir()] or [file]:
         if not match.is_file():
             raise WrongSidecar(f"{shown}: there is no file {match}")
-    return matches
+    return matches or [file]
 
 
 def _expected(

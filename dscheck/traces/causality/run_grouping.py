@@ -16,12 +16,13 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
-from dscheck.traces.causality.traces_in_memory import Log, is_one_file, with_reading_limits, with_reading_note
+from dscheck.traces.causality.traces_in_memory import Log, files_of, is_one_file, with_reading_limits, with_reading_note
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
 from dscheck.traces.formats.joined_traces import Part, joined
+from dscheck.traces.formats.mapping.mapped_headers import with_located_mapping
 from dscheck.traces.formats.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
@@ -29,7 +30,14 @@ from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
-from dscheck.traces.input_files import assumed_order, group_rotations, missing_rotation, rotation_number
+from dscheck.traces.input_files import (
+    absolute_name,
+    assumed_order,
+    group_rotations,
+    missing_rotation,
+    repeated_files,
+    rotation_number,
+)
 from dscheck.wording import listed
 
 _MERGE_REQUESTED = "The files are one run, as requested."
@@ -84,8 +92,10 @@ class Runs:
         shared = _files_of_executions(sources)
         apart = f"{min(shared.values())} holds several executions" if shared and self._merge is None else ""
         self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
-        logs = self._logs(sources)
+        self.reading = with_located_mapping(self.reading, files_of(*sources))
         compares_nodes = self._merge is None and not self._is_presumed
+        repeats, notes = (set(), {}) if self._merge is False else _repeats(sources, keeps_namesakes=compares_nodes)
+        logs = self._logs(sources, repeats)
         is_split = len(logs) > 1
         for rotations in logs:
             # Rotation can leave an empty file.
@@ -96,6 +106,7 @@ class Runs:
                 yield from self._each(held if apart else [])
             names = map(_name_of, log) if len(log) > 1 else [shared.get(file, file)]
             parts = [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
+            parts = [_with_notes(part, notes.get(part.file, ())) for part in parts]
             if (files := len({part.file for part in parts})) > 1:
                 groups = _continuations(_oldest_first(parts))
                 is_split |= len(parts) - len(groups) < files - 1
@@ -127,11 +138,11 @@ class Runs:
             return _MERGE_REQUESTED
         return _MERGE_PRESUMED if self._is_presumed else _link(parts) or _one_node_each(parts)
 
-    def _logs(self, sources: Sequence[str | Trace]) -> Sequence[Log]:
+    def _logs(self, sources: Sequence[str | Trace], omitted: Container[int]) -> Sequence[Log]:
         """Group the sources by log, oldest file first."""
         if self._merge is False:
             return [[source] for source in sources]
-        return with_reading_limits(_by_log(sources), self.reading)
+        return with_reading_limits(_by_log(sources, omitted), self.reading)
 
     def _join_continuations(self, groups: list[list[Part]], log: Sequence[str]) -> list[Part]:
         """Join each group of a log's executions. If that ties files together, all count as those of the oldest file."""
@@ -206,12 +217,35 @@ def with_empty_rotations(sources: Sequence[str | Trace], files: Sequence[str]) -
     return [*sources, *filter(_is_empty_file, newest)]
 
 
-def _by_log(sources: Sequence[str | Trace]) -> list[Log]:
+def _repeats(sources: Sequence[str | Trace], *, keeps_namesakes: bool) -> tuple[set[int], dict[str, list[str]]]:
+    """Return the indices of the sources that would put a file into a run twice, and the notes for the files kept.
+
+    Args:
+        keeps_namesakes: a file that is listed twice by one name is another run, because it has the same nodes.
+    """
+    files = [(at, source) for at, source in enumerate(sources) if isinstance(source, str)]
+    repeats: set[int] = set()
+    notes: dict[str, list[str]] = {}
+    for index, original in repeated_files([file for _, file in files]).items():
+        at, file = files[index]
+        if absolute_name(file) != absolute_name(original):
+            notes.setdefault(original, []).append(f"{file} is the same file as {original}, so it is not read again.")
+        elif keeps_namesakes:
+            continue
+        repeats.add(at)
+    return repeats, notes
+
+
+def _with_notes(part: Part, notes: Sequence[str]) -> Part:
+    return Part(part.file, replace(part.trace, notes=(*part.trace.notes, *notes))) if notes else part
+
+
+def _by_log(sources: Sequence[str | Trace], omitted: Container[int]) -> list[Log]:
     """Return the rotations of each log, oldest first, and each other source alone, in the order of the arguments."""
     files = [at for at, source in enumerate(sources) if is_one_file(source)]
     groups = [[files[at] for at in group] for group in group_rotations([_name_of(sources[at]) for at in files])]
     groups += [[at] for at, source in enumerate(sources) if not is_one_file(source)]
-    return [[sources[at] for at in group] for group in sorted(groups, key=min)]
+    return list(filter(None, ([sources[at] for at in log if at not in omitted] for log in sorted(groups, key=min))))
 
 
 def _oldest_first(parts: list[Part]) -> list[Part]:

@@ -1,14 +1,31 @@
 """Applies a mapping file to a trace whose events were not read through it, such as a native trace or a recording."""
 
+from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
+from pathlib import Path
 
-from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Trace, TraceHeader
+from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.reading import ReadOptions
 
 _FOR_READING = ("unit", "nodes", "sort")  # These header fields say how to read the events, so they come too late.
+
+
+def with_located_mapping(options: ReadOptions, files: Sequence[str]) -> ReadOptions:
+    """Make the path of a mapping file absolute if a file beside a trace would be taken for the spec that it names."""
+    with suppress(TraceError, OSError):  # Reading reports them.
+        if options.mapping is not None and Path(options.mapping_file).is_file():
+            mapping = mapping_of(options)
+            rules = tuple(rule for rule in mapping.header_rules if rule.name in ("spec", "model"))
+            header = replace(mapping, header_rules=rules).header(TraceHeader())
+            specs = [spec for spec in (header.spec, header_value(header, "model")) if spec and Path(spec).is_file()]
+            if not all(Path(spec).samefile(resolve_spec_path(file, spec)) for spec in specs for file in files):
+                return replace(options, mapping_file=str(Path(options.mapping_file).absolute()))
+    return options
 
 
 def with_mapped_header(

@@ -1,0 +1,85 @@
+"""A run counts each file once, omits none silently, and is checked against the spec that its mapping names."""
+
+from pathlib import Path
+
+import pytest
+
+import dscheck
+from dscheck.integrations.pytest_support.expected_trace import WrongSidecar, expected_of
+
+pytestmark = pytest.mark.second_tier
+
+SPEC = """protocol Shop
+process Shop:
+    var n: 0..3 = 0
+    action add when n < 3:
+        n = n + 1
+    action ship when n >= 2:
+        n = 0
+"""
+ADD = "time=2025-03-14T10:00:01Z node=shop action=add\n"
+SHIP = "time=2025-03-14T10:00:02Z node=shop action=ship\n"
+
+
+@pytest.fixture(autouse=True)
+def in_own_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    write({"shop.dsc": SPEC})
+
+
+def write(files: dict[str, str]) -> None:
+    for name, text in files.items():
+        Path(name).parent.mkdir(exist_ok=True)
+        Path(name).write_text(text)
+
+
+@pytest.mark.parametrize("again", ["logs/a.log", "logs/../logs/a.log"])
+def test_a_file_that_is_listed_twice_is_merged_once(again: str) -> None:
+    write({"logs/a.log": ADD, "logs/b.log": SHIP})
+    assert dscheck.verify([again, "logs"], "shop.dsc", merge=True).outcome == "rejected"
+    assert len(dscheck.read_trace([again, "logs"], merge=True).events) == 2
+    assert len(dscheck.verify([again, "logs"]).traces) == 3
+
+
+@pytest.mark.parametrize(("link", "target"), [("a.log", "a-20250314T10.log"), ("0.log", "a.log"), ("all", ".")])
+def test_a_link_to_another_input_is_not_read_again(link: str, target: str) -> None:
+    file = "a.log" if target == "." else target
+    write({f"logs/{file}": ADD})
+    Path("logs", link).symlink_to(target)
+    other = f"logs/all/{file}" if target == "." else f"logs/{link}"
+    trace = dscheck.read_trace([f"logs/{file}", other])
+    assert len(trace.events) == 1
+    assert f"{other} is the same file as logs/{file}, so it is not read again." in trace.notes
+
+
+def test_links_to_one_stored_copy_are_different_logs() -> None:
+    write({"blob": "role=leader term=1\n"})
+    for name in ("a.log", "b.log"):
+        Path(name).symlink_to("blob")
+    assert dscheck.verify(["a.log", "b.log"]).outcome == "rejected"
+
+
+@pytest.mark.parametrize("logs", [["logs/a.log"], ["logs/a.log.1", "logs/a.log"]])
+def test_a_spec_beside_the_log_does_not_replace_that_of_the_mapping(logs: list[str]) -> None:
+    write({"logs/shop.dsc": SPEC.replace(">= 2", ">= 0"), "shop.map": "header.spec = shop.dsc\n"})
+    write(dict.fromkeys(logs, SHIP))
+    assert dscheck.verify(logs, mapping=Path("shop.map")).outcome == "rejected"
+    assert dscheck.verify(dscheck.read_trace(logs), mapping=Path("shop.map")).outcome == "rejected"
+
+
+def test_a_pattern_of_a_sidecar_omits_nothing_silently() -> None:
+    sidecar = Path("run.trace.toml")
+    write({"n1.log": ADD, "n2/app.log": SHIP, "n3/other.log": SHIP, sidecar.name: 'trace = "n*"'})
+    assert expected_of(sidecar, sidecar).notes() == ["`trace` also matches directories, which are not read: n2, n3."]
+    Path("n3/app.log").symlink_to("gone")
+    for pattern, error in (("n*/app.log", "there is no file n3/app.log"), ("n**/x.log", r"n\*\*/x.log")):
+        sidecar.write_text(f'trace = "{pattern}"')
+        with pytest.raises(WrongSidecar, match=error):
+            expected_of(sidecar, sidecar)
+
+
+def test_a_trace_in_memory_beside_its_own_file_gets_a_note() -> None:
+    write({"a.log": ADD, "b.log": SHIP})
+    for files, is_repeated in ((["a.log", "b.log"], True), (["b.log"], False)):
+        (result,) = dscheck.verify([dscheck.read_trace("a.log"), *files], "shop.dsc", merge=True).traces
+        assert any(note.startswith("a.log is part of several inputs") for note in result.notes) == is_repeated
