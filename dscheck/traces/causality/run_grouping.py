@@ -27,7 +27,7 @@ from dscheck.traces.formats.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.skipped_lines import SkippedLines
-from dscheck.traces.formats.sources import open_source
+from dscheck.traces.formats.sources import STANDARD_INPUT, open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
 from dscheck.traces.input_files import (
@@ -223,7 +223,7 @@ def _repeats(sources: Sequence[str | Trace], *, keeps_namesakes: bool) -> tuple[
     Args:
         keeps_namesakes: a file that is listed twice by one name is another run, because it has the same nodes.
     """
-    files = [(at, source) for at, source in enumerate(sources) if isinstance(source, str)]
+    files = [(at, source) for at, source in enumerate(sources) if isinstance(source, str) and source != STANDARD_INPUT]
     repeats: set[int] = set()
     notes: dict[str, list[str]] = {}
     for index, original in repeated_files([file for _, file in files]).items():

@@ -4,6 +4,7 @@ Such a trace is never split or read again. If it is all of one file, it takes th
 Any other is a finished run, which no rotation continues. What was decided without the other inputs is reported.
 """
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -20,6 +21,7 @@ _WITHOUT_ROTATION = (
     "The trace {} cannot be joined with {}, another rotation of its log. Read all rotations in one call, or pass "
     "merge=False if they are separate runs."
 )
+_REPEATED = "{} is part of several inputs. If they are merged, their events are assumed to be different ones."
 
 Log = list[str | Trace]  # rotations, oldest first, or one other source
 
@@ -51,6 +53,8 @@ def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[L
         return logs
     is_regrouped = options.presumes_one_run or len(logs) < len(sources) or len(calls) > 1
     given = {absolute_name(file): file for file in files_of(*sources)}
+    whole = (source for source in sources if isinstance(source, str) or not source.execution_of)
+    uses = Counter(map(absolute_name, files_of(*whole)))
     names = sorted(set(given).union(*calls))
     rotations = [{names[at] for at in group} for group in group_rotations(names)]
     log_of = {name: log for log in rotations for name in log}
@@ -61,6 +65,8 @@ def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[L
         own = {absolute_name(file) for file in files_of(*log)}
         seen = own if is_one_file(source) else own | source.edges.read_with
         trace = with_reading_note(source) if is_regrouped else source
+        if repeated := [file for file in files_of(source) if uses[absolute_name(file)] > (not source.execution_of)]:
+            trace = replace(trace, notes=tuple(dict.fromkeys((*trace.notes, _REPEATED.format(repeated[0])))))
         if unseen := {name for file in own for name in log_of[file] if name in given and name not in seen}:
             doubt = _WITHOUT_ROTATION.format(trace.name, given[min(unseen)])
             return replace(trace, unparsed=tuple(dict.fromkeys((*trace.unparsed, doubt))), advice="")
