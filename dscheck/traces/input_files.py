@@ -3,6 +3,7 @@
 import os
 import re
 from collections.abc import Collection, Iterable, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from dscheck.host.files import files_below
@@ -63,6 +64,13 @@ def _contents(directory: Path) -> tuple[set[Path], set[Path]]:
 def is_directory(path: str) -> bool:
     """Whether an argument names a directory. `-` is always standard input."""
     return path != "-" and os.path.isdir(path)  # noqa: PTH112  (Path.is_dir raises for overlong names)
+
+
+def is_same_file(one: str, other: str) -> bool:
+    """Whether two paths lead to one file."""
+    with suppress(OSError, ValueError):  # A header may name a missing file, or an invalid path.
+        return Path(one).samefile(other)
+    return Path(one) == Path(other)
 
 
 def _is_daily(rotation: re.Match[str]) -> bool:

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.events.event import Trace
+from dscheck.traces.formats.header_fields import resolve_spec_path, with_specs
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.input_files import working_directory
@@ -55,10 +56,16 @@ def _located(trace: Trace) -> Trace:
     def absolute(name: str) -> str:
         return name if not name or Path(name).is_absolute() else str(Path(directory, name))
 
+    def as_found(spec: str) -> str:
+        """Joining has already resolved the path, relative to the directory of that time."""
+        path = absolute(resolve_spec_path(absolute(trace.name), spec))
+        return path if Path(path).is_file() else spec
+
     file_names = tuple((absolute(file), node, by_rule) for file, node, by_rule in trace.edges.file_names)
     return replace(
         trace,
         name=absolute(trace.name),
+        header=with_specs(trace.header, as_found) if trace.files else trace.header,
         files=tuple(map(absolute, trace.files)),
         execution_of=absolute(trace.execution_of),
         edges=replace(trace.edges, file_names=file_names),

@@ -336,3 +336,49 @@ def test_rotations_that_are_named_by_their_hosts_may_differ_in_them(tmp_path: Pa
     report = dscheck.verify(tmp_path)
     assert report.exit_code() == exit_code
     assert "differ in" not in str(report.traces[0].notes)
+
+
+def counter_spec(bound: int) -> str:
+    return f"protocol P\nprocess A:\n    var x: 0..9 = 0\n    action inc when x < {bound}:\n        x += 1\n"
+
+
+INCREMENT = {"node": "A", "action": "inc"}
+
+
+@pytest.mark.second_tier
+def test_joined_rotations_keep_the_spec_next_to_them(tmp_path: Path) -> None:
+    for directory, bound in (("one", 1), ("other", 5)):
+        (logs := tmp_path / directory / "logs").mkdir(parents=True)
+        (logs / "s.dsc").write_text(counter_spec(bound))
+        written(logs / "x.log.1", {**HEADER, "spec": "s.dsc"}, INCREMENT)
+        written(logs / "x.log", INCREMENT)
+    with chdir(tmp_path / "one"):
+        trace = dscheck.read_trace("logs")
+        assert dscheck.verify(trace).exit_code() == 1
+    with chdir(tmp_path / "other"):
+        assert dscheck.verify("logs").exit_code() == 0
+        assert dscheck.verify(trace).exit_code() == 1
+
+
+def test_the_file_of_a_trace_is_not_read_again_after_many_events(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("dscheck.traces.causality.run_grouping._MANY_EVENTS", 1)
+    traces = [dscheck.read_trace(written(tmp_path / "x.log", clock(1, node), clock(2, node))) for node in "ba"]
+    assert len(dscheck.verify(traces[::-1]).traces) == 1
+
+
+def test_joined_rotations_are_not_accepted_beside_a_file_that_was_empty_then(tmp_path: Path) -> None:
+    newest = written(rotations(tmp_path, 2, 3, 4)[-1])
+    trace = dscheck.read_trace(tmp_path)
+    written(newest, clock(1), clock(2))
+    for source in (newest, dscheck.read_trace(newest)):
+        assert dscheck.verify([trace, source]).exit_code() == 3
+
+
+@pytest.mark.parametrize(("bound", "exit_code"), [(1, 1), (2, 0)])
+def test_two_paths_of_one_spec_do_not_conflict(tmp_path: Path, bound: int, exit_code: int) -> None:
+    (tmp_path / "s.dsc").write_text(counter_spec(bound))
+    older, newer = (written(tmp_path / name, {**HEADER, "spec": "s.dsc"}, INCREMENT) for name in ("x.log.1", "x.log"))
+    with chdir(tmp_path):
+        assert dscheck.verify([older, newer.name]).exit_code() == exit_code

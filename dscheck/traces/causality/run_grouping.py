@@ -101,7 +101,8 @@ class Runs:
             # Rotation can leave an empty file.
             log = [source for source in rotations if len(rotations) > 1 and not _is_empty_file(source)] or rotations
             file = _name_of(log[0])
-            if compares_nodes and not apart and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
+            may_read_ahead = compares_nodes and not apart and isinstance(log[0], str)
+            if may_read_ahead and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
                 apart = _in_two(nodes_at_first(file, self._form, self.reading), file, file_of_node)
                 yield from self._each(held if apart else [])
             names = map(_name_of, log) if len(log) > 1 else [shared.get(file, file)]

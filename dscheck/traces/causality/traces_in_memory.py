@@ -48,7 +48,9 @@ def with_reading_note(trace: Trace) -> Trace:
 def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[Log]:
     """Add a note to each trace that was read without the other inputs, and a doubt if it lacks one of its rotations."""
     sources = [source for log in logs for source in log]
-    calls = {_read_with(source) for source in sources}
+    calls: dict[frozenset[str], list[str | Trace]] = {}
+    for source in sources:
+        calls.setdefault(_read_with(source), []).append(source)
     if len(sources) < 2 or not any(calls):
         return logs
     is_regrouped = options.presumes_one_run or len(logs) < len(sources) or len(calls) > 1
@@ -57,13 +59,15 @@ def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[L
     uses = Counter(map(absolute_name, files_of(*whole)))
     names = sorted(set(given).union(*calls))
     rotations = [{names[at] for at in group} for group in group_rotations(names)]
+    # A file that is passed in another way may have changed since the call, as from empty to filled.
+    returned = {call: set(map(absolute_name, files_of(*traces))) for call, traces in calls.items()}
     log_of = {name: log for log in rotations for name in log}
 
     def limited(source: str | Trace, log: Log) -> str | Trace:
         if isinstance(source, str) or not source.edges.read_with:
             return source
         own = {absolute_name(file) for file in files_of(*log)}
-        seen = own if is_one_file(source) else own | source.edges.read_with
+        seen = own if is_one_file(source) else own | returned[source.edges.read_with]
         trace = with_reading_note(source) if is_regrouped else source
         if repeated := [file for file in files_of(source) if uses[absolute_name(file)] > (not source.execution_of)]:
             trace = replace(trace, notes=tuple(dict.fromkeys((*trace.notes, _REPEATED.format(repeated[0])))))

@@ -61,6 +61,7 @@ from dscheck.traces.formats.time_bases import (
     mixed_scale_notes,
     wrapping_nodes,
 )
+from dscheck.traces.input_files import is_same_file
 from dscheck.wording import listed
 
 _CALLS = ("invoke", "ok", "fail", "info")
@@ -333,7 +334,8 @@ def _header(parts: Sequence[Part]) -> TraceHeader:
     for part in parts:
         for name, value in _shared_settings(part):
             before, where = settings.setdefault(name, (value, part))
-            if type(before) is not type(value) or frozen(before) != frozen(value):
+            is_equal = type(before) is type(value) and frozen(before) == frozen(value)
+            if not (is_equal or (name in ("spec", "model") and is_same_file(before, value))):
                 raise TraceError(
                     _place(part),
                     f"`{name}` is {shortened(str(value))} here, and {shortened(str(before))} in {_place(where)}, which "

@@ -47,7 +47,7 @@ from dscheck.traces.formats.service_logs.guessed_reading import node_notes
 from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.formats.time_bases import reading_notes
 from dscheck.traces.histories.models.object_type import ModelError
-from dscheck.traces.input_files import is_directory, trace_files
+from dscheck.traces.input_files import is_directory, is_same_file, trace_files
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.diagrams import with_diagrams
@@ -407,14 +407,14 @@ class _Verification:
 
     def _unused_model_notes(self, trace: Trace, file: str, spec: str | None, model: str | None) -> Iterator[str]:
         """Say that the header's `spec` or `model` is not checked. An explicit --model needs no note on `model`."""
-        if spec is not None and not self._checks_conformance and not (model and _is_same_file(spec, model)):
+        if spec is not None and not self._checks_conformance and not (model and is_same_file(spec, model)):
             yield "The header's `spec` is not used: it is not the model of a history, and --checks omits conformance."
         declared = header_value(trace.header, "model")
         if declared is None or self._options.model is not None or self._options.object is not None:
             return
         if not self._uses_model:
             yield "The header's `model` is not used by the selected checks."
-        elif model is not None and not _is_same_file(model, resolve_spec_path(file, declared)):
+        elif model is not None and not is_same_file(model, resolve_spec_path(file, declared)):
             yield f"--spec replaces the header's `model`, {declared}, which is not checked."
 
     def _findings(
@@ -494,12 +494,6 @@ class _Verification:
             message = self._report_internal_error(error, trace.name)
             finding = TraceFinding(name, TraceOutcome.UNKNOWN, message, kind="fault")
         return replace(finding, seconds=perf_counter() - start_time)
-
-
-def _is_same_file(one: str, other: str) -> bool:
-    with suppress(OSError, ValueError):  # A header may name a missing file, or an invalid path.
-        return Path(one).samefile(other)
-    return Path(one) == Path(other)
 
 
 def _to_join(trace: Trace) -> Trace:
