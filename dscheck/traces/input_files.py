@@ -14,6 +14,7 @@ _NOT_TRACES = frozenset(
     {".dsc", ".map", ".md", ".rst", ".toml", ".yaml", ".yml", ".py", ".pyc", ".sh", ".pid", ".html", ".svg", ".png"}
 )
 _MAX_NAMED_FILES = 3
+_BLOCK = 1 << 20
 DAY_IN_NAME = r"(?:19|20)\d\d-?[01]\d-?[0-3]\d"
 _YEAR_LAST = r"([0-3]\d)([0-3]\d)(20\d\d)"
 UNIX_TIME_IN_NAME = r"1[4-9]\d{8}(?:\d{3})*(?!\d)"
@@ -34,7 +35,7 @@ def trace_files(paths: Iterable[str], skipped: list[str] | None = None) -> list[
     files = []
     for path in paths:
         traces, others = _contents(Path(path)) if is_directory(path) else (set(), set())
-        files += sorted(map(str, traces)) or [path]
+        files += ["./-" if name == "-" else name for name in sorted(map(str, traces))] or [path]
         if skipped is not None:
             skipped += sorted(map(str, others))
     return files
@@ -139,12 +140,39 @@ def repeated_files(files: Sequence[str]) -> dict[int, str]:
 
     Links to an unlisted file are different files, since a store may keep one copy of equal contents.
     """
-    paths = [Path(os.path.realpath(Path(file).parent), Path(file).name) for file in files if "\0" not in file]
+    named = (Path("/dev/stdin" if file == "-" else file) for file in files if "\0" not in file)
+    paths = [Path(os.path.realpath(path.parent), path.name) for path in named]
     if len(paths) < max(2, len(files)):
         return {}
     first = {path: index for index, path in reversed(list(enumerate(paths)))}
     originals = (first.get(Path(os.path.realpath(path)), first[path]) for path in paths)
     return {index: files[original] for index, original in enumerate(originals) if original != index}
+
+
+def compressed_copies(files: Sequence[str]) -> dict[int, str]:
+    """Map the index of the later of `x` and `x.gz` to the earlier one, if their contents are the same."""
+    first: dict[str, str] = {}
+    pairs = ((first.setdefault(absolute_name(file), file), file) for file in files)
+    return {index: pair[0] for index, pair in enumerate(pairs) if _is_copy(*sorted(pair, key=_is_compressed))}
+
+
+def _is_compressed(file: str) -> bool:
+    return file.endswith(".gz")
+
+
+def _is_copy(plain: str, compressed: str) -> bool:
+    if plain == "-" or _is_compressed(plain) or not _is_compressed(compressed):
+        return False
+    import gzip
+    import zlib
+
+    with suppress(OSError, EOFError, zlib.error):  # Reading reports them.
+        if Path(plain).is_file() and Path(compressed).is_file():  # A pipe can be read only once.
+            with Path(plain).open("rb") as one, gzip.open(compressed) as other:
+                while (block := one.read(_BLOCK)) == other.read(_BLOCK):
+                    if not block:
+                        return True
+    return False
 
 
 def group_rotations(files: Sequence[str]) -> list[list[int]]:

@@ -27,12 +27,13 @@ from dscheck.traces.formats.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.skipped_lines import SkippedLines
-from dscheck.traces.formats.sources import STANDARD_INPUT, open_source
+from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
 from dscheck.traces.input_files import (
     absolute_name,
     assumed_order,
+    compressed_copies,
     group_rotations,
     missing_rotation,
     repeated_files,
@@ -224,7 +225,7 @@ def _repeats(sources: Sequence[str | Trace], *, keeps_namesakes: bool) -> tuple[
     Args:
         keeps_namesakes: a file that is listed twice by one name is another run, because it has the same nodes.
     """
-    files = [(at, source) for at, source in enumerate(sources) if isinstance(source, str) and source != STANDARD_INPUT]
+    files = [(at, source) for at, source in enumerate(sources) if isinstance(source, str)]
     repeats: set[int] = set()
     notes: dict[str, list[str]] = {}
     for index, original in repeated_files([file for _, file in files]).items():
@@ -233,6 +234,11 @@ def _repeats(sources: Sequence[str | Trace], *, keeps_namesakes: bool) -> tuple[
             notes.setdefault(original, []).append(f"{file} is the same file as {original}, so it is not read again.")
         elif keeps_namesakes:
             continue
+        repeats.add(at)
+    files = [(at, file) for at, file in files if at not in repeats]
+    for index, original in compressed_copies([file for _, file in files]).items():
+        at, file = files[index]
+        notes.setdefault(original, []).append(f"{file} has the same content as {original}, so it is not read again.")
         repeats.add(at)
     return repeats, notes
 

@@ -285,4 +285,8 @@ def header_duration(field: str, text: str, unit: str, place: Place) -> int:
 
 
 def _from_folder_of(mapping_file: str, path: str) -> str:
-    return PurePath(os.path.normpath(PurePath(mapping_file).parent / path)).as_posix()
+    whole = PurePath(mapping_file).parent / path
+    short = os.path.normpath(whole)
+    # After a symbolic link, `..` leads to the parent of its target.
+    is_same = "\0" in short or os.path.realpath(short) == os.path.realpath(whole)
+    return PurePath(short if is_same else whole).as_posix()

@@ -1,5 +1,8 @@
 """A run counts each file once, omits none silently, and is checked against the spec that its mapping names."""
 
+import gzip
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -83,3 +86,48 @@ def test_a_trace_in_memory_beside_its_own_file_gets_a_note() -> None:
     for files, is_repeated in ((["a.log", "b.log"], True), (["b.log"], False)):
         (result,) = dscheck.verify([dscheck.read_trace("a.log"), *files], "shop.dsc", merge=True).traces
         assert any(note.startswith("a.log is part of several inputs") for note in result.notes) == is_repeated
+
+
+@pytest.mark.parametrize("copied", ["a.log", "b.log.1", "b.1.log"])
+@pytest.mark.parametrize("step", [1, -1])
+def test_a_compressed_copy_is_not_read_again(copied: str, step: int) -> None:
+    write({copied: ADD, "b.log": SHIP})
+    files = [copied, f"{copied}.gz"][::step]
+    Path(f"{copied}.gz").write_bytes(gzip.compress(ADD.encode()))
+    (result,) = dscheck.verify([*files, "b.log"], "shop.dsc", merge=True).traces
+    assert result.outcome == "rejected"
+    assert f"{files[1]} has the same content as {files[0]}, so it is not read again." in result.notes
+    Path(f"{copied}.gz").write_bytes(gzip.compress(ADD.replace("01Z", "00Z").encode()))
+    assert len(dscheck.read_trace([*files, "b.log"], merge=True).events) == 3
+    Path(f"{copied}.gz").write_bytes(gzip.compress(ADD.encode())[:-4])
+    assert dscheck.verify([*files, "b.log"], merge=True).errors
+
+
+def exit_code(*arguments: str, standard_input: str) -> int:
+    with Path(standard_input).open() as file:
+        command = [sys.executable, "-m", "dscheck", "verify", "--spec", "shop.dsc", *arguments]
+        return subprocess.run(command, stdin=file, capture_output=True, check=False).returncode
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="/dev/stdin is a symbolic link on Linux")
+@pytest.mark.parametrize("again", ["a.log", "/dev/stdin"])
+def test_a_file_on_standard_input_is_merged_once(again: str) -> None:
+    write({"a.log": ADD, "b.log": SHIP})
+    assert exit_code("-", again, "b.log", "--merge", standard_input="a.log") == 1
+
+
+def test_a_file_of_a_directory_is_never_standard_input() -> None:
+    write({"-": SHIP, ".input": ADD})
+    assert exit_code(".", standard_input=".input") == 1
+
+
+def test_a_spec_beside_the_log_does_not_replace_a_missing_one() -> None:
+    write({"logs/other.dsc": SPEC, "shop.map": "header.spec = other.dsc\n", "logs/a.log": ADD})
+    assert dscheck.verify("logs/a.log", mapping=Path("shop.map")).errors
+
+
+def test_the_spec_of_a_mapping_is_found_through_a_linked_directory() -> None:
+    write({"real/shop.dsc": SPEC, "real/maps/shop.map": "header.spec = ../shop.dsc\n", "a.log": SHIP})
+    write({"shop.dsc": SPEC.replace(">= 2", ">= 0")})
+    Path("maps").symlink_to("real/maps")
+    assert dscheck.verify("a.log", mapping=Path("maps/shop.map")).outcome == "rejected"

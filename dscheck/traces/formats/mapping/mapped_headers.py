@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
+from os.path import realpath
 from pathlib import Path
 
 from dscheck.traces.errors import TraceError
@@ -17,13 +18,13 @@ _FOR_READING = ("unit", "nodes", "sort")  # These header fields say how to read 
 
 def with_located_mapping(options: ReadOptions, files: Sequence[str]) -> ReadOptions:
     """Make the path of a mapping file absolute if a file beside a trace would be taken for the spec that it names."""
-    with suppress(TraceError, OSError):  # Reading reports them.
+    with suppress(TraceError, OSError, ValueError):  # Reading reports them.
         if options.mapping is not None and Path(options.mapping_file).is_file():
             mapping = mapping_of(options)
             rules = tuple(rule for rule in mapping.header_rules if rule.name in ("spec", "model"))
             header = replace(mapping, header_rules=rules).header(TraceHeader())
-            specs = [spec for spec in (header.spec, header_value(header, "model")) if spec and Path(spec).is_file()]
-            if not all(Path(spec).samefile(resolve_spec_path(file, spec)) for spec in specs for file in files):
+            specs = [spec for spec in (header.spec, header_value(header, "model")) if spec]
+            if any(realpath(spec) != realpath(resolve_spec_path(file, spec)) for spec in specs for file in files):
                 return replace(options, mapping_file=str(Path(options.mapping_file).absolute()))
     return options
 
