@@ -382,3 +382,32 @@ def test_two_paths_of_one_spec_do_not_conflict(tmp_path: Path, bound: int, exit_
     older, newer = (written(tmp_path / name, {**HEADER, "spec": "s.dsc"}, INCREMENT) for name in ("x.log.1", "x.log"))
     with chdir(tmp_path):
         assert dscheck.verify([older, newer.name]).exit_code() == exit_code
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("merge", [None, True])
+@pytest.mark.parametrize("linked", range(3))
+@pytest.mark.parametrize(("times", "exit_code"), [((1, 2, 3), 0), ((1, 3, 2), 1), ((2, 1, 3), 1)])
+def test_a_file_with_two_names_keeps_its_place_among_rotations(
+    tmp_path: Path, times: Sequence[int], exit_code: int, linked: int, *, merge: bool | None
+) -> None:
+    link = rotations(tmp_path, *times)[linked]
+    link.symlink_to(link.rename(tmp_path / "stored.log"))
+    report = dscheck.verify(tmp_path, merge=merge)
+    assert (report.exit_code(), [result.events for result in report.traces]) == (exit_code, [6])
+
+
+def test_a_rotation_that_is_first_named_through_a_linked_directory_keeps_its_place(tmp_path: Path) -> None:
+    (logs := tmp_path / "logs").mkdir()
+    (alias := tmp_path / "alias").symlink_to(logs)
+    oldest, middle, _ = rotations(logs, 1, 3, 2)
+    for others in ([logs], [oldest, middle, logs / "x.log", alias]):
+        report = dscheck.verify([alias / "x.log", *others])
+        assert (report.exit_code(), [result.events for result in report.traces]) == (1, [6])
+
+
+def test_a_file_that_continues_two_logs_is_checked_with_each(tmp_path: Path) -> None:
+    written(tmp_path / "y.log.1", clock(7), clock(8))
+    written(tmp_path / "x.log.1", clock(1), clock(2))
+    (tmp_path / "y.log").symlink_to(written(tmp_path / "x.log", clock(5), clock(6)))
+    assert dscheck.verify(tmp_path).exit_code() == 1

@@ -8,7 +8,7 @@ them.
 """
 
 from collections import Counter
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
 from itertools import chain, groupby, pairwise
@@ -223,17 +223,27 @@ def _repeats(sources: Sequence[str | Trace], *, keeps_namesakes: bool) -> tuple[
     """Return the indices of the sources that would put a file into a run twice, and the notes for the files kept.
 
     Args:
-        keeps_namesakes: a file that is listed twice by one name is another run, because it has the same nodes.
+        keeps_namesakes: a file that is listed twice by one name, or that continues two logs, is another run, because
+            it has the same nodes.
     """
     files = [(at, source) for at, source in enumerate(sources) if isinstance(source, str)]
+    first = {file: at for at, file in reversed(files)}
+    names: dict[str, list[int]] = {}
+    for index, original in repeated_files([file for _, file in files]).items():
+        names.setdefault(original, [first[original]]).append(files[index][0])
+    logs = _indices_by_log(sources) if names else []
+    kept = _preferred_names(names.values(), logs)
+    remaining = {at: log for log in logs if not all(at in kept for at in log) for at in log}
     repeats: set[int] = set()
     notes: dict[str, list[str]] = {}
-    for index, original in repeated_files([file for _, file in files]).items():
-        at, file = files[index]
-        if absolute_name(file) != absolute_name(original):
-            notes.setdefault(original, []).append(f"{file} is the same file as {original}, so it is not read again.")
-        elif keeps_namesakes:
+    for at in sorted(kept):
+        file, original = _name_of(sources[at]), _name_of(sources[kept[at]])
+        is_namesake = absolute_name(file) == absolute_name(original)
+        continues_another = at in remaining and remaining[at] is not remaining[kept[at]]
+        if keeps_namesakes and (is_namesake or continues_another):
             continue
+        if not is_namesake:
+            notes.setdefault(original, []).append(f"{file} is the same file as {original}, so it is not read again.")
         repeats.add(at)
     files = [(at, file) for at, file in files if at not in repeats]
     for index, original in compressed_copies([file for _, file in files]).items():
@@ -243,16 +253,30 @@ def _repeats(sources: Sequence[str | Trace], *, keeps_namesakes: bool) -> tuple[
     return repeats, notes
 
 
+def _preferred_names(files: Collection[list[int]], logs: Iterable[list[int]]) -> dict[int, int]:
+    """Map each other name of a file to the one with the most rotations, or else to the first. Names are indices."""
+    further = {at for names in files for at in names[1:]}
+    rank: dict[int, tuple[int, int, int]] = {}
+    for log in logs:
+        rank |= dict.fromkeys(log, (-len(log), len(further.intersection(log)), min(log)))
+    ranked = (sorted(names, key=rank.__getitem__) for names in files)
+    return {at: kept for kept, *others in ranked for at in others}
+
+
 def _with_notes(part: Part, notes: Sequence[str]) -> Part:
     return Part(part.file, replace(part.trace, notes=(*part.trace.notes, *notes))) if notes else part
 
 
 def _by_log(sources: Sequence[str | Trace], omitted: Container[int]) -> list[Log]:
     """Return the rotations of each log, oldest first, and each other source alone, in the order of the arguments."""
+    return list(filter(None, ([sources[at] for at in log if at not in omitted] for log in _indices_by_log(sources))))
+
+
+def _indices_by_log(sources: Sequence[str | Trace]) -> list[list[int]]:
     files = [at for at, source in enumerate(sources) if is_one_file(source)]
     groups = [[files[at] for at in group] for group in group_rotations([_name_of(sources[at]) for at in files])]
     groups += [[at] for at, source in enumerate(sources) if not is_one_file(source)]
-    return list(filter(None, ([sources[at] for at in log if at not in omitted] for log in sorted(groups, key=min))))
+    return sorted(groups, key=min)
 
 
 def _oldest_first(parts: list[Part]) -> list[Part]:
