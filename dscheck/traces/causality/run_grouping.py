@@ -8,7 +8,7 @@ them.
 """
 
 from collections import Counter
-from collections.abc import Callable, Collection, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
 from itertools import chain, groupby, pairwise
@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
+from dscheck.traces.causality.repeated_inputs import repeated_inputs
 from dscheck.traces.causality.traces_in_memory import Log, files_of, is_one_file, with_reading_limits, with_reading_note
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Trace
@@ -31,12 +32,9 @@ from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
 from dscheck.traces.input_files import (
-    absolute_name,
     assumed_order,
-    compressed_copies,
     group_rotations,
     missing_rotation,
-    repeated_files,
     rotation_number,
 )
 from dscheck.wording import listed
@@ -95,8 +93,7 @@ class Runs:
         self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
         self.reading = with_located_mapping(self.reading, files_of(*sources))
         compares_nodes = self._merge is None and not self._is_presumed
-        repeats, notes = (set(), {}) if self._merge is False else _repeats(sources, keeps_namesakes=compares_nodes)
-        logs = self._logs(sources, repeats)
+        logs, notes = self._logs(sources, keeps_namesakes=compares_nodes)
         is_split = len(logs) > 1
         for rotations in logs:
             # Rotation can leave an empty file.
@@ -140,11 +137,16 @@ class Runs:
             return _MERGE_REQUESTED
         return _MERGE_PRESUMED if self._is_presumed else _link(parts) or _one_node_each(parts)
 
-    def _logs(self, sources: Sequence[str | Trace], omitted: Container[int]) -> Sequence[Log]:
-        """Group the sources by log, oldest file first."""
+    def _logs(
+        self, sources: Sequence[str | Trace], *, keeps_namesakes: bool
+    ) -> tuple[Sequence[Log], Mapping[str, Sequence[str]]]:
+        """Group the sources by log, oldest file first, without repeated files. Return the notes on those too."""
         if self._merge is False:
-            return [[source] for source in sources]
-        return with_reading_limits(_by_log(sources, omitted), self.reading)
+            return [[source] for source in sources], {}
+        groups = _indices_by_log(sources)
+        repeats, notes = repeated_inputs(sources, groups, keeps_namesakes=keeps_namesakes)
+        logs = ([sources[at] for at in group if at not in repeats] for group in groups)
+        return with_reading_limits(list(filter(None, logs)), self.reading), notes
 
     def _join_continuations(self, groups: list[list[Part]], log: Sequence[str]) -> list[Part]:
         """Join each group of a log's executions. If that ties files together, all count as those of the oldest file."""
@@ -219,60 +221,12 @@ def with_empty_rotations(sources: Sequence[str | Trace], files: Sequence[str]) -
     return [*sources, *filter(_is_empty_file, newest)]
 
 
-def _repeats(sources: Sequence[str | Trace], *, keeps_namesakes: bool) -> tuple[set[int], dict[str, list[str]]]:
-    """Return the indices of the sources that would put a file into a run twice, and the notes for the files kept.
-
-    Args:
-        keeps_namesakes: a file that is listed twice by one name, or that continues two logs, is another run, because
-            it has the same nodes.
-    """
-    files = [(at, source) for at, source in enumerate(sources) if isinstance(source, str)]
-    first = {file: at for at, file in reversed(files)}
-    names: dict[str, list[int]] = {}
-    for index, original in repeated_files([file for _, file in files]).items():
-        names.setdefault(original, [first[original]]).append(files[index][0])
-    logs = _indices_by_log(sources) if names else []
-    kept = _preferred_names(names.values(), logs)
-    remaining = {at: log for log in logs if not all(at in kept for at in log) for at in log}
-    repeats: set[int] = set()
-    notes: dict[str, list[str]] = {}
-    for at in sorted(kept):
-        file, original = _name_of(sources[at]), _name_of(sources[kept[at]])
-        is_namesake = absolute_name(file) == absolute_name(original)
-        continues_another = at in remaining and remaining[at] is not remaining[kept[at]]
-        if keeps_namesakes and (is_namesake or continues_another):
-            continue
-        if not is_namesake:
-            notes.setdefault(original, []).append(f"{file} is the same file as {original}, so it is not read again.")
-        repeats.add(at)
-    files = [(at, file) for at, file in files if at not in repeats]
-    for index, original in compressed_copies([file for _, file in files]).items():
-        at, file = files[index]
-        notes.setdefault(original, []).append(f"{file} has the same content as {original}, so it is not read again.")
-        repeats.add(at)
-    return repeats, notes
-
-
-def _preferred_names(files: Collection[list[int]], logs: Iterable[list[int]]) -> dict[int, int]:
-    """Map each other name of a file to the one with the most rotations, or else to the first. Names are indices."""
-    further = {at for names in files for at in names[1:]}
-    rank: dict[int, tuple[int, int, int]] = {}
-    for log in logs:
-        rank |= dict.fromkeys(log, (-len(log), len(further.intersection(log)), min(log)))
-    ranked = (sorted(names, key=rank.__getitem__) for names in files)
-    return {at: kept for kept, *others in ranked for at in others}
-
-
 def _with_notes(part: Part, notes: Sequence[str]) -> Part:
     return Part(part.file, replace(part.trace, notes=(*part.trace.notes, *notes))) if notes else part
 
 
-def _by_log(sources: Sequence[str | Trace], omitted: Container[int]) -> list[Log]:
-    """Return the rotations of each log, oldest first, and each other source alone, in the order of the arguments."""
-    return list(filter(None, ([sources[at] for at in log if at not in omitted] for log in _indices_by_log(sources))))
-
-
 def _indices_by_log(sources: Sequence[str | Trace]) -> list[list[int]]:
+    """Return the rotations of each log, oldest first, and each other source alone, in the order of the arguments."""
     files = [at for at, source in enumerate(sources) if is_one_file(source)]
     groups = [[files[at] for at in group] for group in group_rotations([_name_of(sources[at]) for at in files])]
     groups += [[at] for at, source in enumerate(sources) if not is_one_file(source)]

@@ -1,0 +1,53 @@
+"""Finds the inputs that repeat a file by its name, a link or a compressed copy, so that a run reads it once."""
+
+from collections.abc import Collection, Iterable, Sequence
+
+from dscheck.traces.events.event import Trace
+from dscheck.traces.input_files import absolute_name, compressed_copies, repeated_files
+
+
+def repeated_inputs(
+    sources: Sequence[str | Trace], logs: Sequence[list[int]], *, keeps_namesakes: bool
+) -> tuple[set[int], dict[str, list[str]]]:
+    """Return the indices of the sources that would put a file into a run twice, and the notes for the files kept.
+
+    Args:
+        logs: the indices of the sources, grouped by log.
+        keeps_namesakes: a file that is listed twice by one name, or that continues two logs, is another run, because
+            it has the same nodes.
+    """
+    files = [(at, source) for at, source in enumerate(sources) if isinstance(source, str)]
+    file_at = dict(files)
+    first = {file: at for at, file in reversed(files)}
+    names: dict[str, list[int]] = {}
+    for index, original in repeated_files([file for _, file in files]).items():
+        names.setdefault(original, [first[original]]).append(files[index][0])
+    kept = _preferred_names(names.values(), logs)
+    remaining = {at: log for log in logs if not all(at in kept for at in log) for at in log}
+    repeats: set[int] = set()
+    notes: dict[str, list[str]] = {}
+    for at in sorted(kept):
+        file, original = file_at[at], file_at[kept[at]]
+        is_namesake = absolute_name(file) == absolute_name(original)
+        continues_another = at in remaining and remaining[at] is not remaining[kept[at]]
+        if keeps_namesakes and (is_namesake or continues_another):
+            continue
+        if not is_namesake:
+            notes.setdefault(original, []).append(f"{file} is the same file as {original}, so it is not read again.")
+        repeats.add(at)
+    files = [(at, file) for at, file in files if at not in repeats]
+    for index, original in compressed_copies([file for _, file in files]).items():
+        at, file = files[index]
+        notes.setdefault(original, []).append(f"{file} has the same content as {original}, so it is not read again.")
+        repeats.add(at)
+    return repeats, notes
+
+
+def _preferred_names(files: Collection[list[int]], logs: Iterable[list[int]]) -> dict[int, int]:
+    """Map each other name of a file to the one with the most rotations, or else to the first. Names are indices."""
+    further = {at for names in files for at in names[1:]}
+    rank: dict[int, tuple[int, int, int]] = {}
+    for log in logs:
+        rank |= dict.fromkeys(log, (-len(log), len(further.intersection(log)), min(log)))
+    ranked = (sorted(names, key=rank.__getitem__) for names in files)
+    return {at: kept for kept, *others in ranked for at in others}
