@@ -132,7 +132,12 @@ def working_directory() -> str:
 def absolute_name(file: str) -> str:
     """Return the absolute path of a file without `.gz`, so that two spellings of it are equal."""
     path = os.path.join(working_directory(), file)  # noqa: PTH118  (Path is slow, and keeps `..`)
-    return os.path.normpath(path).removesuffix(".gz")
+    plain = os.path.normpath(path)
+    if ".." in file and "\0" not in file:  # After a linked directory, `..` leads to the parent of its target.
+        directory = os.path.realpath(Path(path).parent)
+        if directory != os.path.realpath(Path(plain).parent):
+            plain = str(Path(directory, Path(path).name))
+    return plain.removesuffix(".gz")
 
 
 def repeated_files(files: Sequence[str]) -> dict[int, str]:

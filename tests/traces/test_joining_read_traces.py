@@ -411,3 +411,39 @@ def test_a_file_that_continues_two_logs_is_checked_with_each(tmp_path: Path) -> 
     written(tmp_path / "x.log.1", clock(1), clock(2))
     (tmp_path / "y.log").symlink_to(written(tmp_path / "x.log", clock(5), clock(6)))
     assert dscheck.verify(tmp_path).exit_code() == 1
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("bound", "merge", "exit_code"), [(1, None, 1), (2, None, 0), (1, True, 2)])
+def test_linked_rotations_are_checked_against_the_spec_next_to_the_links(
+    tmp_path: Path, bound: int, exit_code: int, *, merge: bool | None
+) -> None:
+    for name, limit in (("v1", 2), ("v2", bound)):
+        (tmp_path / name).mkdir()
+        (tmp_path / name / "s.dsc").write_text(counter_spec(limit))
+    (tmp_path / "v2/x.log.1").symlink_to(written(tmp_path / "v1/x.log.1", {**HEADER, "spec": "s.dsc"}, INCREMENT))
+    (tmp_path / "v2/x.log").symlink_to(written(tmp_path / "v1/x.log", INCREMENT))
+    assert dscheck.verify(tmp_path, merge=merge).exit_code() == exit_code
+
+
+@pytest.mark.parametrize(
+    ("older", "newer", "verdict"),
+    [("x.log.1", "x.log", (0, 2)), ("x.log", "x.log.1", (1, 3)), ("y.log", "x.log", (1, 3))],
+)
+def test_a_log_of_links_is_checked_unless_it_repeats_another(
+    tmp_path: Path, older: str, newer: str, verdict: tuple[int, int]
+) -> None:
+    rotations(tmp_path, 1, 2, 3)
+    written(tmp_path / "y.log.1", clock(8))
+    written(tmp_path / "y.log", clock(9))
+    (tmp_path / "z.log.1").symlink_to(older)
+    (tmp_path / "z.log").symlink_to(newer)
+    report = dscheck.verify(tmp_path)
+    assert (report.exit_code(), len(report.traces)) == verdict
+
+
+def test_a_file_above_a_linked_directory_is_no_rotation_of_a_log_next_to_the_link(tmp_path: Path) -> None:
+    (tmp_path / "other/inner").mkdir(parents=True)
+    (tmp_path / "link").symlink_to(tmp_path / "other/inner")
+    stranger = written(tmp_path / "link/../x.log.1", clock(4))
+    assert dscheck.verify([stranger, *rotations(tmp_path, 1, 4, 3)]).exit_code() == 1
