@@ -150,8 +150,19 @@ def repeated_files(files: Sequence[str]) -> dict[int, str]:
     if len(paths) < max(2, len(files)):
         return {}
     first = {path: index for index, path in reversed(list(enumerate(paths)))}
-    originals = (first.get(Path(os.path.realpath(path)), first[path]) for path in paths)
+    originals = (next(first[step] for step in reversed(_link_chain(path)) if step in first) for path in paths)
     return {index: files[original] for index, original in enumerate(originals) if original != index}
+
+
+def _link_chain(path: Path) -> list[Path]:
+    """Return a path and those to which it leads, link by link. A cycle of links leads nowhere."""
+    chain = [path]
+    with suppress(OSError):  # The last one is no link.
+        while len(set(chain)) == len(chain):
+            target = chain[-1].parent / chain[-1].readlink()
+            chain.append(Path(os.path.realpath(target.parent), target.name))
+        return [path]
+    return chain
 
 
 def compressed_copies(files: Sequence[str]) -> dict[int, str]:

@@ -203,9 +203,13 @@ def _files_called(name: str, shown: Path) -> Iterable[Path]:
     matches: list[Path] = []
     if "*" in name and not Path(name).is_absolute():
         with suppress(ValueError):  # An invalid pattern matches nothing.
-            # Only a wildcard finds broken links.
-            items = shown.parent.glob(name if "*" in file.name else str(Path(name).with_name("*")))
+            # Only a wildcard finds broken links, and only a name finds a file in a directory that cannot be listed.
+            patterns = {name} if "*" in file.name else {name, str(Path(name).with_name("*"))}
+            items = {item for pattern in patterns for item in shown.parent.glob(pattern)}
             matches = sorted(item for item in items if item.match(file.name))
+            # `glob` silently skips the directories that it may not search.
+            folders = (item for part in Path(name).parents[:-1] for item in shown.parent.glob(str(part)))
+            matches += sorted({item for item in folders if item.is_dir() and not os.access(item, os.R_OK | os.X_OK)})
     for match in [item for item in matches if not item.is_dir()] or [file]:
         if not match.is_file():
             raise WrongSidecar(f"{shown}: there is no file {match}")

@@ -59,6 +59,8 @@ class TraceItem(CheckItem):
             self.run_check()  # No key covers what Python code depends on, such as data loaded before the check.
             return
         settings = {"trace": self.expected.command(), "expect": str(self.expected.outcome)}
+        if self.expected.directories:  # The cached result includes the note on them.
+            settings["directories"] = "\0".join(self.expected.directories)
         self.run_cached(
             self.run_check, lambda: b"\0".join(contents_with_references(path) for path in self.expected.files), settings
         )

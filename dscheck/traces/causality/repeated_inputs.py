@@ -43,11 +43,15 @@ def repeated_inputs(
         if not is_namesake:
             notes.setdefault(original, []).append(f"{file} is the same file as {original}, so it is not read again.")
         repeats.add(at)
-    files = [(at, file) for at, file in files if at not in repeats]
-    for index, original in compressed_copies([file for _, file in files]).items():
-        at, file = files[index]
-        notes.setdefault(original, []).append(f"{file} has the same content as {original}, so it is not read again.")
-        repeats.add(at)
+    # A file that is read through a link can have a copy too.
+    linked = [at for at in sorted(repeats) if absolute_name(file_at[at]) != absolute_name(file_at[kept[at]])]
+    order = [*linked, *(at for at in file_at if at not in repeats)]
+    read_as = {file_at[at]: kept[at] if at in repeats else at for at in reversed(order)}
+    for index, original in compressed_copies([file_at[at] for at in order]).items():
+        if (at := order[index]) not in repeats and read_as[original] not in repeats:
+            note = f"{file_at[at]} has the same content as {original}, so it is not read again."
+            notes.setdefault(file_at[read_as[original]], []).append(note)
+            repeats.add(at)
     return repeats, notes
 
 

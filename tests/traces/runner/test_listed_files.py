@@ -131,3 +131,31 @@ def test_the_spec_of_a_mapping_is_found_through_a_linked_directory() -> None:
     write({"shop.dsc": SPEC.replace(">= 2", ">= 0")})
     Path("maps").symlink_to("real/maps")
     assert dscheck.verify("a.log", mapping=Path("maps/shop.map")).outcome == "rejected"
+
+
+def test_a_link_to_a_listed_link_is_not_read_again() -> None:
+    write({"blob": ADD, "b.log": SHIP})
+    for link, target in {"a.log": "blob", "new.log": "a.log", "x.log": "y.log", "y.log": "x.log"}.items():
+        Path(link).symlink_to(target)
+    assert dscheck.verify(["new.log", "a.log", "b.log"], "shop.dsc", merge=True).outcome == "rejected"
+    assert dscheck.verify(["x.log", "y.log", "a.log"], "shop.dsc", merge=True).errors
+
+
+@pytest.mark.parametrize("step", [1, -1])
+def test_a_compressed_copy_of_a_linked_rotation_is_not_read_again(step: int) -> None:
+    write({"x.log": ADD, "b.log": SHIP})
+    Path("b.log.1").symlink_to("x.log")
+    Path("x.log.gz").write_bytes(gzip.compress(ADD.encode()))
+    trace = dscheck.read_trace(["x.log", "x.log.gz", "b.log.1", "b.log"][::step], merge=True)
+    assert trace.files == ("b.log.1", "b.log")
+
+
+@pytest.mark.parametrize("pattern", ["n*/app.log", "n*/*.log", "**/app.log", "*/logs/*.log"])
+def test_a_pattern_of_a_sidecar_names_a_directory_that_it_cannot_search(
+    pattern: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    sidecar = Path("run.trace.toml")
+    write({"n1/app.log": ADD, "n1/logs/a.log": ADD, "n2/other": "", sidecar.name: f'trace = "{pattern}"'})
+    assert not expected_of(sidecar, sidecar).notes()
+    monkeypatch.setattr("os.access", lambda path, _: Path(path).name != "n2")  # Permissions do not stop root.
+    assert expected_of(sidecar, sidecar).notes() == ["`trace` also matches directories, which are not read: n2."]
