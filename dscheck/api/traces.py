@@ -9,6 +9,7 @@ from typing import Any
 
 from dscheck.options import names_in, setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
+from dscheck.traces.causality.repeated_inputs import with_repeat_doubts
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.durations import Duration
@@ -121,7 +122,7 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
 
     traces = tuple(
         replace(
-            part.trace,
+            with_repeat_doubts(part.trace),
             events=tuple(part.trace.events),
             notes=(*part.trace.notes, *skipped_files_notes(skipped)),
             execution_of=part.file if executions[part.file] > 1 else "",

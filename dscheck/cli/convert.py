@@ -16,6 +16,7 @@ from dscheck.diagnostics import UserError
 from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.history_order import why_files_overlap
 from dscheck.traces.causality.rebuilt_clocks import with_vector_clocks
+from dscheck.traces.causality.repeated_inputs import with_repeat_doubts
 from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks.histories import guesses_types
 from dscheck.traces.errors import TraceError
@@ -70,7 +71,7 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
                 target.protect(files)
             runs = Runs(reading_from(given), len(files), raised)
             parts = runs.of(files, lambda file: read_traces([file], given["source_format"], runs.reading))
-            read = [_moved(run.trace, run.file, folder) for run in parts]
+            read = [_moved(with_repeat_doubts(run.trace), run.file, folder) for run in parts]
             doubts = (text for trace in read for text in (*trace.unparsed, trace.unit_doubt, why_files_overlap(trace)))
             if problems := list(filter(None, doubts)):
                 raise UserError(problems[0])  # the converted trace would look complete

@@ -140,31 +140,6 @@ def absolute_name(file: str) -> str:
     return plain.removesuffix(".gz")
 
 
-def repeated_files(files: Sequence[str]) -> dict[int, str]:
-    """Map the index of each file that is listed before, or is a symbolic link to a listed one, to that other file.
-
-    Links to an unlisted file are different files, since a store may keep one copy of equal contents.
-    """
-    named = (Path("/dev/stdin" if file == "-" else file) for file in files if "\0" not in file)
-    paths = [Path(os.path.realpath(path.parent), path.name) for path in named]
-    if len(paths) < max(2, len(files)):
-        return {}
-    first = {path: index for index, path in reversed(list(enumerate(paths)))}
-    originals = (next(first[step] for step in reversed(_link_chain(path)) if step in first) for path in paths)
-    return {index: files[original] for index, original in enumerate(originals) if original != index}
-
-
-def _link_chain(path: Path) -> list[Path]:
-    """Return a path and those to which it leads, link by link. A cycle of links leads nowhere."""
-    chain = [path]
-    with suppress(OSError):  # The last one is no link.
-        while len(set(chain)) == len(chain):
-            target = chain[-1].parent / chain[-1].readlink()
-            chain.append(Path(os.path.realpath(target.parent), target.name))
-        return [path]
-    return chain
-
-
 def compressed_copies(files: Sequence[str]) -> dict[int, str]:
     """Map the index of the later of `x` and `x.gz` to the earlier one, if their contents are the same."""
     first: dict[str, str] = {}

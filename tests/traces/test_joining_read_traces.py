@@ -385,25 +385,15 @@ def test_two_paths_of_one_spec_do_not_conflict(tmp_path: Path, bound: int, exit_
 
 
 @pytest.mark.second_tier
-@pytest.mark.parametrize("merge", [None, True])
 @pytest.mark.parametrize("linked", range(3))
 @pytest.mark.parametrize(("times", "exit_code"), [((1, 2, 3), 0), ((1, 3, 2), 1), ((2, 1, 3), 1)])
 def test_a_file_with_two_names_keeps_its_place_among_rotations(
-    tmp_path: Path, times: Sequence[int], exit_code: int, linked: int, *, merge: bool | None
+    tmp_path: Path, times: Sequence[int], exit_code: int, linked: int
 ) -> None:
     link = rotations(tmp_path, *times)[linked]
     link.symlink_to(link.rename(tmp_path / "stored.log"))
-    report = dscheck.verify(tmp_path, merge=merge)
-    assert (report.exit_code(), [result.events for result in report.traces]) == (exit_code, [6])
-
-
-def test_a_rotation_that_is_first_named_through_a_linked_directory_keeps_its_place(tmp_path: Path) -> None:
-    (logs := tmp_path / "logs").mkdir()
-    (alias := tmp_path / "alias").symlink_to(logs)
-    oldest, middle, _ = rotations(logs, 1, 3, 2)
-    for others in ([logs], [oldest, middle, logs / "x.log", alias]):
-        report = dscheck.verify([alias / "x.log", *others])
-        assert (report.exit_code(), [result.events for result in report.traces]) == (1, [6])
+    report = dscheck.verify(tmp_path)
+    assert (report.exit_code(), [result.events for result in report.traces]) == (exit_code, [2, 6])
 
 
 def test_a_file_that_continues_two_logs_is_checked_with_each(tmp_path: Path) -> None:
@@ -428,9 +418,9 @@ def test_linked_rotations_are_checked_against_the_spec_next_to_the_links(
 
 @pytest.mark.parametrize(
     ("older", "newer", "verdict"),
-    [("x.log.1", "x.log", (0, 2)), ("x.log", "x.log.1", (1, 3)), ("y.log", "x.log", (1, 3))],
+    [("x.log.1", "x.log", (0, 3)), ("x.log", "x.log.1", (1, 3)), ("y.log", "x.log", (1, 3))],
 )
-def test_a_log_of_links_is_checked_unless_it_repeats_another(
+def test_a_log_of_links_is_checked_like_any_other(
     tmp_path: Path, older: str, newer: str, verdict: tuple[int, int]
 ) -> None:
     rotations(tmp_path, 1, 2, 3)

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
-from dscheck.traces.causality.repeated_inputs import repeated_inputs
+from dscheck.traces.causality.repeated_inputs import without_repeated_names
 from dscheck.traces.causality.traces_in_memory import Log, files_of, is_one_file, with_reading_limits, with_reading_note
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Trace
@@ -87,13 +87,13 @@ class Runs:
         """
         held: list[Part] = []
         file_of_node: dict[str, str] = {}
-        sources = list(sources)
+        sources = without_repeated_names(list(sources)) if self._merge or self._is_presumed else list(sources)
         shared = _files_of_executions(sources)
         apart = f"{min(shared.values())} holds several executions" if shared and self._merge is None else ""
         self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
         self.reading = with_located_mapping(self.reading, files_of(*sources))
         compares_nodes = self._merge is None and not self._is_presumed
-        logs, notes = self._logs(sources, keeps_namesakes=compares_nodes)
+        logs = self._logs(sources)
         is_split = len(logs) > 1
         for rotations in logs:
             # Rotation can leave an empty file.
@@ -105,7 +105,6 @@ class Runs:
                 yield from self._each(held if apart else [])
             names = map(_name_of, log) if len(log) > 1 else [shared.get(file, file)]
             parts = [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
-            parts = [_with_notes(part, notes.get(part.file, ())) for part in parts]
             if (files := len({part.file for part in parts})) > 1:
                 groups = _continuations(_oldest_first(parts))
                 is_split |= len(parts) - len(groups) < files - 1
@@ -137,16 +136,11 @@ class Runs:
             return _MERGE_REQUESTED
         return _MERGE_PRESUMED if self._is_presumed else _link(parts) or _one_node_each(parts)
 
-    def _logs(
-        self, sources: Sequence[str | Trace], *, keeps_namesakes: bool
-    ) -> tuple[Sequence[Log], Mapping[str, Sequence[str]]]:
-        """Group the sources by log, oldest file first, without repeated files. Return the notes on those too."""
+    def _logs(self, sources: Sequence[str | Trace]) -> Sequence[Log]:
+        """Group the sources by log, oldest file first."""
         if self._merge is False:
-            return [[source] for source in sources], {}
-        groups = _indices_by_log(sources)
-        repeats, notes = repeated_inputs(sources, groups, keeps_namesakes=keeps_namesakes)
-        logs = ([sources[at] for at in group if at not in repeats] for group in groups)
-        return with_reading_limits(list(filter(None, logs)), self.reading), notes
+            return [[source] for source in sources]
+        return with_reading_limits(_by_log(sources), self.reading)
 
     def _join_continuations(self, groups: list[list[Part]], log: Sequence[str]) -> list[Part]:
         """Join each group of a log's executions. If that ties files together, all count as those of the oldest file."""
@@ -221,16 +215,12 @@ def with_empty_rotations(sources: Sequence[str | Trace], files: Sequence[str]) -
     return [*sources, *filter(_is_empty_file, newest)]
 
 
-def _with_notes(part: Part, notes: Sequence[str]) -> Part:
-    return Part(part.file, replace(part.trace, notes=(*part.trace.notes, *notes))) if notes else part
-
-
-def _indices_by_log(sources: Sequence[str | Trace]) -> list[list[int]]:
+def _by_log(sources: Sequence[str | Trace]) -> list[Log]:
     """Return the rotations of each log, oldest first, and each other source alone, in the order of the arguments."""
     files = [at for at, source in enumerate(sources) if is_one_file(source)]
     groups = [[files[at] for at in group] for group in group_rotations([_name_of(sources[at]) for at in files])]
     groups += [[at] for at, source in enumerate(sources) if not is_one_file(source)]
-    return sorted(groups, key=min)
+    return [[sources[at] for at in group] for group in sorted(groups, key=min)]
 
 
 def _oldest_first(parts: list[Part]) -> list[Part]:

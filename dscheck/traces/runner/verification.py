@@ -17,6 +17,7 @@ from dscheck.progress import Observer, Progress, quiet
 from dscheck.spelling import closest
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
+from dscheck.traces.causality.repeated_inputs import with_repeat_doubts
 from dscheck.traces.causality.run_grouping import Runs, raised, with_empty_rotations
 from dscheck.traces.causality.traces_in_memory import files_of
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
@@ -165,7 +166,7 @@ class _Verification:
         in_memory = {name for one in sources if isinstance(one, Trace) for name in (one.name, *files_of(one))}
         for run in runs.of(sources, lambda source: self._read(source, runs.reading), self._limits.enforced):
             try:
-                trace = self._read_for_spec(run.trace, sources, runs.reading)
+                trace = with_repeat_doubts(self._read_for_spec(run.trace, sources, runs.reading))
                 if trace.files and self._errors:
                     note = f"{self._errors[0].file} cannot be read, so events may be missing."
                     trace = replace(trace, header=replace(trace.header, gaps=True), notes=(*trace.notes, note))

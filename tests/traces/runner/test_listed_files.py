@@ -1,4 +1,4 @@
-"""A run counts each file once, omits none silently, and is checked against the spec that its mapping names."""
+"""A run counts no file twice, omits none silently, and is checked against the spec that its mapping names."""
 
 import gzip
 import subprocess
@@ -36,7 +36,7 @@ def write(files: dict[str, str]) -> None:
         Path(name).write_text(text)
 
 
-@pytest.mark.parametrize("again", ["logs/a.log", "logs/../logs/a.log"])
+@pytest.mark.parametrize("again", ["logs/a.log", "./logs//a.log"])
 def test_a_file_that_is_listed_twice_is_merged_once(again: str) -> None:
     write({"logs/a.log": ADD, "logs/b.log": SHIP})
     assert dscheck.verify([again, "logs"], "shop.dsc", merge=True).outcome == "rejected"
@@ -45,14 +45,30 @@ def test_a_file_that_is_listed_twice_is_merged_once(again: str) -> None:
 
 
 @pytest.mark.parametrize(("link", "target"), [("a.log", "a-20250314T10.log"), ("0.log", "a.log"), ("all", ".")])
-def test_a_link_to_another_input_is_not_read_again(link: str, target: str) -> None:
+def test_a_run_with_two_names_of_one_file_is_not_accepted(link: str, target: str) -> None:
     file = "a.log" if target == "." else target
-    write({f"logs/{file}": ADD})
+    write({f"logs/{file}": ADD, "b.log": SHIP})
     Path("logs", link).symlink_to(target)
-    other = f"logs/all/{file}" if target == "." else f"logs/{link}"
-    trace = dscheck.read_trace([f"logs/{file}", other])
-    assert len(trace.events) == 1
-    assert f"{other} is the same file as logs/{file}, so it is not read again." in trace.notes
+    files = [f"logs/{file}", f"logs/all/{file}" if target == "." else f"logs/{link}", "b.log"]
+    assert dscheck.verify(files, "shop.dsc", merge=True).outcome == "unknown"
+    trace = dscheck.read_trace(files, merge=True)
+    assert trace.unparsed[0].startswith(f"{files[1]} repeats {files[0]}")
+
+
+def test_hard_links_and_links_to_an_unlisted_file_are_names_of_one_file() -> None:
+    write({"blob": ADD, "b.log": SHIP})
+    Path("a.log").symlink_to("blob")
+    Path("chain.log").symlink_to("a.log")
+    Path("hard.log").hardlink_to("blob")
+    for other in ("chain.log", "hard.log"):
+        assert dscheck.verify(["a.log", other, "b.log"], "shop.dsc", merge=True).outcome == "unknown"
+
+
+def test_a_link_beside_its_file_is_a_separate_run() -> None:
+    write({"logs/a.log": ADD + ADD + SHIP})
+    Path("logs/current").symlink_to("a.log")
+    report = dscheck.verify("logs", "shop.dsc")
+    assert (report.exit_code(), len(report.traces)) == (0, 2)
 
 
 def test_links_to_one_stored_copy_are_different_logs() -> None:
@@ -90,13 +106,13 @@ def test_a_trace_in_memory_beside_its_own_file_gets_a_note() -> None:
 
 @pytest.mark.parametrize("copied", ["a.log", "b.log.1", "b.1.log"])
 @pytest.mark.parametrize("step", [1, -1])
-def test_a_compressed_copy_is_not_read_again(copied: str, step: int) -> None:
+def test_a_run_with_a_compressed_copy_is_not_accepted(copied: str, step: int) -> None:
     write({copied: ADD, "b.log": SHIP})
     files = [copied, f"{copied}.gz"][::step]
     Path(f"{copied}.gz").write_bytes(gzip.compress(ADD.encode()))
     (result,) = dscheck.verify([*files, "b.log"], "shop.dsc", merge=True).traces
-    assert result.outcome == "rejected"
-    assert f"{files[1]} has the same content as {files[0]}, so it is not read again." in result.notes
+    assert result.outcome != "accepted"
+    assert any(" repeats " in finding.reason for finding in result.findings)
     Path(f"{copied}.gz").write_bytes(gzip.compress(ADD.replace("01Z", "00Z").encode()))
     assert len(dscheck.read_trace([*files, "b.log"], merge=True).events) == 3
     Path(f"{copied}.gz").write_bytes(gzip.compress(ADD.encode())[:-4])
@@ -111,9 +127,9 @@ def exit_code(*arguments: str, standard_input: str) -> int:
 
 @pytest.mark.skipif(sys.platform != "linux", reason="/dev/stdin is a symbolic link on Linux")
 @pytest.mark.parametrize("again", ["a.log", "/dev/stdin"])
-def test_a_file_on_standard_input_is_merged_once(again: str) -> None:
+def test_a_file_on_standard_input_is_not_accepted_twice(again: str) -> None:
     write({"a.log": ADD, "b.log": SHIP})
-    assert exit_code("-", again, "b.log", "--merge", standard_input="a.log") == 1
+    assert exit_code("-", again, "b.log", "--merge", standard_input="a.log") == 3
 
 
 def test_a_file_of_a_directory_is_never_standard_input() -> None:
@@ -131,23 +147,6 @@ def test_the_spec_of_a_mapping_is_found_through_a_linked_directory() -> None:
     write({"shop.dsc": SPEC.replace(">= 2", ">= 0")})
     Path("maps").symlink_to("real/maps")
     assert dscheck.verify("a.log", mapping=Path("maps/shop.map")).outcome == "rejected"
-
-
-def test_a_link_to_a_listed_link_is_not_read_again() -> None:
-    write({"blob": ADD, "b.log": SHIP})
-    for link, target in {"a.log": "blob", "new.log": "a.log", "x.log": "y.log", "y.log": "x.log"}.items():
-        Path(link).symlink_to(target)
-    assert dscheck.verify(["new.log", "a.log", "b.log"], "shop.dsc", merge=True).outcome == "rejected"
-    assert dscheck.verify(["x.log", "y.log", "a.log"], "shop.dsc", merge=True).errors
-
-
-@pytest.mark.parametrize("step", [1, -1])
-def test_a_compressed_copy_of_a_linked_rotation_is_not_read_again(step: int) -> None:
-    write({"x.log": ADD, "b.log": SHIP})
-    Path("b.log.1").symlink_to("x.log")
-    Path("x.log.gz").write_bytes(gzip.compress(ADD.encode()))
-    trace = dscheck.read_trace(["x.log", "x.log.gz", "b.log.1", "b.log"][::step], merge=True)
-    assert trace.files == ("b.log.1", "b.log")
 
 
 @pytest.mark.parametrize("pattern", ["n*/app.log", "n*/*.log", "**/app.log", "*/logs/*.log"])
