@@ -37,7 +37,7 @@ def _files_of(source: str | Trace) -> Sequence[str]:
 
 def is_one_file(source: str | Trace) -> bool:
     """Return whether a source is a file, or a trace that was read from all of one file and nothing else."""
-    return isinstance(source, str) or (bool(source.edges.read_with) and not (source.files or source.execution_of))
+    return isinstance(source, str) or not (source.files or source.execution_of or source.format == "recorded")
 
 
 def with_reading_note(trace: Trace) -> Trace:
