@@ -140,20 +140,8 @@ def absolute_name(file: str) -> str:
     return plain.removesuffix(".gz")
 
 
-def compressed_copies(files: Sequence[str]) -> dict[int, str]:
-    """Map the index of the later of `x` and `x.gz` to the earlier one, if their contents are the same."""
-    first: dict[str, str] = {}
-    pairs = ((first.setdefault(absolute_name(file), file), file) for file in files)
-    return {index: pair[0] for index, pair in enumerate(pairs) if _is_copy(*sorted(pair, key=_is_compressed))}
-
-
-def _is_compressed(file: str) -> bool:
-    return file.endswith(".gz")
-
-
-def _is_copy(plain: str, compressed: str) -> bool:
-    if plain == "-" or _is_compressed(plain) or not _is_compressed(compressed):
-        return False
+def is_compressed_copy(compressed: str, plain: str) -> bool:
+    """Whether a gzip file holds the content of another file."""
     import gzip
     import zlib
 

@@ -5,14 +5,14 @@ spec, so the user must choose.
 """
 
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.sources import STANDARD_INPUT
-from dscheck.traces.input_files import compressed_copies
+from dscheck.traces.input_files import is_compressed_copy
 
 _COUNTED_TWICE = "{} repeats {}, so the run holds their events twice. List only one of them, or pass --separate."
 
@@ -27,18 +27,27 @@ def without_repeated_names(sources: Sequence[str | Trace]) -> list[str | Trace]:
 
 def with_repeat_doubts(trace: Trace) -> Trace:
     """Prevent the acceptance of a run if two of its files are one file, or one is the other's `.gz` copy."""
-    files = trace.files
-    copies = [(files[at], original) for at, original in compressed_copies(files).items()]
-    doubts = [_COUNTED_TWICE.format(*pair) for pair in (*_other_names(files), *copies)]
+    doubts = [_COUNTED_TWICE.format(*pair) for pair in repeated_files(trace.files).items()]
     return replace(trace, unparsed=tuple(dict.fromkeys((*trace.unparsed, *doubts))), advice="") if doubts else trace
 
 
-def _other_names(files: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Yield each further name of a file, with its first name."""
-    first: dict[tuple[int, int], str] = {}
+def repeated_files(files: Sequence[str]) -> dict[str, str]:
+    """Map each further name of a file, and its `.gz` copy under any name, to its first name."""
+    first: dict[object, str] = {}
+    repeats = {file: name for file in files if (name := first.setdefault(_identity(file), file)) != file}
     for file in files:
-        with suppress(OSError, ValueError):  # A trace in memory may have no file.
-            status = os.fstat(0) if file == STANDARD_INPUT else Path(file).stat()
-            # Some file systems give every file the number 0.
-            if status.st_ino and (original := first.setdefault((status.st_dev, status.st_ino), file)) != file:
-                yield file, original
+        with suppress(ValueError):  # The name of a trace in memory may be no path.
+            for name in (file, os.path.realpath(file)):
+                plain = name.removesuffix(".gz")
+                if plain != name and (original := first.get(_identity(plain))) and is_compressed_copy(name, plain):
+                    repeats.setdefault(file, original)
+    return repeats
+
+
+def _identity(file: str) -> object:
+    """Return a value that is equal for all names of one file."""
+    with suppress(OSError, ValueError):  # A trace in memory may have no file.
+        status = os.fstat(0) if file == STANDARD_INPUT else Path(file).stat()
+        if status.st_ino:  # Some file systems give every file the number 0.
+            return status.st_dev, status.st_ino
+    return file

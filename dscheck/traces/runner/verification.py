@@ -17,7 +17,7 @@ from dscheck.progress import Observer, Progress, quiet
 from dscheck.spelling import closest
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
-from dscheck.traces.causality.repeated_inputs import with_repeat_doubts
+from dscheck.traces.causality.repeated_inputs import repeated_files, with_repeat_doubts
 from dscheck.traces.causality.run_grouping import Runs, raised, with_empty_rotations
 from dscheck.traces.causality.traces_in_memory import files_of
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
@@ -240,7 +240,12 @@ class _Verification:
 
         def verify_merged(sources: Sequence[str | Trace]) -> TraceResult:
             (run,) = runs_in(sources, merge=True)
-            return self._verify_trace(self._read_for_spec(run.trace, sources, replace(reading, merge=True)), run.file)
+            trace = self._read_for_spec(run.trace, sources, replace(reading, merge=True))
+            result = self._verify_trace(with_repeat_doubts(trace) if reading.presumes_one_run else trace, run.file)
+            # Separate runs may repeat a file, but its doubled events must not be what explains the others.
+            repeats = repeated_files(trace.files) if is_accepted(result) else {}
+            once = [source for source in sources if _name_of(source) not in repeats]
+            return verify_merged(once) if 0 < len(once) < len(sources) else result
 
         try:
             whole = verify_merged([source for log in logs for source in sources_of(log)])

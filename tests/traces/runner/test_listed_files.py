@@ -158,3 +158,30 @@ def test_a_pattern_of_a_sidecar_names_a_directory_that_it_cannot_search(
     assert not expected_of(sidecar, sidecar).notes()
     monkeypatch.setattr("os.access", lambda path, _: Path(path).name != "n2")  # Permissions do not stop root.
     assert expected_of(sidecar, sidecar).notes() == ["`trace` also matches directories, which are not read: n2."]
+
+
+@pytest.mark.parametrize(
+    "files", [["logs/a.log", "all/a.log.gz"], ["now.log", "logs/a.log.gz"], ["logs/a.log", "z.gz"]]
+)
+def test_a_compressed_copy_is_found_through_links(files: list[str]) -> None:
+    write({"logs/a.log": ADD, "b.log": SHIP})
+    Path("logs/a.log.gz").write_bytes(gzip.compress(ADD.encode()))
+    for link, target in {"all": "logs", "now.log": "logs/a.log", "z.gz": "logs/a.log.gz"}.items():
+        Path(link).symlink_to(target)
+    assert dscheck.verify([*files, "b.log"], "shop.dsc", merge=True).outcome == "unknown"
+
+
+def test_a_list_with_several_executions_is_not_confirmed_by_counting_a_file_twice() -> None:
+    execution = '{"format": "dscheck-trace/1"}\n{"node": "shop", "action": "audit", "ts": "2025-03-14T10:00:03Z"}\n'
+    write({"shop.dsc": f"{SPEC}    action audit when n != 1:\n        n = n\n", "a.log": ADD, "b.jsonl": execution * 2})
+    Path("now.log").symlink_to("a.log")
+    with pytest.raises(AssertionError, match=r"now\.log repeats a\.log"):
+        dscheck.assert_conforms(["a.log", "now.log", "b.jsonl"], "shop.dsc")
+
+
+def test_a_link_does_not_hide_that_separate_files_conflict() -> None:
+    add, audit = (line.replace("\n", " role=leader term=1\n") for line in (ADD, SHIP.replace("ship", "audit")))
+    write({"shop.dsc": f"{SPEC}    action audit when n != 1:\n        n = n\n", "a.log": add, "b.log": audit})
+    Path("now.log").symlink_to("a.log")
+    assert dscheck.verify(["a.log", "now.log", "b.log"], "shop.dsc", checks=["conformance"]).outcome == "unknown"
+    assert dscheck.verify(["a.log", "now.log"], "shop.dsc", checks=["conformance"]).outcome == "accepted"
