@@ -185,3 +185,15 @@ def test_a_link_does_not_hide_that_separate_files_conflict() -> None:
     Path("now.log").symlink_to("a.log")
     assert dscheck.verify(["a.log", "now.log", "b.log"], "shop.dsc", checks=["conformance"]).outcome == "unknown"
     assert dscheck.verify(["a.log", "now.log"], "shop.dsc", checks=["conformance"]).outcome == "accepted"
+
+
+@pytest.mark.parametrize(
+    "files", [["all/a.log", "logs/a.log.gz"], ["link.log", "logs/a.log.gz"], ["link.gz", "logs/a.log"]]
+)
+def test_a_link_does_not_hide_a_compressed_copy(files: list[str]) -> None:
+    add, ship = ('{"node": "shop", "kind": "internal", "action": "' + name + '"}\n' for name in ("add", "ship"))
+    write({"logs/a.log": add, "b.log": ship})
+    Path("logs/a.log.gz").write_bytes(gzip.compress(add.encode()))
+    for link, target in {"all": "logs", "link.log": "logs/a.log", "link.gz": "logs/a.log.gz"}.items():
+        Path(link).symlink_to(target)
+    assert dscheck.verify([*files, "b.log"], "shop.dsc", merge=True).outcome == "unknown"
