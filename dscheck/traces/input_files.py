@@ -4,6 +4,7 @@ import os
 import re
 from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
+from io import BufferedIOBase, BufferedReader
 from pathlib import Path
 
 from dscheck.host.files import files_below
@@ -141,13 +142,17 @@ def absolute_name(file: str) -> str:
 
 
 def is_compressed_copy(compressed: str, plain: str) -> bool:
-    """Whether a gzip file holds the content of another file."""
+    """Whether a gzip file holds the content of another file. As in reading, the first bytes tell what is compressed."""
     import gzip
     import zlib
 
+    def content(file: BufferedReader) -> BufferedIOBase:
+        return gzip.GzipFile(fileobj=file) if file.peek().startswith(b"\x1f\x8b") else file
+
     with suppress(OSError, EOFError, zlib.error):  # Reading reports them.
         if Path(plain).is_file() and Path(compressed).is_file():  # A pipe can be read only once.
-            with Path(plain).open("rb") as one, gzip.open(compressed) as other:
+            with Path(plain).open("rb") as first, Path(compressed).open("rb") as second:
+                one, other = content(first), content(second)
                 while (block := one.read(_BLOCK)) == other.read(_BLOCK):
                     if not block:
                         return True

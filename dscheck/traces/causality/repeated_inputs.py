@@ -39,8 +39,10 @@ def repeated_files(files: Sequence[str]) -> dict[str, str]:
         with suppress(ValueError):  # The name of a trace in memory may be no path.
             for name in (file, os.path.realpath(file)):
                 plain = name.removesuffix(".gz")
-                if plain != name and (original := first.get(_identity(plain))) and is_compressed_copy(name, plain):
-                    repeats.setdefault(file, original)
+                original, copy = first.get(_identity(plain)), first.get(_identity(f"{plain}.gz"))
+                is_new_pair = copy != original and copy not in repeats
+                if original and copy and is_new_pair and is_compressed_copy(f"{plain}.gz", plain):
+                    repeats[copy] = original
     return repeats
 
 

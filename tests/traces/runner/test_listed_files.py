@@ -197,3 +197,19 @@ def test_a_link_does_not_hide_a_compressed_copy(files: list[str]) -> None:
     for link, target in {"all": "logs", "link.log": "logs/a.log", "link.gz": "logs/a.log.gz"}.items():
         Path(link).symlink_to(target)
     assert dscheck.verify([*files, "b.log"], "shop.dsc", merge=True).outcome == "unknown"
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="standard input must have the identity of its file")
+def test_a_compressed_copy_on_standard_input_is_not_accepted() -> None:
+    write({"a.log": ADD, "b.log": SHIP})
+    Path("a.log.gz").write_bytes(gzip.compress(ADD.encode()))
+    assert exit_code("-", "a.log", "b.log", "--merge", standard_input="a.log.gz") == 3
+
+
+@pytest.mark.parametrize(("compressed", "copy"), [("", "a.log.gz"), ("a.log a.log.gz", "a.log.gz"), ("a.log.gz", "z")])
+def test_a_copy_is_found_whatever_is_compressed_or_hard_linked(compressed: str, copy: str) -> None:
+    write({"a.log": ADD, "a.log.gz": ADD, "b.log": SHIP})
+    for name in compressed.split():
+        Path(name).write_bytes(gzip.compress(ADD.encode()))
+    Path("z").hardlink_to("a.log.gz")
+    assert dscheck.read_trace(["a.log", copy, "b.log"], merge=True).unparsed[0].startswith(f"{copy} repeats a.log")
