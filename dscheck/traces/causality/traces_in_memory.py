@@ -57,6 +57,7 @@ def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[L
     given = {absolute_name(file): file for file in files_of(*sources)}
     whole = (source for source in sources if isinstance(source, str) or not source.execution_of)
     uses = Counter(map(absolute_name, files_of(*whole)))
+    copies = Counter(absolute_name(source.name) for source in sources if isinstance(source, Trace))
     names = sorted(set(given).union(*calls))
     rotations = [{names[at] for at in group} for group in group_rotations(names)]
     # A file that is passed in another way may have changed since the call, as from empty to filled.
@@ -69,7 +70,10 @@ def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[L
         own = {absolute_name(file) for file in files_of(*log)}
         seen = own if is_one_file(source) else own | returned[source.edges.read_with]
         trace = with_reading_note(source) if is_regrouped else source
-        if repeated := [file for file in files_of(source) if uses[absolute_name(file)] > (not source.execution_of)]:
+        repeated = [file for file in files_of(source) if uses[absolute_name(file)] > (not source.execution_of)]
+        if source.execution_of and copies[absolute_name(source.name)] > 1:
+            repeated += files_of(source)
+        if repeated:
             trace = replace(trace, notes=tuple(dict.fromkeys((*trace.notes, _REPEATED.format(repeated[0])))))
         if unseen := {name for file in own for name in log_of[file] if name in given and name not in seen}:
             doubt = _WITHOUT_ROTATION.format(trace.name, given[min(unseen)])

@@ -105,7 +105,8 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     header = _header(parts)
     if header.spec is not None:
         parts[:] = [_with_spec_fields(part, header.spec) for part in parts]
-    files = tuple(dict.fromkeys(file for part in parts for file in part.trace.files or (part.file,)))
+    of_parts = (part.trace.files or (part.trace.execution_of or part.file,) for part in parts)
+    files = tuple(dict.fromkeys(chain.from_iterable(of_parts)))
     traces = [with_oldest_first(part.trace) for part in parts]
     differences = tuple(_differences(parts, rotated=rotated))
     parts.clear()

@@ -213,3 +213,30 @@ def test_a_copy_is_found_whatever_is_compressed_or_hard_linked(compressed: str, 
         Path(name).write_bytes(gzip.compress(ADD.encode()))
     Path("z").hardlink_to("a.log.gz")
     assert dscheck.read_trace(["a.log", copy, "b.log"], merge=True).unparsed[0].startswith(f"{copy} repeats a.log")
+
+
+def write_executions() -> None:
+    """Write two executions that each add once, and a log that needs two additions."""
+    add, ship = ('{"node": "shop", "kind": "internal", "action": "' + name + '"}\n' for name in ("add", "ship"))
+    write({"a.log": add, "two.log": ('{"format": "dscheck-trace/1"}\n' + add) * 2, "b.log": ship})
+
+
+@pytest.mark.parametrize("other", ["link.log", "two.log.gz"])
+def test_a_later_execution_is_not_accepted_beside_itself_under_another_name(other: str) -> None:
+    write_executions()
+    Path("link.log").symlink_to("two.log")
+    Path("two.log.gz").write_bytes(gzip.compress(Path("two.log").read_bytes()))
+    traces = [dscheck.read_traces(file)[1] for file in ("two.log", other)]
+    assert dscheck.verify([*traces, "b.log"], "shop.dsc", merge=True).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("files", "chosen", "is_repeated"),
+    [(["a.log", "a.log"], (0, 1), True), (["two.log"], (1, 1), True), (["two.log"], (0, 1), False)],
+)
+def test_a_repeated_execution_gets_a_note(files: list[str], chosen: tuple[int, int], *, is_repeated: bool) -> None:
+    write_executions()
+    traces = dscheck.read_traces(files)
+    (result,) = dscheck.verify([*(traces[at] for at in chosen), "b.log"], "shop.dsc", merge=True).traces
+    assert result.outcome == "accepted"
+    assert any(note.startswith(f"{files[0]} is part of several inputs") for note in result.notes) == is_repeated
