@@ -89,19 +89,23 @@ def _sortable(date: str) -> str:
     return "-".join([day, *(field.zfill(4) for field in fields[:padded]), *fields[padded:]])
 
 
-def _rotation(file: str) -> re.Match[str] | None:
-    return _SUFFIXED.fullmatch(plain := file.removesuffix(".gz")) or _INFIXED.fullmatch(plain)
+def _rotations(log: Sequence[str]) -> dict[str, re.Match[str]]:
+    """Match the rotated files of one log. Beside `node.2.log.1`, `node.2.log` is not one of them."""
+    names = {file: Path(file).name.removesuffix(".gz") for file in log}
+    matches = {file: _SUFFIXED.fullmatch(name) or _INFIXED.fullmatch(name) for file, name in names.items()}
+    stems = {match["stem"] for match in matches.values() if match}
+    return {file: match for file, match in matches.items() if match and names[file] not in stems}
 
 
-def rotation_number(file: str) -> int | None:
-    """Return the number of a rotated file, such as 2 for `app.log.2.gz`; None if it has none."""
-    match = _rotation(file)
-    return int(match["number"]) if match and match["number"] else None
+def rotation_numbers(log: Sequence[str]) -> dict[str, int]:
+    """Return the number of each file of a log that has one, such as 2 for `app.log.2.gz`."""
+    return {file: int(match["number"]) for file, match in _rotations(log).items() if match["number"]}
 
 
 def missing_rotation(log: Sequence[str]) -> int | None:
     """Return a number that the rotations of a log skip, such as 2 for `app.log.3` and `app.log.1`."""
-    numbers = {rotation_number(name) or 0 for name in log}
+    numbered = rotation_numbers(log)
+    numbers = {numbered.get(name, 0) for name in log}
     return next(
         (number for number in range(min(numbers, default=0), max(numbers, default=0)) if number not in numbers), None
     )
@@ -112,7 +116,7 @@ def assumed_order(log: Sequence[str]) -> list[str]:
 
     They cannot if they are short numbers, Unix times, or year-first dates of one layout without an offset or counter.
     """
-    rotations = list(filter(None, map(_rotation, log)))
+    rotations = _rotations(log).values()
     dates = [match["date"] or "old" for match in rotations if not match["number"]]
     dates += [match["number"] for match in rotations if len(match["number"] or "") == len("2025")]
     layouts = {re.sub(r"\d", "0", date) for date in dates}
@@ -171,6 +175,8 @@ def group_rotations(files: Sequence[str]) -> list[list[int]]:
             log = match["stem"]
         elif (match := _INFIXED.fullmatch(name)) and (f"{match['stem']}.log" in present or _is_daily(match)):
             log = f"{match['stem']}.log"
+        else:
+            match = None  # Without `node.log`, `node.2.log` is the newest file of its own log.
         age = (True, 0, "") if match is None else (False, -int(match["number"] or 0), _sortable(match["date"] or ""))
         is_repeated = age in logs.get(log, ())
         logs.setdefault(index if is_repeated else log, {})[age] = index

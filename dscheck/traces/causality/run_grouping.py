@@ -35,7 +35,7 @@ from dscheck.traces.input_files import (
     assumed_order,
     group_rotations,
     missing_rotation,
-    rotation_number,
+    rotation_numbers,
 )
 from dscheck.wording import listed
 
@@ -228,7 +228,8 @@ def _oldest_first(parts: list[Part]) -> list[Part]:
 
     A header that only the highest number begins with outweighs the dates, since a clock can be set back.
     """
-    numbered = [part for part in parts if rotation_number(part.file) is not None]
+    numbers = rotation_numbers([part.file for part in parts])
+    numbered = [part for part in parts if part.file in numbers]
     bases = [base for part in numbered for base in part.trace.time_bases.values()]
     if not bases or any(base.period or base.scale in ("", SECONDS) for base in bases):
         return parts
@@ -239,7 +240,7 @@ def _oldest_first(parts: list[Part]) -> list[Part]:
     if not (rises and all(rises)) or (files[0][0].trace.has_header and not files[-1][0].trace.has_header):
         return parts
     note = f"By their dates, {files[-1][0].file} is older than {files[0][0].file}, assuming that no clock was set back."
-    others = [part for part in parts if rotation_number(part.file) is None]
+    others = [part for part in parts if part.file not in numbers]
     ordered = chain(*reversed(files), others)
     return [Part(part.file, replace(part.trace, notes=(note, *part.trace.notes))) for part in ordered]
 

@@ -240,3 +240,21 @@ def test_a_repeated_execution_gets_a_note(files: list[str], chosen: tuple[int, i
     (result,) = dscheck.verify([*(traces[at] for at in chosen), "b.log"], "shop.dsc", merge=True).traces
     assert result.outcome == "accepted"
     assert any(note.startswith(f"{files[0]} is part of several inputs") for note in result.notes) == is_repeated
+
+
+@pytest.mark.parametrize("newest", ["node.1.log", "node.2.log", "node.3.log", "node.old.log"])
+def test_a_log_whose_own_name_resembles_a_rotation_follows_its_rotations(newest: str) -> None:
+    write({f"{newest}.1": '{"node": "a", "lc": 7}\n', newest: '{"node": "a", "lc": 5}\n'})
+    files = [newest, f"{newest}.1"]
+    for report in (dscheck.verify(files), dscheck.verify(list(map(dscheck.read_trace, files)))):
+        assert report.outcome == "rejected"
+        assert report.traces[0].notes[0] == f"The 2 files from {newest}.1 to {newest} are read as one rotated log."
+
+
+def test_the_number_in_the_name_of_a_log_is_not_that_of_a_rotation() -> None:
+    lines = [f'{{"node": "a", "ts": "2025-03-14T10:00:0{second}Z"}}\n' for second in range(3)]
+    files = dict(zip(["node.2.log.1", "node.2.log.3", "node.2.log"], lines, strict=True))
+    write(files)
+    trace = dscheck.read_trace(files)
+    assert trace.files == tuple(files)
+    assert "file number 2 is missing" in trace.notes[0]
