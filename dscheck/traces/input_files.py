@@ -90,11 +90,11 @@ def _sortable(date: str) -> str:
 
 
 def _rotations(log: Sequence[str]) -> dict[str, re.Match[str]]:
-    """Match the rotated files of one log. Beside `node.2.log.1`, `node.2.log` is not one of them."""
+    """Match the rotated files of one log. Beside `node.2.log.1` or `node.2.1.log`, `node.2.log` is not one of them."""
     names = {file: Path(file).name.removesuffix(".gz") for file in log}
     matches = {file: _SUFFIXED.fullmatch(name) or _INFIXED.fullmatch(name) for file, name in names.items()}
-    stems = {match["stem"] for match in matches.values() if match}
-    return {file: match for file, match in matches.items() if match and names[file] not in stems}
+    newest = {match["stem"] + (".log" if match.re is _INFIXED else "") for match in matches.values() if match}
+    return {file: match for file, match in matches.items() if match and names[file] not in newest}
 
 
 def rotation_numbers(log: Sequence[str]) -> dict[str, int]:

@@ -258,3 +258,9 @@ def test_the_number_in_the_name_of_a_log_is_not_that_of_a_rotation() -> None:
     trace = dscheck.read_trace(files)
     assert trace.files == tuple(files)
     assert "file number 2 is missing" in trace.notes[0]
+
+
+def test_a_numbered_log_follows_a_rotation_that_is_numbered_before_the_extension() -> None:
+    line = '{{"node": "a", "lc": {0}, "ts": "2025-03-14T10:00:0{0}Z"}}\n'
+    write({"node.2.1.log": line.format(7), "node.2.log": line.format(5)})
+    assert dscheck.verify(["node.2.log", "node.2.1.log"]).outcome == "rejected"
