@@ -4,7 +4,6 @@ import os
 import re
 from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
-from io import BufferedIOBase, BufferedReader
 from pathlib import Path
 
 from dscheck.host.files import files_below
@@ -15,7 +14,6 @@ _NOT_TRACES = frozenset(
     {".dsc", ".map", ".md", ".rst", ".toml", ".yaml", ".yml", ".py", ".pyc", ".sh", ".pid", ".html", ".svg", ".png"}
 )
 _MAX_NAMED_FILES = 3
-_BLOCK = 1 << 20
 DAY_IN_NAME = r"(?:19|20)\d\d-?[01]\d-?[0-3]\d"
 _YEAR_LAST = r"([0-3]\d)([0-3]\d)(20\d\d)"
 UNIX_TIME_IN_NAME = r"1[4-9]\d{8}(?:\d{3})*(?!\d)"
@@ -143,24 +141,6 @@ def absolute_name(file: str) -> str:
         if directory != os.path.realpath(Path(plain).parent):
             plain = str(Path(directory, Path(path).name))
     return plain.removesuffix(".gz")
-
-
-def is_compressed_copy(compressed: str, plain: str) -> bool:
-    """Whether a gzip file holds the content of another file. As in reading, the first bytes tell what is compressed."""
-    import gzip
-    import zlib
-
-    def content(file: BufferedReader) -> BufferedIOBase:
-        return gzip.GzipFile(fileobj=file) if file.peek().startswith(b"\x1f\x8b") else file
-
-    with suppress(OSError, EOFError, zlib.error):  # Reading reports them.
-        if Path(plain).is_file() and Path(compressed).is_file():  # A pipe can be read only once.
-            with Path(plain).open("rb") as first, Path(compressed).open("rb") as second:
-                one, other = content(first), content(second)
-                while (block := one.read(_BLOCK)) == other.read(_BLOCK):
-                    if not block:
-                        return True
-    return False
 
 
 def group_rotations(files: Sequence[str]) -> list[list[int]]:

@@ -8,12 +8,13 @@ import os
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
+from io import BufferedIOBase, BufferedReader
 from pathlib import Path
 
 from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.sources import STANDARD_INPUT
-from dscheck.traces.input_files import is_compressed_copy
+from dscheck.traces.formats.sources import GZIP, STANDARD_INPUT
 
+_BLOCK = 1 << 20
 _COUNTED_TWICE = "{} repeats {}, so the run holds their events twice. List only one of them, or pass --separate."
 
 
@@ -41,9 +42,27 @@ def repeated_files(files: Sequence[str]) -> dict[str, str]:
                 plain = name.removesuffix(".gz")
                 original, copy = first.get(_identity(plain)), first.get(_identity(f"{plain}.gz"))
                 is_new_pair = copy != original and copy not in repeats
-                if original and copy and is_new_pair and is_compressed_copy(f"{plain}.gz", plain):
+                if original and copy and is_new_pair and _is_compressed_copy(f"{plain}.gz", plain):
                     repeats[copy] = original
     return repeats
+
+
+def _is_compressed_copy(compressed: str, plain: str) -> bool:
+    """Whether a gzip file holds the content of another file. As in reading, the first bytes tell what is compressed."""
+    import gzip
+    import zlib
+
+    def content(file: BufferedReader) -> BufferedIOBase:
+        return gzip.GzipFile(fileobj=file) if file.peek().startswith(GZIP) else file
+
+    with suppress(OSError, EOFError, zlib.error):  # Reading reports them.
+        if Path(plain).is_file() and Path(compressed).is_file():  # A pipe can be read only once.
+            with Path(plain).open("rb") as first, Path(compressed).open("rb") as second:
+                one, other = content(first), content(second)
+                while (block := one.read(_BLOCK)) == other.read(_BLOCK):
+                    if not block:
+                        return True
+    return False
 
 
 def _identity(file: str) -> object:

@@ -17,7 +17,14 @@ from typing import Any
 
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
 from dscheck.traces.causality.repeated_inputs import without_repeated_names
-from dscheck.traces.causality.traces_in_memory import Log, files_of, is_one_file, with_reading_limits, with_reading_note
+from dscheck.traces.causality.traces_in_memory import (
+    Log,
+    files_of,
+    is_one_file,
+    name_of,
+    with_reading_limits,
+    with_reading_note,
+)
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
@@ -98,18 +105,18 @@ class Runs:
         for rotations in logs:
             # Rotation can leave an empty file.
             log = [source for source in rotations if len(rotations) > 1 and not _is_empty_file(source)] or rotations
-            file = _name_of(log[0])
+            file = name_of(log[0])
             may_read_ahead = compares_nodes and not apart and isinstance(log[0], str)
             if may_read_ahead and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
                 apart = _in_two(nodes_at_first(file, self._form, self.reading), file, file_of_node)
                 yield from self._each(held if apart else [])
-            names = map(_name_of, log) if len(log) > 1 else [shared.get(file, file)]
+            names = map(name_of, log) if len(log) > 1 else [shared.get(file, file)]
             parts = [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
             if (files := len({part.file for part in parts})) > 1:
                 groups = _continuations(_oldest_first(parts))
                 is_split |= len(parts) - len(groups) < files - 1
                 with limited():
-                    parts = self._join_continuations(groups, list(map(_name_of, rotations)))
+                    parts = self._join_continuations(groups, list(map(name_of, rotations)))
                 del groups
             if self._merge is None and not apart and len(parts) > 1:
                 apart = f"{file} holds {len(parts):,} executions"
@@ -127,7 +134,7 @@ class Runs:
             if why:
                 yield from runs
                 return
-        self.apart = (apart or _NO_LINK) if self.reading.among_others and is_split else ""
+        self.apart = (apart or _NO_LINK) if self.reading.among_others and is_split and not self._merge else ""
         yield from self._each(held)
 
     def _why_together(self, parts: Sequence[Part]) -> str:
@@ -218,7 +225,7 @@ def with_empty_rotations(sources: Sequence[str | Trace], files: Sequence[str]) -
 def _by_log(sources: Sequence[str | Trace]) -> list[Log]:
     """Return the rotations of each log, oldest first, and each other source alone, in the order of the arguments."""
     files = [at for at, source in enumerate(sources) if is_one_file(source)]
-    groups = [[files[at] for at in group] for group in group_rotations([_name_of(sources[at]) for at in files])]
+    groups = [[files[at] for at in group] for group in group_rotations([name_of(sources[at]) for at in files])]
     groups += [[at] for at, source in enumerate(sources) if not is_one_file(source)]
     return [[sources[at] for at in group] for group in sorted(groups, key=min)]
 
@@ -272,10 +279,6 @@ def raised(error: TraceError) -> None:
 
 
 _NO_LINK = "none refers to a message or a node of another"
-
-
-def _name_of(source: str | Trace) -> str:
-    return source if isinstance(source, str) else source.name
 
 
 def _is_empty_file(source: str | Trace) -> bool:

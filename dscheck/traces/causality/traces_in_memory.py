@@ -26,6 +26,11 @@ _REPEATED = "{} is part of several inputs. If they are merged, their events are 
 Log = list[str | Trace]  # rotations, oldest first, or one other source
 
 
+def name_of(source: str | Trace) -> str:
+    """Return the path of a file, or the name of a trace."""
+    return source if isinstance(source, str) else source.name
+
+
 def files_of(*sources: str | Trace) -> list[str]:
     """Return the files that some sources name, or were read from."""
     return [file for source in sources for file in _files_of(source)]

@@ -19,7 +19,7 @@ from dscheck.traces.causality.history_order import in_real_time_order, with_know
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.causality.repeated_inputs import repeated_files, with_repeat_doubts
 from dscheck.traces.causality.run_grouping import Runs, raised, with_empty_rotations
-from dscheck.traces.causality.traces_in_memory import files_of
+from dscheck.traces.causality.traces_in_memory import files_of, name_of
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
 from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import words_of
@@ -187,7 +187,7 @@ class _Verification:
         """Read a run again if one of its files names a spec, which decides what the events of the others are."""
         if trace.header.spec is None or self._read_without_spec.isdisjoint(trace.files):
             return trace
-        own = [source for source in sources if not {_name_of(source), *files_of(source)}.isdisjoint(trace.files)]
+        own = [source for source in sources if not {name_of(source), *files_of(source)}.isdisjoint(trace.files)]
         if all(isinstance(source, Trace) or _is_on_disk(source) for source in own):
             runs = self._runs_in(own, replace(reading, unread=frozenset()), merge=reading.merge)
             if len(runs) == 1:
@@ -244,7 +244,7 @@ class _Verification:
             result = self._verify_trace(with_repeat_doubts(trace) if reading.presumes_one_run else trace, run.file)
             # Separate runs may repeat a file, but its doubled events must not be what explains the others.
             repeats = repeated_files(trace.files) if is_accepted(result) else {}
-            once = [source for source in sources if _name_of(source) not in repeats]
+            once = [source for source in sources if name_of(source) not in repeats]
             return verify_merged(once) if 0 < len(once) < len(sources) else result
 
         try:
@@ -263,7 +263,7 @@ class _Verification:
 
     def _read(self, source: str | Trace, reading: ReadOptions) -> Sequence[Trace]:
         """Return the executions in a source, or none if it cannot be read."""
-        self._observer(_progress(_name_of(source), "reading"))
+        self._observer(_progress(name_of(source), "reading"))
         if isinstance(source, Trace):
             try:
                 trace = _to_join(source) if reading.among_others else replace(source, events=packed(source.events))
@@ -308,7 +308,7 @@ class _Verification:
         """Give an unknown result to every source that a limit kept from being checked."""
         finished = {file for result in self._results for file in (result.file, *result.files)}
         findings = (self._limits.finding(INPUT, cause),)
-        names = [_name_of(source) for source in sources]
+        names = [name_of(source) for source in sources]
         # Traces in memory may share a name, but the last source is unfinished in any case.
         for name in [name for name in names if name not in finished] or names[-1:]:
             self._results.append(TraceResult(name, name, "not read", "a limit was reached", 0, 0, findings))
@@ -547,10 +547,6 @@ def _is_uninterpreted(result: TraceResult) -> bool:
 
 def _is_on_disk(name: str) -> bool:
     return name != STANDARD_INPUT and Path(name).is_file()
-
-
-def _name_of(source: str | Trace) -> str:
-    return source if isinstance(source, str) else source.name
 
 
 def _progress(file: str, check: str) -> Progress:

@@ -264,3 +264,9 @@ def test_a_numbered_log_follows_a_rotation_that_is_numbered_before_the_extension
     line = '{{"node": "a", "lc": {0}, "ts": "2025-03-14T10:00:0{0}Z"}}\n'
     write({"node.2.1.log": line.format(7), "node.2.log": line.format(5)})
     assert dscheck.verify(["node.2.log", "node.2.1.log"]).outcome == "rejected"
+
+
+def test_a_merge_with_an_unreadable_file_does_not_advise_merging() -> None:
+    write({"a.log": ADD})
+    report = dscheck.verify(["a.log", "missing.log"], "shop.dsc", merge=True)
+    assert (report.exit_code(), report.apart) == (2, "")
