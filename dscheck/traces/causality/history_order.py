@@ -12,10 +12,10 @@ from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happ
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, recorded_intervals
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.event import Event, Fact, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, sequence_numbers, times_of
+from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.header_fields import header_value, header_with_field, header_with_order, is_from_recorder
-from dscheck.traces.formats.line_order import OPERATIONS_SORTED
 from dscheck.traces.options import VerifyOptions
 
 _OF_HISTORIES = ("invoke", "ok", "fail", "info")
@@ -117,7 +117,8 @@ def _is_timed(trace: Trace) -> bool:
 def _lines_are_recorded(trace: Trace) -> bool:
     """Whether the events are in the order in which one file recorded them, or one rotated log with timestamps."""
     is_joined = trace.files and not (trace.edges.is_one_log and _is_timed(trace))
-    return not (is_joined or header_value(trace.header, "sort") or {OPERATIONS_SORTED, BY_CAUSES} & set(trace.notes))
+    is_sorted = header_value(trace.header, "sort") or Fact.OPERATIONS_SORTED in trace.edges.facts
+    return not (is_joined or is_sorted or BY_CAUSES in trace.notes)
 
 
 def rests_on_timestamps(trace: Trace) -> bool:
@@ -133,7 +134,7 @@ def _sorted_by_time(trace: Trace) -> Trace:
     times = times_of(trace.events)[of_history]
     in_order = times[:-1] <= times[1:] if _lines_are_recorded(trace) else times[:-1] < times[1:]
     if in_order.all() and trace.files and not _lines_are_recorded(trace):
-        return _noted(trace, OPERATIONS_SORTED)  # Nothing but the timestamps relates the files.
+        return with_facts(trace, Fact.OPERATIONS_SORTED)  # Nothing but the timestamps relates the files.
     if in_order.all() or _first_fall(trace, of_history) is not None:
         return trace
     columns = columns_of(trace)
@@ -143,7 +144,8 @@ def _sorted_by_time(trace: Trace) -> Trace:
     is_first = np.concatenate([[True], (time[1:] != time[:-1]) | (np.diff(columns.node) != 0)])
     goes_first = is_first & kinds_of(trace.events, ("invoke",))[columns.index]
     line = program_order.greatest_in_past(columns.index)
-    return _reordered(trace, columns.index[np.lexsort((line, ~goes_first, time))], OPERATIONS_SORTED)
+    events = packed(trace.events).reordered(columns.index[np.lexsort((line, ~goes_first, time))])
+    return with_facts(replace(trace, events=events), Fact.OPERATIONS_SORTED)
 
 
 def _has_causes(trace: Trace) -> bool:

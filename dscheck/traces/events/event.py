@@ -7,6 +7,7 @@ that says what this order means.
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import MISSING, field, fields
+from enum import Enum, auto
 from functools import cached_property
 from typing import Any, Literal, get_args
 
@@ -236,6 +237,18 @@ class Naming:
     begins_unnamed: bool
 
 
+class Fact(Enum):
+    """A decision made while reading or ordering a trace, on which later steps depend. See `traces/facts.py`."""
+
+    NEWEST_FIRST = auto()  # A file was read from its last line.
+    SORTED = auto()  # The events were sorted by timestamp, as the user asked.
+    SEQ_AGAINST_TIMES = auto()  # In that sorting, a node kept the order of its `seq` against its timestamps.
+    OPERATIONS_SORTED = auto()  # Only the timestamps order the operations of different processes.
+    CLOCKS_RESTART = auto()  # Vector clocks start again in another file, and were dropped.
+    AS_NANOSECONDS = auto()  # Integer timestamps have the default unit, although they may have another.
+    UNIT_GUESSED = auto()  # The unit of integer timestamps was inferred from their size.
+
+
 @record
 class FileEdges:
     """How a file begins and ends, which matters only next to other files.
@@ -258,6 +271,7 @@ class FileEdges:
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for a node of several joined files, what these record about the order of its events.
         remarks: for each node of several rotations, what the audit of that order found.
+        facts: the decisions about these files on which later steps depend.
     """
 
     first_line: str = ""
@@ -279,6 +293,7 @@ class FileEdges:
     numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     remarks: Mapping[str, Mapping[str, Place]] = field(default_factory=dict)
+    facts: frozenset[Fact] = frozenset()
 
 
 @record

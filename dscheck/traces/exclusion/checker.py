@@ -24,7 +24,7 @@ from dscheck.traces.causality.known_order import (
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, unclear_at_ties
 from dscheck.traces.event_descriptions import placed
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.exclusion.sections import (
     Overlap,
     Period,
@@ -36,7 +36,6 @@ from dscheck.traces.exclusion.sections import (
     overlaps_by_causes,
 )
 from dscheck.traces.finding import TraceOutcome, Witness
-from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.time_formatting import format_timeline, format_timestamp
 from dscheck.wording import counted
 
@@ -252,7 +251,7 @@ def _is_reversed(trace: Trace, section: Section) -> bool:
     if section.start is None or section.end is None:
         return False
     start, end = trace.events[section.start].place, trace.events[section.end].place
-    return end.line < start.line if start.file == end.file else NEWEST_FIRST in trace.notes
+    return end.line < start.line if start.file == end.file else Fact.NEWEST_FIRST in trace.edges.facts
 
 
 def _lacks_timestamp(trace: Trace, overlap: Overlap) -> bool:

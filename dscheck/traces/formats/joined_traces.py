@@ -17,10 +17,11 @@ from dscheck.host.terminal import shell_command
 from dscheck.record import record
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import ORDERS, FileEdges, OrderKind, Place, Trace, TraceHeader
+from dscheck.traces.events.event import ORDERS, Fact, FileEdges, OrderKind, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import PackedEvents, at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.events.unread_text import UnreadText
+from dscheck.traces.facts import with_facts, without_fact
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import undeclared_node
 from dscheck.traces.formats.header_fields import (
@@ -30,12 +31,12 @@ from dscheck.traces.formats.header_fields import (
     resolve_spec_path,
     with_specs,
 )
-from dscheck.traces.formats.line_order import NEWEST_FIRST, against_reversed, has_falling_times, with_oldest_first
+from dscheck.traces.formats.line_order import against_reversed, has_falling_times, with_oldest_first
 from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.formats.numbering import in_new_order
-from dscheck.traces.formats.order_evidence import UNORDERED, notes_on, worded
+from dscheck.traces.formats.order_evidence import UNORDERED, OrderNote, notes_on, worded
 from dscheck.traces.formats.reading import NO_OPTIONS
-from dscheck.traces.formats.restarts import CLOCKS_RESTART, resolve_restarts
+from dscheck.traces.formats.restarts import resolve_restarts
 from dscheck.traces.formats.rotations import (
     boundary_problems,
     carry_problems,
@@ -52,8 +53,6 @@ from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
 from dscheck.traces.formats.spans import AboutSpans, in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import (
-    AS_NANOSECONDS,
-    AS_UNIX_TIME,
     depends_on_unit,
     has_plain_times,
     in_common_unit,
@@ -180,17 +179,14 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
     ]
     remarks = {node: found for trace in traces for node, found in trace.edges.remarks.items()}
-    outdated = {note for trace in traces for note in notes_on(trace.edges.remarks)}
     is_sorted = any(header_value(trace.header, "sort") for trace in traces)
-    is_one_log = rotated and not is_sorted and len({NEWEST_FIRST in trace.notes for trace in traces}) == 1
+    is_one_log = rotated and not is_sorted and len({Fact.NEWEST_FIRST in trace.edges.facts for trace in traces}) == 1
     merges_histories = not rotated and sum(kinds_of(trace.events, _CALLS).any() for trace in traces) > 1
     merges_histories |= any(trace.edges.merges_histories for trace in traces)
     as_read = {node: read for trace in traces for node, read in trace.edges.as_read.items() if node not in several}
-    events, assumed, new = _events(traces, several, wrapping, header, rotated=rotated)
+    events, new = _events(traces, several, wrapping, header, rotated=rotated)
     remarks |= new.remarks
-    notes = tuple(dict.fromkeys((*(note for note in notes if note not in outdated), *notes_on(remarks), *assumed)))
-    if CLOCKS_RESTART in notes:  # Also if that was found within a part, since the others count its events.
-        events.forget_clocks()
+    notes = (*notes, *notes_on(remarks))
     unread["overlap"] = unread["overlap"] or worded(UNORDERED, remarks)
     numbered = unread["edges"].numbered | new.numbered
     unread["edges"] = replace(
@@ -203,9 +199,12 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     )
     header = replace(header, nodes=tuple(nodes))
     whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)
+    whole = with_facts(whole, *new.facts)
+    if Fact.CLOCKS_RESTART in whole.edges.facts:  # Also if found within a part, since the others count its events.
+        events.forget_clocks()
     if continued and has_falling_times(whole):
         doubts.doubt_at(continued[0], "continues a log that is to be sorted by time, but has no header with `sort`")
-    if header.order != "per-node" and NEWEST_FIRST in notes:
+    if header.order != "per-node" and Fact.NEWEST_FIRST in whole.edges.facts:
         doubts.doubt(0, f"declares {header.order} order, but a file that continues it has its newest line first")
     return doubts.attach_to(with_recounted_messages(whole) if rotated else whole)
 
@@ -230,14 +229,14 @@ def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:
                 raise undeclared_node(event.place, event.node, nodes)
             events, notes = with_names(trace.events, names, part.file, among_others=True)
             trace = replace(trace, events=events, notes=(*trace.notes, *notes))
-            guess = AS_UNIX_TIME.format(trace.header.unit)
+            is_guess = Fact.UNIT_GUESSED in trace.edges.facts
             # Nanoseconds are the default, so they do not refute a guess.
-            is_refuted = guess in trace.notes and declaring.header.unit not in ("ns", trace.header.unit)
+            is_refuted = is_guess and declaring.header.unit not in ("ns", trace.header.unit)
             if is_refuted and not has_durations(trace.header):
-                trace = replace(trace, time_bases={}, notes=tuple(note for note in trace.notes if note != guess))
+                trace = replace(without_fact(trace, Fact.UNIT_GUESSED), time_bases={})
             if has_plain_times(trace) and not has_durations(trace.header):
-                kept = tuple(note for note in trace.notes if note != AS_NANOSECONDS)
-                trace = replace(trace, header=replace(trace.header, unit=declaring.header.unit), notes=kept)
+                trace = without_fact(trace, Fact.AS_NANOSECONDS)
+                trace = replace(trace, header=replace(trace.header, unit=declaring.header.unit))
         yield Part(part.file, trace)
 
 
@@ -284,9 +283,11 @@ def _setting_names(part: Part) -> Collection[str]:
 def _combined_notes(traces: Sequence[Trace]) -> tuple[str, ...]:
     """Return the notes of all files, with one count of the skipped lines and one example of unread text."""
     notes: dict[object, str] = {}
-    for note in chain.from_iterable(trace.notes for trace in traces):
-        subject = note.wording if isinstance(note, DraftReading) else note
-        notes.setdefault(UNREAD_TEXT if note.startswith(UNREAD_TEXT) else subject, note)
+    for trace in traces:
+        for note in trace.notes:
+            subject = note.wording if isinstance(note, DraftReading) else note
+            if not (trace.edges.remarks and isinstance(note, OrderNote)):
+                notes.setdefault(UNREAD_TEXT if note.startswith(UNREAD_TEXT) else subject, note)
     return with_total_count(notes.values())
 
 
@@ -304,7 +305,7 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
 
 def _events(
     traces: list[Trace], several: Collection[str], wrapping: Collection[str], header: TraceHeader, *, rotated: bool
-) -> tuple[PackedEvents, tuple[str, ...], FileEdges]:
+) -> tuple[PackedEvents, FileEdges]:
     """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
 
     Returns:
@@ -321,12 +322,12 @@ def _events(
     while traces:
         events.absorb(packed(traces.pop(0).events))
     resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated, gaps=header.gaps)
-    notes, new = resolve(events, sizes, edges, several, wrapping) if several else ((), FileEdges())
+    new = resolve(events, sizes, edges, several, wrapping) if several else FileEdges()
     if timed:
         order = np.argsort(np.concatenate(latest), kind="stable")
         new = replace(new, numbered={**new.numbered, **in_new_order(new.numbered, events, order)})
         events.arrange(order)
-    return events, notes, new
+    return events, new
 
 
 def _header(parts: Sequence[Part]) -> TraceHeader:

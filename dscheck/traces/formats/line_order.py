@@ -10,21 +10,15 @@ from itertools import compress, tee
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import Event, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Fact, Trace, TraceHeader
 from dscheck.traces.events.packed_events import PackedEvents, at_nodes, marks_of, nodes_in, packed, times_of
+from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.formats.numbering import in_new_order, lacking_seq
 
 MISSING_TIMESTAMP = "the events cannot be sorted by time, because this one has no `ts`"
-SORTED = "The events are sorted by timestamp."
-_NOT_SORTED = "Since {} records `seq`, its events keep that order against their timestamps, as at {}."
-OPERATIONS_SORTED = "The operations are sorted by timestamp, assuming that all come from one clock."
-NEWEST_FIRST = (
-    "The timestamps never increase, so the log is read in reverse. This assumes that the newest line is first, and not "
-    "that a clock was set back."
-)
 
 
 def newest_first(events: Sequence[Event]) -> bool:
@@ -94,12 +88,12 @@ def _directions(events: Sequence[Event], *, by_node: bool) -> set[int]:
 def with_oldest_first(trace: Trace) -> Trace:
     """Reverse a fully numbered file with the newest line first. Next to other files, `seq` alone may not order it."""
     events, nodes = trace.events, _fully_numbered(trace)
-    if NEWEST_FIRST in trace.notes or trace.header.order != "per-node" or not _is_reversed(trace):
+    if Fact.NEWEST_FIRST in trace.edges.facts or trace.header.order != "per-node" or not _is_reversed(trace):
         return trace
     if not nodes.issuperset(nodes_in(events)) or _first_numbered(events, nodes, 1) is not None:
         return trace
     backwards = packed(events).reordered(np.arange(len(events))[::-1])
-    return with_recounted_messages(replace(trace, events=backwards, notes=(*trace.notes, NEWEST_FIRST)))
+    return with_recounted_messages(with_facts(replace(trace, events=backwards), Fact.NEWEST_FIRST))
 
 
 def against_reversed(traces: Sequence[Trace]) -> Trace | None:
@@ -126,7 +120,7 @@ def _is_ordered_by_lines(trace: Trace) -> bool:
 
 def _is_reversed(trace: Trace) -> bool:
     """Return whether a file is read from its last line, because of its timestamps or of its `seq`."""
-    if NEWEST_FIRST in trace.notes:
+    if Fact.NEWEST_FIRST in trace.edges.facts:
         return True
     return _first_numbered(trace.events, _fully_numbered(trace), -1) is not None and newest_first(trace.events)
 
@@ -137,8 +131,8 @@ def _fully_numbered(trace: Trace) -> set[str]:
 
 def in_order_of_time(
     events: Sequence[Event], builder: EventBuilder, header: TraceHeader, *, keeps_direction: bool = False
-) -> tuple[Sequence[Event], EventBuilder, tuple[str, ...]]:
-    """Sort or reverse the events if needed, and return them with their builder and notes.
+) -> tuple[Sequence[Event], EventBuilder, tuple[Fact, ...]]:
+    """Sort or reverse the events if needed, and return them with their builder and what was done.
 
     A node that records `seq` keeps it. A log is not reversed if all events do, or if it declares an order.
 
@@ -153,16 +147,16 @@ def in_order_of_time(
         without = next((event for event in events if event.time is None), None)
         if without is not None:
             raise TraceError(without.place, MISSING_TIMESTAMP)
-        times, order, notes = times_of(events), np.arange(len(events)), [SORTED]
+        times, order, facts = times_of(events), np.arange(len(events)), [Fact.SORTED]
         may_reverse = header.order == "per-node" and not keeps_direction
         if may_reverse and has_reversed_ties((one.node, one.time) for one in events if one.node not in numbered):
-            order, notes = order[::-1], [SORTED, NEWEST_FIRST]
+            order, facts = order[::-1], [Fact.SORTED, Fact.NEWEST_FIRST]
         order = order[np.argsort(times[order], kind="stable")]
         numbered.update(in_new_order(numbered, packed(events), order))
         events, builder = builder.in_order(packed(events).reordered(order))
-        if unsorted := _first_numbered(events, numbered, -1):
-            notes.append(_NOT_SORTED.format(unsorted.node, unsorted.place))
-        return events, builder, tuple(notes)
+        if _first_numbered(events, numbered, -1):
+            facts.append(Fact.SEQ_AGAINST_TIMES)
+        return events, builder, tuple(facts)
     is_numbered = bool(numbered) and not any(numbered.values()) and numbered.keys() >= set(nodes_in(events))
     if header.order != "per-node" or is_numbered or keeps_direction or not newest_first(events):
         return events, builder, ()
@@ -174,7 +168,7 @@ def in_order_of_time(
         numbered.update(changed)
     elif _first_numbered(events, numbered, 1) is not None:
         return events, builder, ()
-    return *builder.in_order(backwards), (NEWEST_FIRST,)
+    return *builder.in_order(backwards), (Fact.NEWEST_FIRST,)
 
 
 def _recount(backwards: PackedEvents, numbered: Mapping[str, Sequence[bool]]) -> bool:

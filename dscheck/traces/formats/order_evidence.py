@@ -7,6 +7,7 @@ all its neighbours do, and is the only one that the sources allow if a source or
 from collections.abc import Iterator, Mapping
 
 from dscheck.record import record
+from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Place
 
@@ -24,6 +25,12 @@ _NOTES = (AGAINST_LINES, AGAINST_TIMES, RESTART, UNNUMBERED, UNCOUNTED, INTERRUP
 _MAX_SEQ = (1 << 62) - 1  # The difference of larger numbers could overflow.
 
 Remarks = Mapping[str, Mapping[str, Place]]  # for each node, the sentences that apply to it, each with an example
+
+
+class OrderNote(Assumption):
+    """A note on the remarks about rotations. A later join audits their order again, and replaces it."""
+
+    __slots__ = ()
 
 
 @record
@@ -85,7 +92,7 @@ def audit(evidence: Evidence, order: Numbers) -> Iterator[tuple[str, int]]:
 
 def notes_on(remarks: Remarks) -> tuple[str, ...]:
     """Return the notes of a result."""
-    return tuple(filter(None, (worded(sentence, remarks) for sentence in _NOTES)))
+    return tuple(OrderNote(AssumptionKind.ORDER, text) for sentence in _NOTES if (text := worded(sentence, remarks)))
 
 
 def worded(sentence: str, remarks: Remarks) -> str:

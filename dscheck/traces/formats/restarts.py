@@ -8,7 +8,7 @@ are dropped in favour of the messages.
 from collections.abc import Collection, Sequence
 
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import FileEdges
+from dscheck.traces.events.event import Fact, FileEdges
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, times_of
 from dscheck.traces.formats.numbering import lacking_seq
@@ -25,7 +25,6 @@ from dscheck.traces.formats.order_evidence import (
 )
 
 _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflow
-CLOCKS_RESTART = "Vector clocks restart in another file and are ignored; messages determine the order."
 
 
 def resolve_restarts(
@@ -38,7 +37,7 @@ def resolve_restarts(
     by_time: bool,
     rotated: bool,
     gaps: bool,
-) -> tuple[tuple[str, ...], FileEdges]:
+) -> FileEdges:
     """Number the events of some nodes in their order, and detect vector clocks that restart.
 
     Args:
@@ -52,7 +51,7 @@ def resolve_restarts(
         gaps: events may be missing.
 
     Returns:
-        A note if all clocks must be dropped, and the entries of `numbered`, `as_read` and `remarks` for these nodes.
+        The entries of `numbered`, `as_read` and `remarks` for these nodes, and a fact if all clocks must be dropped.
     """
     names, node = events.nodes()
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
@@ -96,7 +95,8 @@ def resolve_restarts(
         if rotated or (is_renumbered and is_recorded.any()):
             ranks = np.argsort(np.argsort(seq[own], kind="stable"))
             as_read[name] = ranks, numbers, is_recorded, begins_file, begins_log
-    return (CLOCKS_RESTART,) * clocks_restart, FileEdges(numbered=numbered, as_read=as_read, remarks=remarks)
+    facts = frozenset([Fact.CLOCKS_RESTART] if clocks_restart else [])
+    return FileEdges(numbered=numbered, as_read=as_read, remarks=remarks, facts=facts)
 
 
 def _are_ordered_by(entries: Numbers, evidence: Evidence) -> bool:

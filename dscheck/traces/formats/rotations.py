@@ -8,12 +8,11 @@ from functools import partial
 from itertools import combinations, groupby, pairwise
 from pathlib import Path
 
-from dscheck.traces.events.event import Event, FileEdges, Place, Trace
+from dscheck.traces.events.event import Event, Fact, FileEdges, Place, Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.formats.service_logs.log_lines import FILE, LEVEL, leading_time, split_prefix
 from dscheck.traces.formats.skipped_lines import may_hold_event, repeats_previous_line
 from dscheck.traces.formats.spellings import WRITER
@@ -82,7 +81,7 @@ def carry_problems(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
     for trace in traces:
         names = _names(trace)
         for writer, naming in trace.edges.named.items():
-            may_be_first = writer in names and (naming.begins_unnamed or NEWEST_FIRST in trace.notes)
+            may_be_first = writer in names and (naming.begins_unnamed or Fact.NEWEST_FIRST in trace.edges.facts)
             if naming.unnamed and writer in alternating:
                 yield naming.unnamed, f"has no node, and the rotations of {writer} alternate between several"
             elif naming.unnamed and may_be_first and last.get(writer) not in (None, names[writer][0]):
@@ -101,7 +100,7 @@ def _alternating(traces: Sequence[Trace]) -> set[str]:
 
 def _names(trace: Trace) -> dict[str, tuple[str, ...]]:
     """Return the nodes of each file or container that names some, oldest first."""
-    step = -1 if NEWEST_FIRST in trace.notes else 1
+    step = -1 if Fact.NEWEST_FIRST in trace.edges.facts else 1
     return {writer: naming.nodes[::step] for writer, naming in trace.edges.named.items() if naming.nodes}
 
 
@@ -171,4 +170,5 @@ def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileEdges:
         times=tuple(time for trace in traces for time in trace.edges.times),
         messages=sum((trace.edges.messages for trace in traces), Counter()),
         numbered=dict(entry for trace in traces for entry in trace.edges.numbered.items()),
+        facts=frozenset().union(*(trace.edges.facts for trace in traces)),
     )

@@ -11,9 +11,10 @@ from typing import Any
 
 from dscheck.record import mutable
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import FileEdges, Place, Trace
+from dscheck.traces.events.event import Fact, FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.events.unread_text import UnreadText
+from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.json_text import CUT_OFF
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
@@ -183,6 +184,7 @@ class SkippedLines:
         has_spec: the actions of the log may be compared with a spec, so that each one matters.
         translated: adds to a text the native fields that a mapping would find in it.
         is_event: whether the reader would make an event of a line, such as one that is joined from its parts.
+        facts: what the readers decided about the order of the lines.
         pending: the checks that wait for the outcome of a message.
         unread_text: what was not interpreted, in skipped lines and in those of events.
     """
@@ -203,6 +205,7 @@ class SkippedLines:
         self._previous_parts: dict[Hashable, list[str]] = {}  # by writer
         self.has_colours = False
         self.has_spec = False
+        self.facts: list[Fact] = []
         self.translated: Callable[[str], str] = str
         self.is_event: Callable[[str], bool] = lambda _: False
         self.unread_text = UnreadText()
@@ -331,6 +334,7 @@ class SkippedLines:
 
     def attach_to(self, trace: Trace) -> Trace:
         """Return the trace with the count, the notes and the doubts."""
+        trace = with_facts(trace, *self.facts)
         notes = list(trace.notes)
         unparsed = list(trace.unparsed)
         if self._count:

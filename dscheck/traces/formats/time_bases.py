@@ -10,7 +10,7 @@ from dscheck.record import record
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import Event, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Fact, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.packed_events import marks_of, nodes_in, packed, times_of
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
 from dscheck.traces.formats.timestamps import (
@@ -32,8 +32,6 @@ from dscheck.wording import listed
 TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace
 UNIT_OF_TIME = "unit of time"  # in `Trace.spellings`: the unit that a table names, by the unit that it is read in
 MIXED_AT = ", mixed at "  # in the scale of a node whose own timestamps cannot be compared
-AS_UNIX_TIME = "Timestamps are read as Unix time in {}."
-AS_NANOSECONDS = "Timestamps are read as nanoseconds. For another unit, pass --time-unit, or set `clock.unit`."
 MINUTE = 60 * SECOND
 
 _ONE_ZONE = (
@@ -66,6 +64,7 @@ class Timing:
     bases: Mapping[str, TimeBase]
     notes: tuple[str, ...] = ()
     is_mixed: bool = False
+    facts: tuple[Fact, ...] = ()
 
 
 @record
@@ -98,6 +97,7 @@ def timing_of(
         spellings.setdefault(node, []).append(TimeBase(resolution, scale, period, may_omit_zeros=True))
     every = list(dict.fromkeys(base for bases in spellings.values() for base in bases))
     notes = parser.notes()
+    facts: tuple[Fact, ...] = ()
     unit: TimeUnit = declared or "ns"
     if every and not parser.are_whole:
         sizes = np.ones(len(times), np.int64)
@@ -107,11 +107,13 @@ def timing_of(
         given = None if every else declared or parser.defaults.unit
         unit, sizes = _integer_units(times, given or ("ns" if _outgrows_unix_seconds(codes[timed], times) else None))
         unit = declared or unit
-        if given is None and (sizes > 1).any():
+        if given is None and (sizes != sizes[0]).any():
             units = [name for name in TIME_UNITS if (sizes == NANOSECONDS[name]).any()]
-            notes = (*notes, AS_UNIX_TIME.format(" and ".join(units)))
+            notes = (*notes, f"Timestamps are read as Unix time in {' and '.join(units)}.")
+        elif given is None and sizes[0] > 1:
+            facts = (Fact.UNIT_GUESSED,)
         elif given is None and any(_within(times, NANOSECONDS[name], UNIX_SECONDS).any() for name in TIME_UNITS[1:]):
-            notes = (*notes, AS_NANOSECONDS)
+            facts = (Fact.AS_NANOSECONDS,)
         for name in names if every else ():  # The thread `c (2)` has the dates and fractions of the client `c`.
             spellings.setdefault(name, [*spellings.get(name.rpartition(" (")[0], ())])
         for code, size, is_unix in _integer_spellings(codes[timed], times, sizes):
@@ -135,7 +137,7 @@ def timing_of(
         else:
             events = events.mapped(partial(_with_scaled_error, max(1, NANOSECONDS[parser.defaults.unit] // size)))
             notes = (*notes, f"`ts_err` is read in {parser.defaults.unit}, the unit given for plain numbers.")
-    return Timing(events, unit, bases, notes, is_mixed)
+    return Timing(events, unit, bases, notes, is_mixed, facts)
 
 
 def _with_scaled_error(factor: int, event: Event, divisor: int = 1) -> Event:

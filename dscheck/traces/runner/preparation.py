@@ -9,12 +9,13 @@ from dscheck.traces.checks.claims import field_value, with_unchecked_claims
 from dscheck.traces.checks.elections import group_of, has_falling_term
 from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import EVERYWHERE, GROUP_NAMES, REPORTED_LEADER, Event, Trace, is_observation
+from dscheck.traces.events.event import EVERYWHERE, GROUP_NAMES, REPORTED_LEADER, Event, Fact, Trace, is_observation
 from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, nodes_in, packed
 from dscheck.traces.events.recorded_values import plain
+from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
 from dscheck.traces.formats.readers import itf
-from dscheck.traces.formats.time_bases import AS_NANOSECONDS, has_plain_times
+from dscheck.traces.formats.time_bases import has_plain_times
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.time_formatting import EPOCH_SECONDS
 
@@ -27,8 +28,8 @@ def with_clock_options(trace: Trace, options: VerifyOptions) -> Trace:
     """
     durations = options.durations()
     with_units = [duration for duration in durations.values() if has_unit(duration)]
-    if _unit_may_be_wrong(trace, has_options=bool(with_units)) and AS_NANOSECONDS not in trace.notes:
-        trace = replace(trace, notes=(*trace.notes, AS_NANOSECONDS))
+    if _unit_may_be_wrong(trace, has_options=bool(with_units)):
+        trace = with_facts(trace, Fact.AS_NANOSECONDS)
     has_count = any(in_unit(duration, "ns") for duration in durations.values() if not has_unit(duration))
     if has_count and trace.header.unit == "ns" and any(base.scale for base in trace.time_bases.values()):
         trace = replace(trace, notes=(*trace.notes, "A duration without a unit is read in ns, the unit of the trace."))

@@ -111,7 +111,7 @@ def test_newest_first_log_equals_its_reversal(text, check, outcome, tmp_path):
     (tmp_path / "newest.csv").write_text("\n".join([first, *rows[::-1]]))
     oldest, newest = (dscheck.verify(tmp_path / f"{name}.csv") for name in ("oldest", "newest"))
     assert outcomes(oldest)[check] is outcomes(newest)[check] is outcome
-    assert "the log is read in reverse" in " ".join(newest.traces[0].notes)
+    assert "newest line is first" in " ".join(newest.traces[0].notes)
     records = [dict(zip(first.split(","), row.split(","), strict=True)) for row in rows]
     for record in records:
         for name in {"ts", "hold", "value"} & record.keys():

@@ -90,7 +90,9 @@ def test_an_entry_of_a_clock_is_not_taken_for_part_of_a_name(text: str) -> None:
 @pytest.mark.parametrize("times", [(1, 2, 3), (1, 3, 2)])
 def test_a_note_names_a_node_whose_numbers_undo_the_sorting(times: tuple[int, ...]) -> None:
     lines = [{"node": "a", "ts": time, "seq": 1 if time == 1 else None} for time in times]
-    assert ("a records `seq`" in " ".join(read([HEADER | {"sort": "time"}, *lines]).notes)) == (times[1] > times[2])
+    assert ("`seq` gives the order" in " ".join(read([HEADER | {"sort": "time"}, *lines]).notes)) == (
+        times[1] > times[2]
+    )
 
 
 @pytest.mark.parametrize("unit", ["us", "ms", "s"])
@@ -347,7 +349,7 @@ TWO_ZONES = sections("10:00:01", "10:00:05", "12:00:02Z", "12:00:04Z")
     ("header", "events", "options", "exit_code", "words"),
     [
         ({"sort": "time"}, leaders({"ts": 5}, {"ts": 3}, {"node": "b", "ts": 9}), {}, 1, "sorted"),
-        ({}, leaders({"ts": 5}, {"ts": 3}, {"node": "b", "ts": 1}), {}, 1, "reverse"),
+        ({}, leaders({"ts": 5}, {"ts": 3}, {"node": "b", "ts": 1}), {}, 1, "newest line"),
         ({}, leaders({}, {"node": "b", "Term": 1}), {}, 3, "`Term`"),
         ({}, leaders({}, {"node": "b", "other": {"term": 1}}), {}, 0, "`other.term`"),
         ({}, leaders({}, {"node": "b", "value": {"#unserializable": "x"}}), {}, 0, "only as text"),

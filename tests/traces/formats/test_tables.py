@@ -22,7 +22,7 @@ FIRST = 1_709_632_801_000_000_000
 HOUR = 3_600 * 10**9
 LAST_OF_MARCH = 1_711_879_200 * 10**9
 APRIL = LAST_OF_MARCH + 24 * HOUR
-DECIDED = "The operations are sorted by timestamp, assuming that all come from one clock."
+DECIDED = "all operations are timed by one clock, since they are sorted by timestamp"
 
 
 def one(text: str | bytes, **options: str) -> Trace:
@@ -213,7 +213,7 @@ def test_touching_operations_overlap_unless_in_one_process() -> None:
     trace = one(names + "a,x,1,2\na,y,2,3\nc,z,2,2\n")
     assert [(event.node, event.kind) for event in trace.events][1:4] == [("c", "invoke"), ("a", "ok"), ("a", "invoke")]
     assert trace.notes[1:] == (DECIDED,)
-    assert "the file's order decides" in one(names + "a,x,1,2\na,y,2,3\nb,x,1,2\nb,y,2,3\n").notes[2]
+    assert "the file's order decides" in one(names + "a,x,1,2\na,y,2,3\nb,x,1,2\nb,y,2,3\n").notes[1]
 
 
 @pytest.mark.parametrize(
@@ -248,14 +248,14 @@ def test_times_that_are_rounded_do_not_order_operations_unnoticed() -> None:
     minute = "2024-03-05 10:00"
     rows = [("a", "write", minute, minute), ("b", "write", minute, minute), ("c", "read", minute, "2024-03-05 10:01")]
     table = written([("client", "op", "start", "end"), *rows])
-    assert one(table).notes[3].startswith("2 of 3 operations end at the time at which they begin")
+    assert one(table).notes[2].startswith("2 of 3 operations end at the time at which they begin")
     assert one(table.replace("10:00\n", "10:02\n")).notes[2:] == (DECIDED,)
 
 
 def test_overlapping_operations_of_one_process_become_threads() -> None:
     trace = one("client,op,start,end\na,x,1,9\na,y,2,3\na,z,3,4\n")
     assert [event.node for event in trace.events] == ["a", "a (2)", "a (2)", "a (2)", "a (2)", "a"]
-    assert trace.notes[2].startswith("t:3: its process has another operation open")
+    assert trace.notes[1].startswith("t:3: its process has another operation open")
 
 
 @pytest.mark.parametrize(

@@ -9,9 +9,9 @@ from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.event import Fact, Place, Trace
 from dscheck.traces.formats.header_fields import KINDS, may_be_a_path
-from dscheck.traces.formats.line_order import SORTED, has_falling_times
+from dscheck.traces.formats.line_order import has_falling_times
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
@@ -36,7 +36,7 @@ def with_unused_settings(
     """Add a note or a doubt for each setting that did not apply to a trace, which was read with these options."""
     notes = [f"{subject} has no effect {where}." for subject, where in _unused(trace, options, mapping)]
     doubts = []
-    if mapping.sorts and SORTED not in trace.notes and not trace.spans and has_falling_times(trace):
+    if mapping.sorts and Fact.SORTED not in trace.edges.facts and not trace.spans and has_falling_times(trace):
         reason = "in this format, or if an event has no `ts`"
         doubts.append(f"The timestamps of {trace.name} fall, but `sort` has no effect {reason}. Sort it beforehand.")
     if mapping.keep and not mapping.rules and trace.format not in (*_LOGS, "shiviz"):
@@ -66,7 +66,7 @@ def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterat
         subject = f"`{name}` ({Place(mapping.file, line)})"
         if name == "keep" or (name in _USERS and trace.format not in _USERS[name]):
             yield subject, of_format
-        elif name == "sort" and SORTED not in trace.notes:
+        elif name == "sort" and Fact.SORTED not in trace.edges.facts:
             yield subject, f"on {trace.name}"
         elif name == "time_unit" and mapping.unit not in (None, mapping.times.unit) and trace.format in _LOGS:
             yield subject, "on integers, which have the unit of `header.unit`"

@@ -12,7 +12,6 @@ from dscheck.record import record
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.fields import is_valid
-from dscheck.traces.formats.line_order import OPERATIONS_SORTED
 
 FIELDS_OF_OPERATIONS = ("call", "return", "result")
 _OUTCOMES = ("ok", "fail", "info")
@@ -107,7 +106,7 @@ def in_real_time(operations: Iterable[tuple[Endpoint, Endpoint]]) -> tuple[list[
         if thread is not of_node[0]:
             begin.record["node"] = end.record["node"] = f"{begin.record.get('node')} ({of_node.index(thread) + 1})"
         thread += (begin, end)
-    notes = [OPERATIONS_SORTED]
+    notes = []
     returned = [
         end.time > begin.time
         for of_node in threads.values()

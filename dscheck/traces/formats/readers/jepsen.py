@@ -22,6 +22,7 @@ from typing import Any
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
 from dscheck.traces.events.packed_events import EventColumns, EventList, marks_of, nodes_in, times_of
+from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.bulk_reading import irregular_lines
 from dscheck.traces.formats.edn import Loss, values
 from dscheck.traces.formats.edn_names import EdnNames
@@ -350,7 +351,7 @@ class _History:
         if (unit := self._options.times.unit) is not None and not self._times.spellings:  # all times are integers
             header = replace(header, unit=unit)
         trace = Trace(self._file, name, why, header, timing.events, notes, time_bases=timing.bases)
-        return replace(trace, time_readings=self._times.readings())
+        return with_facts(replace(trace, time_readings=self._times.readings()), *timing.facts)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
         """Interpret dates and fractions. Integers among them bypass the parser, so they have a scale of their own."""

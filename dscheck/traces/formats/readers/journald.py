@@ -11,9 +11,8 @@ from itertools import chain
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import Place
+from dscheck.traces.events.event import Fact, Place
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.line_order import NEWEST_FIRST
 from dscheck.traces.formats.service_logs.custom_fields import field_of_key, pass_over
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
@@ -87,10 +86,10 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         if direction.rises:
             break
     if direction.is_reversed:
-        notes = (NEWEST_FIRST, _JOINED) if False in direction.cursor_falls else (NEWEST_FIRST,)
+        skipped.facts.append(Fact.NEWEST_FIRST)
         for (line, envelope, text), _ in reversed(held):
-            for note in notes:
-                envelope.update(assuming(envelope, note))
+            if False in direction.cursor_falls:
+                envelope.update(assuming(envelope, _JOINED))
             yield from message_lines(line, envelope, text, skipped)
         return
     direction = _Direction()

@@ -34,6 +34,7 @@ from dscheck.traces.events.packed_events import (
     times_of,
 )
 from dscheck.traces.events.recorded_values import Unserializable
+from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
@@ -306,7 +307,7 @@ class _NativeReader:
         if self._sorts and _can_be_sorted(timing.events, header):
             header = header_with_field(header, "sort", "time")
         declared = replace(header, order=self._options.order or header.order)
-        events, builder, order_notes = in_order_of_time(timing.events, self._builder, declared)
+        events, builder, order_facts = in_order_of_time(timing.events, self._builder, declared)
         events, clock_notes = with_names(events, header.nodes, self._file, among_others=among_others)
         if not header.nodes:
             header = replace(header, nodes=nodes_in(events))
@@ -314,7 +315,6 @@ class _NativeReader:
         notes = (
             *builder.pairing.notes(),
             *timing.notes,
-            *order_notes,
             *clock_notes,
             *self._value_notes,
             *self._builder.unread(),
@@ -324,6 +324,7 @@ class _NativeReader:
         trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))
         edges = FileEdges(numbered=self._builder.numbered_nodes)
         trace = replace(trace, declared_nodes=declared.nodes, edges=edges, time_readings=self._builder.times.readings())
+        trace = with_facts(trace, *timing.facts, *order_facts)
         if self._header is None and self._drafts_mapping:
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))
         self._traces.append(self._skipped.attach_to(with_unread_zeros(trace, self._zeros)))

@@ -11,17 +11,16 @@ from itertools import chain, islice
 from typing import Any
 
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
-from dscheck.traces.events.event import REPORTED_LEADER, Event, FileEdges, Place, Trace, TraceHeader
+from dscheck.traces.events.event import REPORTED_LEADER, Event, Fact, FileEdges, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import EventList, kinds_of
 from dscheck.traces.events.unread_text import UnreadText
+from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import EventBuilder, typed
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field, omitted_node_notes
 from dscheck.traces.formats.line_order import (
     MISSING_TIMESTAMP,
-    NEWEST_FIRST,
-    SORTED,
     has_reversed_ties,
     in_order_of_time,
     newest_first,
@@ -203,7 +202,7 @@ class MappedReader:
             if newest_first(sorted(timing.events, key=lambda event: event.place.line)):
                 self.skipped.doubt(place.line, "has no node, and `carry` cannot choose one if the newest line is first")
         declared = self._header(TraceHeader(order, unit=timing.unit))
-        events, builder, order_notes = in_order_of_time(
+        events, builder, order_facts = in_order_of_time(
             timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL
         )
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
@@ -225,7 +224,6 @@ class MappedReader:
             *self._claims.notes(),
             *self._ambiguities.notes,
             *self._spellings.notes,
-            *order_notes,
             *clock_notes,
             *omitted_node_notes(declared.nodes, header.nodes),
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
@@ -245,6 +243,7 @@ class MappedReader:
             unread_text=self.skipped.unread_text if self._has_chatter else UnreadText(),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
         )
+        trace = with_facts(trace, *timing.facts, *order_facts)
         return self.skipped.attach_to(with_recounted_messages(trace))
 
     def _header(self, known: TraceHeader) -> TraceHeader:
@@ -523,14 +522,15 @@ class MappedReader:
         if has_reversed_ties(times) and not keeps_direction and self._header(TraceHeader()).order == "per-node":
             operations.reverse()
             to_sort.reverse()
-            self._notes.append(NEWEST_FIRST)
+            self.skipped.facts.append(Fact.NEWEST_FIRST)
         if operations:
             ordered, notes = in_real_time(operations)
             to_sort = [(end.record, end.place) for end in ordered]
             self._notes += notes
+            self.skipped.facts.append(Fact.OPERATIONS_SORTED)
         elif to_sort:
             to_sort.sort(key=lambda pair: pair[0]["ts"])
-            self._notes.append(SORTED)
+            self.skipped.facts.append(Fact.SORTED)
         self._is_sorted = bool(to_sort)
         for native, place in to_sort:
             events.append(self._event(native, place))

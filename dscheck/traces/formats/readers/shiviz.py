@@ -16,8 +16,9 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import Event, FileEdges, OrderKind, Place, TimeBase, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Fact, FileEdges, OrderKind, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.packed_events import nodes_in
+from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
@@ -146,7 +147,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         else:
             name = f"{source.name} ({title})" if title else source.name
             timing = reader.timing(events)
-            ordered, order_notes = reader.in_order(timing.events, options.order)
+            ordered, order_facts = reader.in_order(timing.events, options.order)
             declared = mapping.header(reader.header or TraceHeader()).nodes
             named, assumed = with_names(ordered, declared, source.name, among_others=options.among_others)
             header = reader.header or replace(header_of(named, "per-node", options), unit=timing.unit)
@@ -156,13 +157,14 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
                 header = replace(header, gaps=True)
                 assumed = (*assumed, _FIRST_EVENTS_MISSING)
-            notes = (*reader.notes(), *timing.notes, *order_notes, *assumed)
+            notes = (*reader.notes(), *timing.notes, *assumed)
             trace = Trace(
                 name, NAME, why, header, named, notes, time_bases=timing.bases, spellings=reader.spellings.first
             )
             edges = FileEdges(numbered=reader.builder.numbered_nodes, file_names=reader.file_names)
             trace = replace(trace, has_header=reader.header is not None, edges=edges, declared_nodes=declared)
             trace = replace(trace, time_readings=reader.builder.times.readings())
+            trace = with_facts(trace, *timing.facts, *order_facts)
             traces.append(reader.skipped.attach_to(with_unread_zeros(trace, reader.zeros)))
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
@@ -340,14 +342,14 @@ class _Execution:
         timing = timing_of(events, self.builder.times, unit, errors_in_ns=self.mapping.has_errors_in_ns)
         return replace(timing, bases={node: base for node, base in timing.bases.items() if base != TimeBase()})
 
-    def in_order(self, events: Sequence[Event], order: OrderKind | None) -> tuple[Sequence[Event], tuple[str, ...]]:
-        """Order the events under an embedded header like those of a native file. Return them with notes."""
+    def in_order(self, events: Sequence[Event], order: OrderKind | None) -> tuple[Sequence[Event], tuple[Fact, ...]]:
+        """Order the events under an embedded header like those of a native file. Return them with facts."""
         if self.header is None:
             return events, ()
         header = replace(self.header, order=self.mapping.header(self.header, order=order).order)
-        events, builder, notes = in_order_of_time(events, self.builder, header)
+        events, builder, facts = in_order_of_time(events, self.builder, header)
         self.builder.pairing = builder.pairing
-        return events, notes
+        return events, facts
 
     def notes(self) -> tuple[str, ...]:
         notes = list(self._value_notes)

@@ -17,7 +17,7 @@ def test_sorting_keeps_the_order_of_simultaneous_events(setting, direction):
     lines = ["a,1,1\n", "a,5,2\n", "a,3,2\n", "a,6,3\n"][::direction]
     trace = one("".join(lines), mapping=f"{GROUPS}term = r\nts = t\n{setting}")
     assert [event.term for event in trace.events] == [1, 5, 3, 6]
-    assert any("in reverse" in note for note in trace.notes) == (direction < 0)
+    assert any("newest line" in note for note in trace.notes) == (direction < 0)
 
 
 @pytest.mark.parametrize("direction", [1, -1])

@@ -60,7 +60,7 @@ def test_common_zone_of_the_nodes_of_one_file_is_a_stated_assumption(verified):
 
 
 def test_reversal_is_a_stated_assumption(verified):
-    assert_assumes(verified(reversed(sections("2025-03-14 10:00:0{}Z"))), "clock was set back")
+    assert_assumes(verified(reversed(sections("2025-03-14 10:00:0{}Z"))), "newest line is first")
 
 
 def test_dates_with_an_open_order_of_day_and_month_are_compared_only_within_a_day(verified):
