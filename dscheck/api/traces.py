@@ -9,8 +9,6 @@ from typing import Any
 
 from dscheck.options import names_in, setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
-from dscheck.traces.causality.repeated_inputs import with_repeat_doubts
-from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.durations import Duration
 from dscheck.traces.events.event import OrderKind, Trace
@@ -26,6 +24,8 @@ from dscheck.traces.input_files import (
 )
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner.verification import verify as verify_traces
+from dscheck.traces.runs.grouping import Runs, raised
+from dscheck.traces.runs.repeated_inputs import with_repeat_doubts
 from dscheck.traces.trace_inputs import TraceLike, trace_sources
 from dscheck.traces.verdict import TraceReport
 

@@ -16,8 +16,6 @@ from dscheck.diagnostics import UserError
 from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.history_order import why_files_overlap
 from dscheck.traces.causality.rebuilt_clocks import with_vector_clocks
-from dscheck.traces.causality.repeated_inputs import with_repeat_doubts
-from dscheck.traces.causality.run_grouping import Runs, raised
 from dscheck.traces.checks.histories import guesses_types
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
@@ -36,6 +34,8 @@ from dscheck.traces.formats.time_bases import header_with_time_bases, reading_no
 from dscheck.traces.formats.writers import WRITERS, itf, json_lines, shiviz
 from dscheck.traces.input_files import skipped_files_notes, trace_files
 from dscheck.traces.runner.verification import unreadable
+from dscheck.traces.runs.grouping import Runs, raised
+from dscheck.traces.runs.repeated_inputs import with_repeat_doubts
 
 _SUFFIXES = {".jsonl": json_lines.NAME, ".itf.json": itf.NAME}
 

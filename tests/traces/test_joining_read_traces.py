@@ -363,7 +363,7 @@ def test_joined_rotations_keep_the_spec_next_to_them(tmp_path: Path) -> None:
 def test_the_file_of_a_trace_is_not_read_again_after_many_events(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("dscheck.traces.causality.run_grouping._MANY_EVENTS", 1)
+    monkeypatch.setattr("dscheck.traces.runs.grouping._MANY_EVENTS", 1)
     traces = [dscheck.read_trace(written(tmp_path / "x.log", clock(1, node), clock(2, node))) for node in "ba"]
     assert len(dscheck.verify(traces[::-1]).traces) == 1
 

@@ -10,9 +10,10 @@ from dscheck.integrations.pytest_support.expected_trace import is_other_toml
 from dscheck.integrations.pytest_support.selection import RECORDED, SIDECAR, sidecar_of
 from dscheck.traces.errors import NothingRecognized, TraceError
 from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.readers import READERS, choose, jaeger, otlp, read_source
+from dscheck.traces.formats.readers import READERS, choose, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
+from dscheck.traces.formats.spans import jaeger, otlp
 from dscheck.traces.verdict import TraceReport
 
 

@@ -17,9 +17,6 @@ from dscheck.progress import Observer, Progress, quiet
 from dscheck.spelling import closest
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
-from dscheck.traces.causality.repeated_inputs import repeated_files, with_repeat_doubts
-from dscheck.traces.causality.run_grouping import Runs, raised, with_empty_rotations
-from dscheck.traces.causality.traces_in_memory import files_of, name_of
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
 from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import words_of
@@ -40,7 +37,6 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
-from dscheck.traces.formats.joined_traces import Part
 from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
@@ -54,10 +50,21 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.draft_trial import with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits
-from dscheck.traces.runner.possible_runs import outline_of
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
-from dscheck.traces.runner.separate_runs import (
+from dscheck.traces.runner.validation import (
+    misspelled_key_findings,
+    require_valid_header,
+    require_valid_options,
+    unknown_key_notes,
+    unread_argument_notes,
+)
+from dscheck.traces.runs.grouping import Runs, raised, with_empty_rotations
+from dscheck.traces.runs.joining import Part
+from dscheck.traces.runs.outlines import outline_of
+from dscheck.traces.runs.repeated_inputs import repeated_files, with_repeat_doubts
+from dscheck.traces.runs.traces_in_memory import files_of, name_of
+from dscheck.traces.runs.trial_merge import (
     Log,
     SeparateRun,
     combinations,
@@ -65,13 +72,6 @@ from dscheck.traces.runner.separate_runs import (
     is_accepted,
     revised_results,
     sources_of,
-)
-from dscheck.traces.runner.validation import (
-    misspelled_key_findings,
-    require_valid_header,
-    require_valid_options,
-    unknown_key_notes,
-    unread_argument_notes,
 )
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 from dscheck.version import version

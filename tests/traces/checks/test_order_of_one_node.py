@@ -15,14 +15,14 @@ from random import Random
 import pytest
 
 import dscheck
-from dscheck.traces.causality.run_grouping import Runs
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.formats import order_choice
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.input_files import group_rotations
+from dscheck.traces.runs import order_choice
+from dscheck.traces.runs.grouping import Runs
 from tests.support.layout_oracle import Layout, possible_orders, random_layout, term_falls
 
 Events = tuple[int, ...]

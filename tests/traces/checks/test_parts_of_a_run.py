@@ -13,7 +13,6 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.clock_parsing import clock_in_text
 from dscheck.traces.formats.header_fields import KINDS
-from dscheck.traces.formats.joined_traces import Part, joined
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import NO_OPTIONS
@@ -21,6 +20,7 @@ from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_bases import time_bases_of
 from dscheck.traces.formats.writers import shiviz
+from dscheck.traces.runs.joining import Part, joined
 
 HEADER = {"format": "dscheck-trace/1"}
 # For each field, a value and the words by which a note names it.

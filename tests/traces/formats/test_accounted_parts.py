@@ -7,8 +7,8 @@ import pytest
 
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.reading import NO_OPTIONS
-from dscheck.traces.formats.span_record import Span
-from dscheck.traces.formats.spans import trace_of_spans
+from dscheck.traces.formats.spans.conversion import trace_of_spans
+from dscheck.traces.formats.spans.record import Span
 from tests.traces.formats import test_span_readings as readings
 from tests.traces.formats.test_ambiguous_steps import span
 from tests.traces.formats.test_span_readings import EARLIER, HOLDS, lines, said

@@ -4,7 +4,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from dscheck.traces.formats import span_states
+from dscheck.traces.formats.spans import states as span_states
 from tests.traces.formats import test_span_readings as readings
 from tests.traces.formats.test_ambiguous_steps import span
 

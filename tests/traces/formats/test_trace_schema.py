@@ -48,7 +48,7 @@ COPIERS = {
     "dscheck/traces/causality/history_order.py",
     "dscheck/traces/causality/tie_breaks.py",
     "dscheck/traces/formats/header_fields.py",
-    "dscheck/traces/formats/joined_traces.py",
+    "dscheck/traces/runs/joining.py",
     "dscheck/traces/formats/readers/__init__.py",
     "dscheck/traces/formats/time_bases.py",
     "dscheck/traces/formats/writers/itf.py",

@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 import dscheck
-from dscheck.traces.runner import possible_runs, separate_runs
+from dscheck.traces.runs import outlines, trial_merge
 
 
 def sections(one, other, name):
@@ -48,7 +48,7 @@ def written(tmp_path):
 @pytest.fixture
 def without_hints(monkeypatch):
     """Stands for fields that nobody thought of."""
-    monkeypatch.setattr(possible_runs, "_shared_subjects", lambda *_: frozenset())
+    monkeypatch.setattr(outlines, "_shared_subjects", lambda *_: frozenset())
 
 
 @pytest.mark.second_tier
@@ -72,7 +72,7 @@ def test_conflict_shows_what_files_share(written, name, expected):
 
 @pytest.mark.parametrize(("limit", "text"), [(4, "are rejected"), (3, "were not checked: they have over 3 events")])
 def test_reused_versions_get_a_note(written, monkeypatch, limit, text):
-    monkeypatch.setattr(separate_runs, "_MAX_EVENTS", limit)
+    monkeypatch.setattr(trial_merge, "_MAX_EVENTS", limit)
     report = dscheck.verify(written(versions("a", "b", 1), versions("c", "d", 1)))
     assert report.ok
     assert f"Together they {text}" in report.traces[0].notes[-1]

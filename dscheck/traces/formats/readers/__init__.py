@@ -11,20 +11,17 @@ from dscheck.spelling import hint
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.formats.exports import cloudwatch, journald
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.mapping.log_pattern import compiled
 from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.formats.mapping.unused_settings import with_unused_settings
 from dscheck.traces.formats.readers import (
-    cloudwatch,
     csv_table,
     itf,
-    jaeger,
     jepsen,
-    journald,
     json_lines,
-    otlp,
     service_log,
     shiviz,
     text_log,
@@ -34,7 +31,8 @@ from dscheck.traces.formats.service_logs.log_envelopes import LineReader
 from dscheck.traces.formats.service_logs.system_logs import covers, recognized_mappings
 from dscheck.traces.formats.skipped_lines import with_doubts_of_source
 from dscheck.traces.formats.sources import Source, open_source, source_of
-from dscheck.traces.formats.spans import maps_attributes
+from dscheck.traces.formats.spans import jaeger, otlp
+from dscheck.traces.formats.spans.conversion import maps_attributes
 
 _COMPLETE_EXPORT = "The export is assumed to be complete, although a limit or a filter leaves no sign."
 _DISJOINT_EXPORTS = "It is assumed that no export of a run repeats a record of another file."

@@ -16,6 +16,9 @@ from dscheck.traces.events.packed_events import EventList, kinds_of
 from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
+from dscheck.traces.formats.exports.cloudwatch import NAME as CLOUDWATCH
+from dscheck.traces.formats.exports.journald import IS_OMITTED, JOURNAL_MARKS, omitted_fields
+from dscheck.traces.formats.exports.journald import NAME as JOURNAL
 from dscheck.traces.formats.fields import EventBuilder, typed
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import header_with_field, omitted_node_notes
@@ -38,9 +41,6 @@ from dscheck.traces.formats.mapping.whole_operations import (
     value_of_completion,
 )
 from dscheck.traces.formats.numbering import OPERATION_KINDS
-from dscheck.traces.formats.readers.cloudwatch import NAME as CLOUDWATCH
-from dscheck.traces.formats.readers.journald import IS_OMITTED, JOURNAL_MARKS, omitted_fields
-from dscheck.traces.formats.readers.journald import NAME as JOURNAL
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
 from dscheck.traces.formats.service_logs.assumed_readings import ANNOUNCEMENTS

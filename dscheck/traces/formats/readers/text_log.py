@@ -10,11 +10,11 @@ from dscheck.traces.events.event import GROUP_SYNONYMS, LOSSY, Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import REVISION_FIELDS, kinds_of, marks_of
 from dscheck.traces.events.unread_text import UnreadText
+from dscheck.traces.formats.exports.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import SYNONYMS, compiled, matched_groups, text_fields
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.mapping.missed_sources import MissedGroups
-from dscheck.traces.formats.readers.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.assumed_readings import IRREGULAR_VALUES, irregular_values, is_open

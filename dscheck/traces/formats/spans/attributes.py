@@ -15,7 +15,7 @@ from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import is_role, is_term
-from dscheck.traces.formats.span_record import Span
+from dscheck.traces.formats.spans.record import Span
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})

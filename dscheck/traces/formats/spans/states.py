@@ -13,7 +13,7 @@ from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, RESIGNED
-from dscheck.traces.formats.span_attributes import (
+from dscheck.traces.formats.spans.attributes import (
     STATE_FIELDS,
     attribute_sets,
     attribute_value,
@@ -25,7 +25,7 @@ from dscheck.traces.formats.span_attributes import (
     role_attributes,
     unread_part,
 )
-from dscheck.traces.formats.span_names import (
+from dscheck.traces.formats.spans.names import (
     ACQUIRES,
     CHANGES_ROLE,
     HOLDS,
@@ -51,8 +51,8 @@ from dscheck.traces.formats.span_names import (
     without_vain_steps,
     words_in,
 )
-from dscheck.traces.formats.span_record import Span
-from dscheck.traces.formats.span_roles import (
+from dscheck.traces.formats.spans.record import Span
+from dscheck.traces.formats.spans.roles import (
     TimedRole,
     attempts_in,
     contested_leader_span,

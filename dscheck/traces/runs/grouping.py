@@ -16,20 +16,10 @@ from pathlib import Path
 from typing import Any
 
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
-from dscheck.traces.causality.repeated_inputs import without_repeated_names
-from dscheck.traces.causality.traces_in_memory import (
-    Log,
-    files_of,
-    is_one_file,
-    name_of,
-    with_reading_limits,
-    with_reading_note,
-)
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
-from dscheck.traces.formats.joined_traces import Part, joined
 from dscheck.traces.formats.mapping.mapped_headers import with_located_mapping
 from dscheck.traces.formats.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.formats.readers import nodes_at_first
@@ -43,6 +33,16 @@ from dscheck.traces.input_files import (
     group_rotations,
     missing_rotation,
     rotation_numbers,
+)
+from dscheck.traces.runs.joining import Part, joined
+from dscheck.traces.runs.repeated_inputs import without_repeated_names
+from dscheck.traces.runs.traces_in_memory import (
+    Log,
+    files_of,
+    is_one_file,
+    name_of,
+    with_reading_limits,
+    with_reading_note,
 )
 from dscheck.wording import listed
 

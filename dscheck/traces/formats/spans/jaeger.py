@@ -17,9 +17,8 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.span_attributes import meaning_of
-from dscheck.traces.formats.span_record import Span
-from dscheck.traces.formats.spans import (
+from dscheck.traces.formats.spans.attributes import meaning_of
+from dscheck.traces.formats.spans.conversion import (
     DROPPED_LINK,
     attributes_of,
     doubt_other_spans,
@@ -31,6 +30,7 @@ from dscheck.traces.formats.spans import (
     trace_of_spans,
     writer_of,
 )
+from dscheck.traces.formats.spans.record import Span
 
 NAME = "jaeger"
 _FIRST = re.compile(  # members with a number or null may precede `data`

@@ -12,8 +12,8 @@ from dscheck.traces.events.event import Fact, FileEdges
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, times_of
 from dscheck.traces.formats.numbering import lacking_seq
-from dscheck.traces.formats.order_choice import chosen_order, has_duplicates, runs
-from dscheck.traces.formats.order_evidence import (
+from dscheck.traces.runs.order_choice import chosen_order, has_duplicates, runs
+from dscheck.traces.runs.order_evidence import (
     BY_CLOCKS,
     BY_TIME,
     INTERRUPTED,

@@ -8,8 +8,8 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, names_group
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import is_role
-from dscheck.traces.formats.span_attributes import end_of, may_lead
-from dscheck.traces.formats.span_names import (
+from dscheck.traces.formats.spans.attributes import end_of, may_lead
+from dscheck.traces.formats.spans.names import (
     CHANGES_ROLE,
     Mention,
     Moment,
@@ -17,7 +17,7 @@ from dscheck.traces.formats.span_names import (
     may_precede,
     time_of,
 )
-from dscheck.traces.formats.span_record import Span
+from dscheck.traces.formats.spans.record import Span
 
 TimedRole = tuple[int, Mention]  # a record with a role, and the time at which it sets it
 

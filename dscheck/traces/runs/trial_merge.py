@@ -11,7 +11,7 @@ from dscheck.traces.checks.evidence import INPUT, MESSAGE_CHECKS
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.runner.possible_runs import (
+from dscheck.traces.runs.outlines import (
     RunOutline,
     have_unnamed_objects,
     linked_groups,

@@ -31,10 +31,10 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.span_attributes import STATE_FIELDS, end_of
-from dscheck.traces.formats.span_names import Moment, has_failed
-from dscheck.traces.formats.span_record import Span
-from dscheck.traces.formats.span_states import UNIX_TIME, SpanStates
+from dscheck.traces.formats.spans.attributes import STATE_FIELDS, end_of
+from dscheck.traces.formats.spans.names import Moment, has_failed
+from dscheck.traces.formats.spans.record import Span
+from dscheck.traces.formats.spans.states import UNIX_TIME, SpanStates
 from dscheck.wording import counted
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")

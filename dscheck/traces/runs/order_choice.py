@@ -14,7 +14,7 @@ from typing import Any
 from dscheck.record import record
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.packed_events import ABSENT
-from dscheck.traces.formats.order_evidence import Evidence
+from dscheck.traces.runs.order_evidence import Evidence
 
 _MAX_LAYOUTS = 16
 _SPARE_STEPS = 20_000  # of a search, besides two for each event

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 
 from dscheck.traces.formats.service_logs.leader_claims import leader_claim
 from dscheck.traces.formats.service_logs.log_fields import is_role
-from dscheck.traces.formats.span_record import Span
+from dscheck.traces.formats.spans.record import Span
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 _WORD = lazy_pattern(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")

@@ -34,23 +34,12 @@ from dscheck.traces.formats.header_fields import (
 from dscheck.traces.formats.line_order import against_reversed, has_falling_times, with_oldest_first
 from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.formats.numbering import in_new_order
-from dscheck.traces.formats.order_evidence import UNORDERED, OrderNote, notes_on, worded
 from dscheck.traces.formats.reading import NO_OPTIONS
-from dscheck.traces.formats.restarts import resolve_restarts
-from dscheck.traces.formats.rotations import (
-    boundary_problems,
-    carry_problems,
-    joined_edges,
-    namesake_problems,
-    naming_problems,
-    with_common_node_key,
-    with_nodes_of_other_rotations,
-)
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.service_logs.draft_readings import DraftReading
 from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
-from dscheck.traces.formats.spans import AboutSpans, in_nanoseconds, trace_of_spans
+from dscheck.traces.formats.spans.conversion import AboutSpans, in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import (
     depends_on_unit,
@@ -61,6 +50,17 @@ from dscheck.traces.formats.time_bases import (
     wrapping_nodes,
 )
 from dscheck.traces.input_files import is_same_file
+from dscheck.traces.runs.node_order import resolve_restarts
+from dscheck.traces.runs.order_evidence import UNORDERED, OrderNote, notes_on, worded
+from dscheck.traces.runs.rotations import (
+    boundary_problems,
+    carry_problems,
+    joined_edges,
+    namesake_problems,
+    naming_problems,
+    with_common_node_key,
+    with_nodes_of_other_rotations,
+)
 from dscheck.wording import listed
 
 _CALLS = ("invoke", "ok", "fail", "info")

@@ -1,0 +1,1 @@
+"""Unwraps the log lines in the exports of log collectors."""

@@ -1,0 +1,1 @@
+"""Reads tracing spans, and converts them to events."""

@@ -1,0 +1,1 @@
+"""Groups files into runs, and joins the files of one run."""
