@@ -65,7 +65,13 @@ def view_of(position: Position) -> dict[str, Any]:
             {"text": disabled.text, "step": f"{disabled.who} {disabled.rule.name}"} for disabled in position.refused
         ],
         "truths": [
-            {"name": status.name, "status": status.status, "wrong": status.wrong, "why": list(map(_reason, status.why))}
+            {
+                "name": status.name,
+                "status": status.status,
+                "told": status.status,  # The compatibility policy keeps both names.
+                "wrong": status.wrong,
+                "why": list(map(_reason, status.why)),
+            }
             for status in position.truths
         ],
     }

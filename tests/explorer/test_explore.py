@@ -111,6 +111,7 @@ def test_a_view_has_its_status_under_both_keys(lock_spec):
     with ExplorerServer(lock_spec, Limits()) as server:
         view = server.execute({"nearest": "true"})
     assert view["told"] == view["status"] != ""
+    assert {truth["told"] == truth["status"] for truth in view["truths"]} == {True}
 
 
 @pytest.mark.parametrize(
