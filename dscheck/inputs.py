@@ -57,7 +57,7 @@ def find_specs(paths: Sequence[Path | str]) -> tuple[list[Path | str], tuple[str
     skipped: list[str] = []
     for path in paths:
         files, unreadable = files_below(Path(path), is_excluded=_is_our_package) if _is_directory(path) else ([], [])
-        is_ours = {file: is_spec_file(file) for file in files if file.name.endswith(SUFFIX)}
+        is_ours = {file: is_spec_file(file) for file in files if file.name.lower().endswith(SUFFIX)}
         found += [*filter(is_ours.get, is_ours), *unreadable] or [path]
         skipped += [str(file) for file in is_ours if not is_ours[file]]
     return found, tuple(skipped)

@@ -1,6 +1,8 @@
 """The pytest plugin's settings and result cache."""
 
 import pytest
+
+import dscheck
 from click.testing import CliRunner
 
 from dscheck.cli.generate import generate
@@ -335,3 +337,18 @@ def test_a_generated_case_that_no_quiescent_implementation_can_take_fails(run, p
 
 def test_the_cache_key_covers_the_shipped_mappings():
     assert "etcd.map" in program()
+
+
+@pytest.mark.parametrize(("entry", "count"), [("models/**/*.dsc", 2), ("**/models/**/steps.dsc", 2), ("*/old/**/*", 1)])
+def test_two_stars_match_any_number_of_folders(pytester, run, entry, count):
+    (pytester.mkdir("models") / "steps.dsc").write_text(VACUOUS)
+    (pytester.mkdir("models/old") / "steps.dsc").write_text(VACUOUS)
+    pytester.makeini(f"[pytest]\ndscheck_paths = {entry}")
+    assert run("--collect-only", "-q").stdout.str().count("steps.dsc::all") == count
+
+
+def test_spec_with_a_capital_extension_is_found(pytester, run):
+    (folder := pytester.mkdir("models")).joinpath("STEPS.DSC").write_text(VACUOUS)
+    (folder / "steps2.dsc").write_text(VACUOUS)
+    run("--collect-only", "-q").stdout.fnmatch_lines(["models/STEPS.DSC::all"])
+    assert len(dscheck.check(folder).files) == 2

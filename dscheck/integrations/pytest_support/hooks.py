@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from dscheck.host import assumption_log
-from dscheck.integrations.pytest_support.selection import SELECTION, SPEC_SUFFIX, SUFFIXES, Selection
+from dscheck.integrations.pytest_support.selection import SELECTION, Selection, has_spec_suffix, is_collectable
 from dscheck.integrations.pytest_support.settings import (
     ASSUMPTION,
     RESULT_CACHE,
@@ -57,9 +57,9 @@ def pytest_sessionstart(session: pytest.Session) -> None:
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.File | None:
     """Collect specs and traces, and count other tools' files that have the same extensions."""
     selection = parent.config.stash[SELECTION]
-    if not file_path.name.endswith(SUFFIXES) or not selection.includes(file_path):
+    if not is_collectable(file_path) or not selection.includes(file_path):
         return None
-    if file_path.name.endswith(SPEC_SUFFIX):
+    if has_spec_suffix(file_path):
         from dscheck.inputs import is_spec_file
 
         if is_spec_file(file_path):

@@ -25,6 +25,25 @@ def sidecar_of(trace: Path) -> Path:
     return trace.with_name(trace.name.removesuffix(".gz").removesuffix(RECORDED[0]) + SIDECAR)
 
 
+def is_collectable(path: Path) -> bool:
+    """Return whether a file is named like a spec, a recorded trace or a sidecar."""
+    return has_spec_suffix(path) or path.name.endswith(SUFFIXES)
+
+
+def has_spec_suffix(path: Path) -> bool:
+    """Return whether a file has the extension of a spec, in any case."""
+    return path.name.lower().endswith(SPEC_SUFFIX)
+
+
+def _forms_of(pattern: str) -> list[str]:
+    """Return a pattern with and without each `**/`, which may match no folder, while `fnmatch` needs its slash."""
+    first, *parts = re.split(r"(?<![^/])(?:\*\*/)+", pattern)
+    forms = [first]
+    for part in parts:
+        forms = [f"{form}{folders}{part}" for form in forms for folders in ("", "*/")]
+    return forms
+
+
 class Selection:
     """The entries of `dscheck_paths`, and what collection has found for them.
 
@@ -53,7 +72,7 @@ class Selection:
             return False
         # The pattern is also tried literally, because a name may contain brackets.
         is_below = pattern == "." or f"{name}/".startswith(f"{pattern}/")
-        return is_below or fnmatch(name, pattern) or fnmatch(name, f"{pattern}/*")
+        return is_below or any(fnmatch(name, form) or fnmatch(name, f"{form}/*") for form in _forms_of(pattern))
 
     def require_matches(self) -> None:
         """Make sure that every entry matches a spec or trace.
@@ -62,7 +81,7 @@ class Selection:
             pytest.UsageError: one of them does not.
         """
         for entry, pattern in self._patterns.items():
-            files = (file for file in self._near(pattern) if file.name.endswith(SUFFIXES))
+            files = (file for file in self._near(pattern) if is_collectable(file))
             self._matched[entry] = {self._relative(file) for file in files if self._matches(file, pattern)}
             if not self._matched[entry]:
                 raise pytest.UsageError(
