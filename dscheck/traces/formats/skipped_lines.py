@@ -49,15 +49,22 @@ _TERM_EVENT = KeywordPattern(
 _ACTION = KeywordPattern(["action"], r"""(?<![\w.-])action(?: ?=|["']:) *+["']?\w++(?!=)""")
 # The keys of a step. Prose uses some of them too.
 STEP_KEY = lazy_pattern(r"""(?<![\w.-])(?:action|vars(?:\.\w+)?|vc|lc|hlc|vv)\\?(?:=|["']: ?)""")
-# Loggers and collectors word their losses in many ways, so any such verb next to a number of lines counts.
 _LOSS_VERBS = ("dropped", "discarded", "suppressed", "lost", "missed")
 _LOST = f"(?:{'|'.join(_LOSS_VERBS)})"
-_LINES = r"(?:log (?:line|message|record|entr|event)\w*+|messages?|lines?|logs\b)"
-_LOSS = KeywordPattern(
+_COUNTED_LOSS = (
+    rf"\b{_LOST}:? [1-9]\d*+ NOUN|(?<![\w=])[1-9]\d*+ NOUN (?:(?:were|was|have been) )?{_LOST}|NOUN {_LOST}: [1-9]"
+)
+_LINES = r"(?:log (?:line|message|record|entr|event)\w*+|lines?|logs\b)"
+_LOST_LINES = KeywordPattern(
     [*_LOSS_VERBS, "rate-limiting", "drop mode"],
-    rf"\b{_LOST}:? [1-9]\d*+ {_LINES}|(?<![\w=])[1-9]\d*+ {_LINES} (?:(?:were|was|have been) )?{_LOST}"
-    rf"|{_LINES} {_LOST}: [1-9]|logger {_LOST} {_LINES}"
+    _COUNTED_LOSS.replace("NOUN", _LINES) + rf"|logger {_LOST} (?:{_LINES}|message)"
     r"|messages (?:from pid \d+ )?(?:lost )?due to rate-limiting|to drop mode|platform\.logsdropped",
+)
+# Applications drop messages too, so these are log lines only beside a sign of a logger or collector.
+_LOST_MESSAGES = KeywordPattern(_LOSS_VERBS, _COUNTED_LOSS.replace("NOUN", "messages?"))
+_OF_LOGGER = lazy_pattern(
+    r"""(?:\blogger|\blogging|syslogd?|journald?|appender)\b(?!\\?["'=.])"""  # as a word, and not as a key
+    r"|suppressed|full event buffer|output buffer overflow"  # journald and printk; log4j; Heroku's Logplex
 )
 _REPETITION = lazy_pattern(r"(last )?message repeated \d+ time")  # syslog's summary of identical lines
 _COLOURS = "Colour codes are removed, so values that differ only in them are assumed to be equal."
@@ -112,6 +119,11 @@ def may_hold_event(text: str) -> bool:
 def records_step(text: str, read: Container[str] = ()) -> bool:
     """Return whether text seems to give `hold` or `kind` a value, unless that field was `read`."""
     return bool(("hold" not in read and _HOLD.search(text)) or ("kind" not in read and _KIND.search(text)))
+
+
+def _reports_lost_lines(text: str) -> bool:
+    """Return whether a line, in lower case, says that a logger or a collector has discarded others."""
+    return bool(_LOST_LINES.search(text) or (_LOST_MESSAGES.search(text) and _OF_LOGGER.search(text)))
 
 
 def repeats_previous_line(text: str) -> bool:
@@ -255,7 +267,7 @@ class SkippedLines:
         repeated = repetition and self.translated(
             f"{self._previous_text}\n{self._previous_texts.get(container, '')}" if repetition[1] else text
         )
-        if _LOSS.search(text.lower()) or (
+        if _reports_lost_lines(text.lower()) or (
             repeated and (records_step(repeated) or self.names_action(repeated) or has_event_detail(repeated))
         ):
             self.doubt(line, f"says that lines were lost: {shortened(text)}")

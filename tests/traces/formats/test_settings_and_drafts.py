@@ -119,7 +119,7 @@ def test_draft_prefers_the_present_state_of_the_writer(verified, state):
 
 @pytest.mark.parametrize("events", [ROLES, NATIVE_ROLES], ids=["service log", "native"])
 def test_every_remedy_for_a_report_of_lost_lines_works(verified, events):
-    log = events + "dropped 3 messages\n"
+    log = events + "dropped 3 log messages\n"
     report = verified(log)
     assert report.outcome == "unknown"
     assert "--skip-unmatched (in a mapping file, `unmatched = skip`)" in report.traces[0].findings[-1].reason
@@ -127,7 +127,7 @@ def test_every_remedy_for_a_report_of_lost_lines_works(verified, events):
     for remedy in ({"skip_unmatched": True}, {"mapping": "unmatched = skip"}):
         (result,) = verified(log, **remedy).traces
         assert result.outcome == "accepted"
-        assert "dropped 3 messages" in " ".join(result.assumptions)
+        assert "dropped 3 log messages" in " ".join(result.assumptions)
 
 
 @pytest.mark.parametrize("texts", [[ROLES + "node=b action=takeover term=1\n"], ROLES.splitlines(keepends=True)])

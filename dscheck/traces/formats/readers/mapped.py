@@ -432,7 +432,8 @@ class MappedReader:
         _, logged, native = entry
         fields = native.keys() & EVENT_FIELDS
         if not self._is_table:
-            return bool(fields - {"term"})
+            # Only conformance reads an action, and audit lines have one too.
+            return bool(fields - ({"term"} if self.skipped.has_spec else {"term", "action"}))
         has_values = self.skipped.has_spec and native.keys() - {"node", "ts", "timestamp"}
         return bool(fields or has_values or "call" in native or resembles_event(uninterpreted_text(logged, (FILE,))))
 

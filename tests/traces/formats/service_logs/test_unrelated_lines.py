@@ -1,0 +1,53 @@
+"""Lines of an application that concern no check change no verdict, but a logger's report of lost lines does."""
+
+import pytest
+
+import dscheck
+
+HEALTHY = [("a", "true"), ("a", "false"), ("b", "true"), ("b", "false")]
+OVERLAP = [("a", "true"), ("b", "true"), ("a", "false"), ("b", "false")]
+UNRELATED = [
+    'level=warn msg="slow websocket client, dropped 3 messages"',
+    'level=warn logger=bus msg="subscriber lagged, 12 messages were lost"',
+    '{"level":"warn","logger":"raft","msg":"discarded 2 messages for an unreachable peer"}',
+    "level=info msg=audit action=login user_id=7",
+]
+LOST_LINES = [
+    "systemd-journald[301]: Suppressed 812 messages from app.service",
+    "systemd-journald[301]: Forwarding to syslog missed 4 messages.",
+    "Logger Dropped 3 messages",
+    "dropped 3 log messages",
+]
+
+
+@pytest.fixture
+def verify(tmp_path):
+    def verified(steps, line, **options):
+        lines = [
+            f"time=2026-03-14T10:00:0{second}.120Z level=info node={node} lock=jobs hold={hold}"
+            for second, (node, hold) in enumerate(steps)
+        ]
+        (log := tmp_path / "app.log").write_text("\n".join([*lines[:2], line, *lines[2:], ""]))
+        return dscheck.verify(log, **options)
+
+    return verified
+
+
+@pytest.mark.parametrize("line", UNRELATED)
+@pytest.mark.parametrize(("steps", "outcome"), [(HEALTHY, "accepted"), (OVERLAP, "rejected")])
+def test_unrelated_line_keeps_the_verdict(verify, steps, outcome, line):
+    assert verify(steps, line).outcome == outcome
+
+
+@pytest.mark.parametrize("line", [*LOST_LINES, "level=info action=take lock=jobs hold=true"])
+def test_lost_or_unattributed_event_prevents_acceptance(verify, line):
+    assert verify(HEALTHY, line).outcome == "unknown"
+
+
+@pytest.mark.parametrize(("line", "outcome"), [("level=info msg=ready", "accepted"), ("action=step", "unknown")])
+def test_action_without_a_node_prevents_acceptance_by_a_spec(tmp_path, line, outcome):
+    (spec := tmp_path / "p.dsc").write_text(
+        "protocol P\nprocess Node[2]:\n    var done: bool = false\n    action step when not done:\n        done = true\n"
+    )
+    (log := tmp_path / "app.log").write_text(f"level=info node=Node[0] action=step\n{line}\n")
+    assert dscheck.verify(log, spec=spec).outcome == outcome
