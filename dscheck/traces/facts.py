@@ -9,28 +9,28 @@ from dscheck.traces.events.event import Fact, Trace
 _NOTES: dict[Fact, tuple[AssumptionKind, str, frozenset[Subject]]] = {
     Fact.NEWEST_FIRST: (
         AssumptionKind.ORDER,
-        "the newest line is first, since the timestamps never increase",
+        "The timestamps never increase, so it is assumed that the newest line is first.",
         EVERY_SUBJECT,
     ),
     Fact.SORTED: (AssumptionKind.ORDER, "The events are sorted by timestamp.", frozenset()),
     Fact.SEQ_AGAINST_TIMES: (
         AssumptionKind.ORDER,
-        "`seq` gives the order of a node where its timestamps disagree",
+        "It is assumed that `seq` gives the order of a node where its timestamps disagree.",
         EVERY_SUBJECT,
     ),
     Fact.OPERATIONS_SORTED: (
         AssumptionKind.CLOCKS,
-        "all operations are timed by one clock, since they are sorted by timestamp",
+        "The operations are sorted by timestamp, assuming that all come from one clock.",
         frozenset({Subject.OPERATIONS}),
     ),
     Fact.CLOCKS_RESTART: (
         AssumptionKind.CLOCKS,
-        "vector clocks restart in another file, so only messages determine the order",
+        "Vector clocks restart in another file and are ignored; messages determine the order.",
         frozenset({Subject.MESSAGES}),
     ),
     Fact.AS_NANOSECONDS: (
         AssumptionKind.READING,
-        "timestamps are nanoseconds (for another unit, pass --time-unit)",
+        "Timestamps are read as nanoseconds. For another unit, pass --time-unit, or set `clock.unit`.",
         frozenset({Subject.TIMES}),
     ),
     Fact.UNIT_GUESSED: (AssumptionKind.READING, "Timestamps are read as Unix time in {unit}.", frozenset()),

@@ -1,10 +1,9 @@
 """The pytest plugin's settings and result cache."""
 
 import pytest
-
-import dscheck
 from click.testing import CliRunner
 
+import dscheck
 from dscheck.cli.generate import generate
 from dscheck.version import program
 

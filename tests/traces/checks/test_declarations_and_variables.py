@@ -391,7 +391,7 @@ ASSUMPTIONS = {
         {"delay": {"max": "5ms"}},
         [SEND | {"ts": 1_700_000_000_000}, RECV | {"ts": 1_700_000_009_000}],
         {},
-        "timestamps are nanoseconds",
+        "Timestamps are read as nanoseconds",
     ),
     "error beside seconds": (
         {"lease": "5s"},

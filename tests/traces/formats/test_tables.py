@@ -22,7 +22,7 @@ FIRST = 1_709_632_801_000_000_000
 HOUR = 3_600 * 10**9
 LAST_OF_MARCH = 1_711_879_200 * 10**9
 APRIL = LAST_OF_MARCH + 24 * HOUR
-DECIDED = "all operations are timed by one clock, since they are sorted by timestamp"
+DECIDED = "The operations are sorted by timestamp, assuming that all come from one clock."
 
 
 def one(text: str | bytes, **options: str) -> Trace:

@@ -77,7 +77,7 @@ def test_error_of_a_fractional_timestamp_has_its_unit(verified):
     assert verified(log, time_unit="ms", lease="1s").outcome == "rejected"
     notes = " ".join(verified(log, lease="1s").notes)
     assert "`ts_err` is read in ns" in notes
-    assert "are nanoseconds" not in notes
+    assert "read as nanoseconds" not in notes
 
 
 def test_end_of_february_without_a_year(verified):

@@ -155,7 +155,7 @@ def test_unix_times_keep_their_unit_after_a_small_number(written, others):
 @pytest.mark.parametrize(
     ("texts", "note"),
     [
-        ([held("a", 10**9, 15 * 10**8) + held("b", 2 * 10**9, 3 * 10**9)], "are nanoseconds"),
+        ([held("a", 10**9, 15 * 10**8) + held("b", 2 * 10**9, 3 * 10**9)], "read as nanoseconds"),
         ([held("a", 0.5, 1.5) + held("b", 10**9, 13 * 10**8)], "'1000000000' (a.log:3) is read as 1000000000 seconds"),
         (
             [section("a", "03/04/2025 10:00:01 UTC +530", "03/04/2025 10:00:05Z") + section("b", *OPEN_DAY)],

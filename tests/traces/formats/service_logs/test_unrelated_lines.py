@@ -47,7 +47,7 @@ def test_lost_or_unattributed_event_prevents_acceptance(verify, line):
 @pytest.mark.parametrize(("line", "outcome"), [("level=info msg=ready", "accepted"), ("action=step", "unknown")])
 def test_action_without_a_node_prevents_acceptance_by_a_spec(tmp_path, line, outcome):
     (spec := tmp_path / "p.dsc").write_text(
-        "protocol P\nprocess Node[2]:\n    var done: bool = false\n    action step when not done:\n        done = true\n"
+        "protocol P\nprocess Node[2]:\n    var hit: bool = false\n    action step when not hit:\n        hit = true\n"
     )
     (log := tmp_path / "app.log").write_text(f"level=info node=Node[0] action=step\n{line}\n")
     assert dscheck.verify(log, spec=spec).outcome == outcome
