@@ -1,16 +1,31 @@
-"""The assumptions that qualify a verdict.
+"""What a verdict is qualified by: doubts, which prevent an acceptance, and assumptions, which it states.
 
-`Trace.notes` publishes them as strings, so the class extends `str`. The string is only a rendering: code never decides
-by its text.
+`Trace.unparsed`, `Trace.notes` and the results publish these as strings, so both classes extend `str`. The string is
+only their rendering: code decides by their attributes, never by their text.
 """
 
 from collections.abc import Iterable
 from enum import StrEnum
 from typing import Self
 
+from dscheck.traces.events.event import Place
+
+
+class Cause(StrEnum):
+    """Why the result of a trace check is unknown."""
+
+    UNREADABLE = "unreadable"  # A line is damaged, or signals an event that was not read.
+    AMBIGUOUS = "ambiguous"  # A checked field, value or sender has two readings.
+    INCOMPLETE = "incomplete"  # A needed field, event or part of the log is visibly missing.
+    ORDER = "order"  # The verdict depends on an unrecorded order or time scale.
+    GROUPING = "grouping"  # It depends on which files form a run.
+    VACUOUS = "vacuous"  # Nothing could have failed.
+    SETUP = "setup"  # The spec, model or settings do not fit the trace.
+    UNFINISHED = "unfinished"  # A limit, interrupt or internal error intervened.
+
 
 class Subject(StrEnum):
-    """A part of the events that a check may read, and that an assumption may concern."""
+    """A part of the events that a check may read, and that a doubt or an assumption may concern."""
 
     ROLES = "roles"
     LOCKS = "locks"
@@ -21,6 +36,50 @@ class Subject(StrEnum):
 
 
 EVERY_SUBJECT = frozenset(Subject)
+
+
+class Doubt(str):
+    """A reason why a trace cannot be accepted. As a string, it is the problem followed by the remedy.
+
+    Attributes:
+        cause: the class of the problem.
+        problem: one or more sentences that say what is wrong.
+        remedy: one or more sentences that say what to do.
+        place: the first line concerned. Its line number is 0 for a whole file, and it is None for the whole trace.
+        subjects: what the doubt could change. It reaches only the checks that read one of these.
+        lines: the number of lines that it makes unreadable.
+    """
+
+    __slots__ = ("cause", "lines", "place", "problem", "remedy", "subjects")
+    cause: Cause
+    problem: str
+    remedy: str
+    place: Place | None
+    subjects: frozenset[Subject]
+    lines: int
+
+    def __new__(
+        cls,
+        cause: Cause,
+        problem: str,
+        remedy: str,
+        place: Place | None = None,
+        subjects: Iterable[Subject] = EVERY_SUBJECT,
+        lines: int = 0,
+    ) -> Self:
+        """Build the doubt and its text."""
+        doubt = super().__new__(cls, f"{problem} {remedy}".rstrip())
+        doubt.cause, doubt.problem, doubt.remedy, doubt.place = cause, problem, remedy, place
+        doubt.subjects, doubt.lines = frozenset(subjects), lines
+        return doubt
+
+    def __reduce__(self) -> tuple[type[Self], tuple[object, ...]]:
+        return type(self), (self.cause, self.problem, self.remedy, self.place, self.subjects, self.lines)
+
+
+def as_doubt(text: str) -> Doubt:
+    """Return an entry of `Trace.unparsed` as a doubt. A program may have put a plain string there."""
+    return text if isinstance(text, Doubt) else Doubt(Cause.UNREADABLE, text, "")
 
 
 class AssumptionKind(StrEnum):
@@ -36,6 +95,9 @@ class AssumptionKind(StrEnum):
 
 class Assumption(str):
     """Something that was taken for granted. As a string, it is the sentence that says so.
+
+    A report shows the assumptions of a finding, since its check used them. Of the notes of a trace it shows plain
+    strings, which are warnings, and the assumptions about a subject that a check used. `-v` and JSON show all.
 
     Attributes:
         kind: what it is about.

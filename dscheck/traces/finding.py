@@ -1,13 +1,14 @@
 """The result of one trace check: its outcome, the reason, and the events that support it."""
 
 from collections.abc import Mapping
-from dataclasses import field
+from dataclasses import field, replace
 from enum import StrEnum
 from typing import Any
 
 from dscheck.record import record
 from dscheck.results.spacetime import Diagram
 from dscheck.results.timeline import Timeline
+from dscheck.traces.account import Assumption, Cause, Doubt
 from dscheck.traces.events.event import Place
 
 
@@ -102,6 +103,10 @@ class TraceFinding:
             history of the violated object, or of each object of an accepted history.
         unconditional: for an acceptance, the lines of `reason` that state no assumption and nothing unchecked.
             Outputs without details list all other lines, so a remark that is added to `reason` is never lost.
+        cause: for an unknown result, which of the eight causes it has.
+        place: for an unknown result, the first line concerned, unless it concerns the whole trace.
+        remedy: for an unknown result, what to do. `reason` includes it.
+        assumptions: what the check took for granted or left unchecked. `reason` includes them.
     """
 
     check: str
@@ -118,6 +123,43 @@ class TraceFinding:
     evidence: Evidence | None = None
     timelines: tuple[Timeline, ...] = ()
     unconditional: str = ""
+    cause: Cause | None = None
+    place: Place | None = None
+    remedy: str = ""
+    assumptions: tuple[str, ...] = ()
+
+
+def accepted(check: str, tested: str, *assumptions: Assumption, **details: Any) -> TraceFinding:
+    """Build the finding for an acceptance, from what was tested. `details` are further fields of the finding."""
+    return assuming(TraceFinding(check, TraceOutcome.ACCEPTED, tested, unconditional=tested, **details), *assumptions)
+
+
+def assuming(finding: TraceFinding, *assumptions: Assumption) -> TraceFinding:
+    """Add assumptions to a finding, except those that it has."""
+    added = [text for text in dict.fromkeys(assumptions) if text not in finding.assumptions]
+    reason = "\nnote: ".join((finding.reason, *added))
+    return replace(finding, reason=reason, assumptions=(*finding.assumptions, *added))
+
+
+def unknown(check: str, kind: str, doubt: Doubt, *others: Doubt, **details: Any) -> TraceFinding:
+    """Build the finding for an unknown result. `details` are further fields of the finding."""
+    return doubted(TraceFinding(check, TraceOutcome.UNKNOWN, "", **details), kind, doubt, *others)
+
+
+def doubted(finding: TraceFinding, kind: str, doubt: Doubt, *others: Doubt) -> TraceFinding:
+    """Make a finding unknown. It keeps its counts, data and events, and takes the cause of the first doubt."""
+    return replace(
+        finding,
+        outcome=TraceOutcome.UNKNOWN,
+        kind=kind,
+        reason="\n".join((doubt, *others)),
+        order=(),
+        unconditional="",
+        cause=doubt.cause,
+        place=doubt.place or (finding.events[0].place if finding.events else None),
+        remedy=doubt.remedy,
+        assumptions=(),
+    )
 
 
 def rejected(

@@ -417,7 +417,9 @@ FORMS: Mapping[type, Form] = {
         read=lambda _, __: {"findings": ()},
     ),
     Judged: Form(inlined="finding"),
-    TraceFinding: Form(absent="diagram evidence timelines unconditional", keys={"check": "name"}),
+    TraceFinding: Form(
+        absent="diagram evidence timelines unconditional cause place remedy assumptions", keys={"check": "name"}
+    ),
     Witness: Form(inlined="place"),
     Unreadable: Form(absent="is_fault"),
 }
