@@ -1,6 +1,7 @@
 """The registry of trace checks. The runner handles conformance separately, because it needs a spec."""
 
 from dscheck.spelling import hint
+from dscheck.traces.account import EVERY_SUBJECT, Subject
 from dscheck.traces.checks import (
     causality,
     clock_bounds,
@@ -29,6 +30,7 @@ __all__ = [
     "checks_for",
     "chosen_checks",
     "names_a_spec",
+    "subjects_of",
 ]
 
 CONFORMANCE = "conformance"
@@ -46,6 +48,11 @@ CHECKS: tuple[TraceCheck, ...] = (
     could_precede.DEFINITION,
 )
 NAMES = (*(check.name for check in CHECKS), CONFORMANCE)
+
+
+def subjects_of(name: str) -> frozenset[Subject]:
+    """Return the parts of the events that a check may read. A spec may read all of them."""
+    return next((check.subjects for check in CHECKS if check.name == name), EVERY_SUBJECT)
 
 
 def chosen_checks(options: VerifyOptions) -> tuple[TraceCheck, ...]:

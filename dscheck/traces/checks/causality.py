@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any
 
 from dscheck.limits import LimitReached
+from dscheck.traces.account import Subject
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
 from dscheck.traces.causality.happens_before import (
@@ -424,4 +425,5 @@ DEFINITION = TraceCheck(
     CHECK,
     "The logical clocks are valid, and causes precede their effects.",
     using_clock_bounds(CHECK, lambda trace, _: check(trace)),
+    subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),
 )

@@ -14,6 +14,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from dscheck.traces.account import Subject
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE
 from dscheck.traces.causality.messages import SendOf
@@ -250,4 +251,5 @@ DEFINITION = TraceCheck(
     options=("skew", "drift_ppm", "delay_min", "delay_max", "lease"),
     header_fields=("lease",),
     validate=_validate,
+    subjects=frozenset({Subject.LOCKS, Subject.ROLES, Subject.MESSAGES, Subject.TIMES}),
 )

@@ -10,6 +10,7 @@ from fractions import Fraction
 from functools import partial
 from typing import Any
 
+from dscheck.traces.account import Subject
 from dscheck.traces.causality.happens_before import NoOrder, matching_of
 from dscheck.traces.causality.history_order import IF_LINES_ARE_ORDERED, order_by_lines
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, certain_order, known_order
@@ -194,4 +195,5 @@ DEFINITION = TraceCheck(
     using_clock_bounds(CHECK, _run),
     options=("could_precede", "skew", "drift_ppm", "delay_min", "delay_max"),
     by_name=True,
+    subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),
 )

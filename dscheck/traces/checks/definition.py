@@ -4,6 +4,7 @@ from collections.abc import Callable
 
 from dscheck.diagnostics import UserError
 from dscheck.record import record
+from dscheck.traces.account import Subject
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
@@ -35,6 +36,7 @@ class TraceCheck:
             replaces there. For any other trace, returns None.
         of_history: it must examine every invocation and completion before it may accept.
         in_real_time: it takes file order as real-time order, whatever the header says.
+        subjects: the parts of the events that it may read. By default, these are those of a history.
     """
 
     name: str
@@ -50,6 +52,7 @@ class TraceCheck:
     joins: Callable[[Trace, VerifyOptions], tuple[str, ...] | None] | None = None
     of_history: bool = False
     in_real_time: bool = False
+    subjects: frozenset[Subject] = frozenset({Subject.OPERATIONS, Subject.TIMES})
 
     def is_selected(self, options: VerifyOptions) -> bool:
         """Whether its own option requests the check."""

@@ -9,6 +9,7 @@ from itertools import chain
 
 from dscheck.record import record
 from dscheck.spelling import hint
+from dscheck.traces.account import Subject
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.delivery_order import (
     NOT_CAUSAL,
@@ -521,4 +522,5 @@ DEFINITION = TraceCheck(
     header_fields=("delivery", "sort"),
     required_by=("delivery",),
     validate=_validate,
+    subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),
 )

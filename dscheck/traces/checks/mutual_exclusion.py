@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from dscheck.traces.account import Subject
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
 from dscheck.traces.causality.time_intervals import has_declared_error
@@ -309,4 +310,5 @@ DEFINITION = TraceCheck(
     "At most one node holds each lock at a time.",
     using_clock_bounds(CHECK, lambda trace, options: check(trace, words_of(trace, options))),
     header_fields=("lease",),
+    subjects=frozenset({Subject.LOCKS, Subject.MESSAGES, Subject.TIMES}),
 )

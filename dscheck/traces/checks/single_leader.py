@@ -7,6 +7,7 @@ from functools import cached_property
 from itertools import pairwise
 
 from dscheck.host.terminal import shell_command
+from dscheck.traces.account import Subject
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, known_order
 from dscheck.traces.causality.unknown_senders import describe_assumed_messages
@@ -479,4 +480,5 @@ DEFINITION = TraceCheck(
     lambda trace, options: check(trace, words_of(trace, options)),
     options=("words",),
     header_fields=("words", "crashes"),
+    subjects=frozenset({Subject.ROLES, Subject.MESSAGES, Subject.TIMES}),
 )
