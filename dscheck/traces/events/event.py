@@ -250,6 +250,20 @@ class Fact(Enum):
 
 
 @record
+class LineCounts:
+    """The lines of a log that are not blank. Each is an event, irrelevant to the checks, or unreadable."""
+
+    events: int = 0
+    irrelevant: int = 0
+    unreadable: int = 0
+
+    def __add__(self, other: "LineCounts") -> "LineCounts":
+        return LineCounts(
+            self.events + other.events, self.irrelevant + other.irrelevant, self.unreadable + other.unreadable
+        )
+
+
+@record
 class FileEdges:
     """How a file begins and ends, which matters only next to other files.
 
@@ -272,6 +286,8 @@ class FileEdges:
         as_read: for a node of several joined files, what these record about the order of its events.
         remarks: for each node of several rotations, what the audit of that order found.
         facts: the decisions about these files on which later steps depend.
+        reading: for a log, where the fields of its events come from, as a phrase such as "`node`, `role`, `term`".
+        lines: for a log, what became of its lines.
     """
 
     first_line: str = ""
@@ -294,6 +310,8 @@ class FileEdges:
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     remarks: Mapping[str, Mapping[str, Place]] = field(default_factory=dict)
     facts: frozenset[Fact] = frozenset()
+    reading: str = ""
+    lines: LineCounts | None = None
 
 
 @record
