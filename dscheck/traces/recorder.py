@@ -27,7 +27,7 @@ from weakref import WeakKeyDictionary, finalize, ref
 from dscheck.clocks.vector import VectorClock
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.confused_values import ConfusedValues
-from dscheck.traces.events.event import ORDERS, Event, EventKind, OrderKind, Place, Trace, TraceHeader
+from dscheck.traces.events.event import ORDERS, Event, EventKind, OrderKind, Place, Trace, TraceHeader, draft, finished
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.formats.fields import KINDS
@@ -40,6 +40,8 @@ NodeId = str | int
 ExceptionTypes = type[BaseException] | tuple[type[BaseException], ...]
 
 _FIRST_LINE = 2  # line 1 of a file is the header
+_NOWHERE = Place("-", 0)
+_NO_CLOCK: VectorClock[str] = VectorClock()
 _MESSAGE_ID = re.compile(r"m(\d+)-([0-9a-f]{8})")
 _OPERATION_KINDS = ("invoke", "ok", "fail", "info")
 _PARSED_FIELDS = ("init", "clock", "delay", "gaps", "nodes")  # No check would read them from `TraceHeader.other`.
@@ -121,6 +123,7 @@ class TraceRecorder:
         self._kept_locks: dict[object, object] = {}
         self._lock = RLock()
         self._events: list[Event] = []
+        self._unexamined: list[int] = []  # the indices of the events whose values `_confused` has yet to see
         self._clocks: dict[str, VectorClock[str]] = {}
         self._incomplete_clocks: set[str] = set()
         self._sent: dict[str, _SentMessage] = {}
@@ -322,6 +325,7 @@ class TraceRecorder:
                 return self._stream.read()
             if self._lost_events[0]:
                 raise RuntimeError(_FORKED)
+            self._mark_confusions()
             events = tuple(self._events)
             notes = tuple(
                 f"`{name}` has no `__eq__`, so a recorded object differs from itself once it has changed, "
@@ -384,10 +388,28 @@ class TraceRecorder:
         self._id_counts[prefix] += 1
         return f"{prefix}{self._id_counts[prefix]}-{self._token()}"
 
-    def _confusion_in(self, fields: Mapping[str, Any]) -> dict[str, Any]:
-        """Return the fields to add to an event of an operation, if its key or value is confused with another."""
-        marks = self._confused.examine(fields["function"], fields.get("key"), fields["value"])
-        return {"other": marks} if marks else {}
+    def _mark_confusions(self) -> None:
+        """Mark the events whose key or value is confused with another. The recorded program need not wait for this."""
+        for index in self._unexamined:
+            event = self._events[index]
+            if marks := self._confused.examine(event.function, event.key, event.value):
+                self._events[index] = replace(event, other=marks)
+        self._unexamined.clear()
+
+    def _write(self, stream: "_Stream", node: str, kind: EventKind, fields: dict[str, Any]) -> None:
+        if "value" in fields:
+            key, value = fields.get("key"), fields["value"]
+            with suppress(Exception):  # A stream can record what cannot be copied.
+                key, value = self._snapshots.of(key), self._snapshots.of(value)
+            fields["other"] = self._confused.examine(fields["function"], key, value)
+        stream.write(self._event(node, 0, kind, _NOWHERE, fields))
+
+    def _event(self, node: str, seq: int, kind: EventKind, place: Place, fields: Mapping[str, Any]) -> Event:
+        event = draft(place)
+        event.node, event.seq, event.kind, event.time = node, seq, kind, self._last_time
+        for name, value in fields.items():
+            setattr(event, name, value)
+        return finished(event)
 
     def _record(
         self, node: NodeId, kind: EventKind, sender_clock: VectorClock[str] | None = None, **fields: Any
@@ -397,29 +419,22 @@ class TraceRecorder:
             # Timestamps must keep the order of the calls, even if the system clock is coarse or is set back.
             self._last_time = max(self._last_time + 1, time.time_ns())
             if self._stream is not None:
-                if "value" in fields:
-                    kept = fields
-                    with suppress(Exception):  # A stream can record what cannot be copied.
-                        kept = self._snapshots.of(fields)
-                    fields |= self._confusion_in(kept)
-                self._stream.write(Event(node, 0, kind, time=self._last_time, **fields))
+                self._write(self._stream, node, kind, fields)
                 return
             if os.getpid() != self._owner_pid:
                 self._lost_events[0] = 1
                 raise RuntimeError(_FORKED)
-            fields = self._snapshots.of(fields)
+            fields = {name: self._snapshots.of(value) for name, value in fields.items()}
             if "value" in fields:
-                fields |= self._confusion_in(fields)
-            clock = self._clocks.get(node, VectorClock())
+                self._unexamined.append(len(self._events))
+            clock = self._clocks.get(node, _NO_CLOCK)
             clock = clock.tick(node) if sender_clock is None else clock.receive(sender_clock, node)
             self._clocks[node] = clock
             if kind == "recv" and sender_clock is None:
                 self._incomplete_clocks.add(node)
-            vector = None if node in self._incomplete_clocks else dict(clock.counts)
+            fields["vector"] = None if node in self._incomplete_clocks else dict(clock.counts)
             place = Place(self._name, len(self._events) + _FIRST_LINE)
-            self._events.append(
-                Event(node, clock[node], kind, vector=vector, time=self._last_time, place=place, **fields)
-            )
+            self._events.append(self._event(node, clock[node], kind, place, fields))
 
 
 class RecordedCall:

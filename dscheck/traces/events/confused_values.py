@@ -4,6 +4,7 @@ A history compares data classes by all their fields, enum members by their text 
 without their classes.
 """
 
+import math
 import reprlib
 import sys
 from collections import OrderedDict, defaultdict, deque
@@ -20,6 +21,7 @@ from dscheck.traces.events.snapshots import differ
 
 _MAX_SAME_HASH = 1000  # Each new value is compared with all others that have its hash.
 _MAX_STREAMED = 1000  # plain texts and maps
+_MAX_BUILT_IN_DEPTH = 8
 _FILTER_BYTES = 1 << 20
 
 _Address = tuple[str, int]  # "keys" or "values", and a hash
@@ -49,15 +51,22 @@ class ConfusedValues:
         self._forgotten = bytearray()  # a Bloom filter of the texts, and of the key sets of the maps
         self._initial = [initial]
         self._found: dict[str, str] = {}
+        # Built-in values are never confused with each other, so their texts and maps wait here for another value.
+        self._waiting: OrderedDict[tuple[str, bool, str], Any] | None = OrderedDict()
+        if not self._set_aside("values", initial):
+            self._stop_waiting()
 
     def examine(self, function: object, key: object, value: Any) -> dict[str, str]:
         """Add an event of an operation. Return its fields `CONFUSED`, `ALIKE` and `LOSSY`, each once in a history."""
         if CONFUSED in self._found:
             return {}
-        earlier = set(self._found)
         keys, values = [key], [value]
         if function == "txn" and isinstance(value, list) and all(isinstance(step, list) for step in value):
             key, keys, values = None, [step[1:2] for step in value], [step[2:] for step in value]
+        if self._set_aside("keys", keys) and self._set_aside("values", values):
+            return {}
+        self._stop_waiting()
+        earlier = set(self._found)
         initial, self._initial = self._initial, []
         if LOSSY not in self._found and (example := lossy_example([*initial, *keys, *values])) is not None:
             self._found[LOSSY] = example
@@ -67,6 +76,29 @@ class ConfusedValues:
                     self._found.setdefault(CONFUSED, _reason(role, problem))
                     return {CONFUSED: self._found[CONFUSED]}
         return {name: reason for name, reason in self._found.items() if name not in earlier}
+
+    def _set_aside(self, role: str, value: Any, depth: int = 0) -> bool:
+        """Keep the texts and maps in a value for later. Return whether all values so far have had built-in types."""
+        waiting, kind = self._waiting, type(value)
+        if waiting is None or depth > _MAX_BUILT_IN_DEPTH:
+            return False
+        if kind is list or kind is tuple or kind is dict:
+            for part in (*value, *value.values()) if kind is dict else value:
+                if not (part is None or type(part) is int or self._set_aside(role, part, depth + 1)):
+                    return False
+        elif kind is not str:
+            return value is None or kind is int or kind is bool or (kind is float and math.isfinite(value))
+        if kind is str or kind is dict:
+            waiting[role, kind is str, str(value)] = value
+            if self._recent is not None and len(waiting) > _MAX_STREAMED:
+                (old_role, _, _), old = waiting.popitem(last=False)
+                self._add_to_filter(old_role, frozenset(map(frozen, old)) if type(old) is dict else old)
+        return True
+
+    def _stop_waiting(self) -> None:
+        waiting, self._waiting = self._waiting, None
+        for (role, _, _), value in waiting.items() if waiting else ():
+            self._add(role, value, None, None)
 
     def _add(self, role: str, value: Any, key: int | None, field: int | None) -> str | None:
         form = frozen(value)
@@ -106,10 +138,13 @@ class ConfusedValues:
             return f"include over {_MAX_SAME_HASH} like {reprlib.repr(value)} that have no hash to compare them by"
         return None
 
-    def _forget(self, address: _Address, old: _Seen) -> None:
+    def _add_to_filter(self, role: str, form: object) -> None:
         self._forgotten = self._forgotten or bytearray(_FILTER_BYTES)
-        for index, bit in _filter_bits(address[0], old.form):
+        for index, bit in _filter_bits(role, form):
             self._forgotten[index] |= bit
+
+    def _forget(self, address: _Address, old: _Seen) -> None:
+        self._add_to_filter(address[0], old.form)
         if rest := [seen for seen in self._by_form.pop(address) if seen is not old]:
             self._by_form[address] = rest
 

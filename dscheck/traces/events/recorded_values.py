@@ -71,7 +71,7 @@ class _NotANumber(float):
 
 _EXACT_DIGITS = 15  # a double distinguishes all decimal numbers of this length
 SCALAR_TYPES = frozenset({type(None), int, str})  # common types whose values are equal only if they are the same
-_ATOMIC_TYPES = SCALAR_TYPES | {bool, float, bytes}
+ATOMIC_TYPES = SCALAR_TYPES | {bool, float, bytes}
 COLLECTIONS = (Mapping, list, tuple, set, frozenset)  # those that `plain` returns
 _PLAIN = frozenset({type(None), bool, int, float, str, list, tuple, dict, set, frozenset, Tuple, Map, Record})
 
@@ -179,7 +179,7 @@ def parts_of(value: object) -> Iterator[tuple[object, object]]:
     seen: dict[int, object] = {}  # It keeps the parts alive, so that their ids stay distinct.
     while todo:
         part = todo.pop()
-        if type(part) in _ATOMIC_TYPES or id(part) in seen:
+        if type(part) in ATOMIC_TYPES or id(part) in seen:
             continue
         seen[id(part)] = part
         simpler = plain(part)

@@ -11,7 +11,7 @@ from io import BytesIO
 from types import FunctionType
 from typing import Any, NamedTuple, TypeVar
 
-from dscheck.traces.events.recorded_values import COLLECTIONS, parts_of
+from dscheck.traces.events.recorded_values import ATOMIC_TYPES, COLLECTIONS, parts_of
 
 Value = TypeVar("Value")
 
@@ -35,6 +35,11 @@ class Snapshots:
 
     def of(self, value: Value) -> Value:
         """Return a copy of a value."""
+        kind = type(value)
+        if kind in ATOMIC_TYPES:
+            return value
+        if _is_flat(value):
+            return kind(value)  # type: ignore[call-arg]
         copied: dict[int, Any] = {}
         copy = deepcopy(value, copied)
         kept: dict[int, Any] = {}
@@ -61,8 +66,16 @@ class Snapshots:
         return copies[address].value
 
 
+def _is_flat(value: Any) -> bool:
+    """Return whether a value is a built-in collection of atomic values, for which a shallow copy is a deep one."""
+    kind = type(value)
+    if kind is dict:
+        return ATOMIC_TYPES.issuperset(map(type, (*value, *value.values())))
+    return (kind is list or kind is tuple) and ATOMIC_TYPES.issuperset(map(type, value))
+
+
 def _is_identified_record(value: object) -> bool:
-    return is_dataclass(value) and getattr_static(type(value), "__eq__") is object.__eq__
+    return type(value).__eq__ is object.__eq__ and is_dataclass(value)
 
 
 def differ(one: object, other: object, *, on_error: bool = False) -> bool:

@@ -13,6 +13,7 @@ from dscheck.traces.formats.tagged_values import encode
 NAME = "native"
 _ENCODED = frozenset({"key", "value", "args", "vars", "vars_before"})
 _SET_APART = ("node", "seq", "kind", "src")
+_compact_json = json.JSONEncoder(separators=(",", ":")).encode
 _PLAIN = tuple((name, attribute) for name, (attribute, _) in FIELDS.items() if name not in _SET_APART)
 
 
@@ -33,7 +34,7 @@ def write(traces: Sequence[Trace], here: str | None = None) -> Iterator[str]:
 
 def json_line(record: Mapping[str, Any]) -> str:
     """Return a record as one line of JSON, with its terminator."""
-    return json.dumps(record, separators=(",", ":")) + "\n"
+    return _compact_json(record) + "\n"
 
 
 def header_record(header: TraceHeader) -> dict[str, Any]:
