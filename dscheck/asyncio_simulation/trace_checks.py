@@ -24,6 +24,7 @@ from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.runner.specs import TraceSpecs
 from dscheck.traces.runner.verification import verify
 from dscheck.traces.verdict import TraceReport, TraceResult
@@ -273,7 +274,7 @@ class TraceChecks:
         self._assumptions.setdefault(re.sub(r"(`[^\W\d]\w*`)|\d+|Example: .*", r"\1", text), text.replace("\n", " "))
 
     def _verdict(self, result: TraceResult) -> Verdict:
-        for text in result.assumptions:
+        for text in with_sorted_notes(result).assumptions:
             self._note(text)
         unknown = None
         for finding in result.findings:

@@ -12,6 +12,7 @@ from dscheck.results.verdict import (
     EXIT_NOT_MET,
     EXIT_UNKNOWN,
 )
+from dscheck.traces.events.event import LineCounts
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 
 _EXIT_CODES = {
@@ -22,12 +23,12 @@ _EXIT_CODES = {
 _WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
 
 
-def _conditions(finding: TraceFinding) -> list[str]:
+def conditions_of(finding: TraceFinding) -> tuple[str, ...]:
     """Return what qualifies an acceptance: its reason, except the lines that the check declares unconditional."""
     if not finding.unconditional:
-        return [part.replace("\n", " ") for part in finding.reason.split("\nnote: ")]
+        return tuple(part.replace("\n", " ") for part in finding.reason.split("\nnote: "))
     plain = finding.unconditional.split("\n")
-    return [line.removeprefix("note: ") for line in finding.reason.split("\n") if line not in plain]
+    return tuple(line.removeprefix("note: ") for line in finding.reason.split("\n") if line not in plain)
 
 
 @record
@@ -43,11 +44,15 @@ class TraceResult:
         nodes: the number of nodes.
         findings: one finding per check, including the checks that did not apply.
         asked: the checks that were explicitly requested. The trace is unknown if one of them does not apply.
-        notes: assumptions made while reading, and options that had no effect.
+        notes: warnings, and all assumptions made while reading.
         seconds: the wall-clock time of all checks.
         files: the input files, if the trace was merged from several.
         skipped: the number of input lines that did not become events.
         advice: a draft mapping file, if the checks could not interpret the trace.
+        reading: for a service log, the fields from which its events were read.
+        lines: for a service log, what became of its lines.
+        assumed: those of `notes` that are assumptions on which a verdict depends.
+        routine_notes: those of `notes` that no verdict depends on. Outputs without details omit them.
     """
 
     file: str
@@ -63,6 +68,10 @@ class TraceResult:
     files: tuple[str, ...] = ()
     skipped: int = 0
     advice: str = ""
+    reading: str = ""
+    lines: LineCounts | None = None
+    assumed: tuple[str, ...] = ()
+    routine_notes: tuple[str, ...] = ()
 
     @property
     def answered(self) -> tuple[TraceFinding, ...]:
@@ -75,14 +84,14 @@ class TraceResult:
 
     @property
     def assumptions(self) -> tuple[str, ...]:
-        """The notes on the trace, and what its accepting checks assumed or left unchecked."""
+        """The notes on the trace except the routine ones, and what its accepting checks assumed or left unchecked."""
         conditional = [
             f"{finding.check}: {text}"
             for finding in self.findings
             if finding.outcome is TraceOutcome.ACCEPTED
-            for text in _conditions(finding)
+            for text in conditions_of(finding)
         ]
-        return (*self.notes, *conditional)
+        return (*(note for note in self.notes if note not in self.routine_notes), *conditional)
 
     @property
     def outcome(self) -> TraceOutcome:

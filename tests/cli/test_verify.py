@@ -57,7 +57,7 @@ def turns(number):
 def test_accepted(trace, dscheck):
     code, out, err = dscheck("verify", trace(CLOCKS))
     assert (code, err) == (0, "")
-    assert out.startswith("run.jsonl  native, 2 events of 2 nodes\naccepted  causality\n")
+    assert out.startswith("run.jsonl  native, 2 events of 2 nodes\naccepted  causality  ")
     assert "not asked" not in out
     assert "not asked  delivery: " in dscheck("verify", "run.jsonl", "-v")[1]
     assert out.endswith("\n1 trace: 1 accepted\n")
@@ -95,7 +95,7 @@ def test_only_selected_checks_run(trace, dscheck):
 def test_skipped_checks_give_a_reason(trace, dscheck):
     out = dscheck("verify", trace(CLOCKS), "-v")[1]
     assert "not asked  single-leader: the trace records no roles" in out
-    assert 'format  native, since the first line says "format": "dscheck-trace/1"' in out
+    assert 'format    native, since the first line says "format": "dscheck-trace/1"' in out
 
 
 def test_quiet_omits_accepted_traces(trace, dscheck):

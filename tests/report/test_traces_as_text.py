@@ -43,9 +43,9 @@ def test_styling_adds_only_escape_codes(name):
 
 def test_rejection_has_at_most_twenty_lines_unless_verbose():
     text = traces_as_text(report(trace(LONG))).split("\n\n")[0].splitlines()
-    rejection = text[next(at for at, line in enumerate(text) if line.startswith("REJECTED")) :]
-    assert len(rejection) <= 20
-    assert any("sends m11" in line for line in rejection), "the last of the core is told"
+    assert text[1].startswith("REJECTED")
+    assert len([line for line in text[2:] if line.startswith(" ")]) < 20
+    assert any("sends m11" in line for line in text), "the last of the core is shown"
     assert "sends m7" not in traces_as_text(report(trace(LONG)))
     whole = traces_as_text(report(trace(LONG)), EVERYTHING)
     assert all(f"value {number} is" in whole and f"n{number % 12} sends" in whole for number in range(30))

@@ -410,7 +410,7 @@ FORMS: Mapping[type, Form] = {
         read=_read_traces,
     ),
     TraceResult: Form(
-        absent="asked files skipped advice",
+        absent="asked files skipped advice reading lines assumed routine_notes",
         hidden="findings",
         kinds={"verdict": _VERDICT},
         write=lambda trace, _: {"verdict": trace.outcome},

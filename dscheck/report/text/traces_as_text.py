@@ -1,4 +1,7 @@
-"""The text report of trace verification. A rejection takes at most 20 lines: its event, reason and core."""
+"""The text report of trace verification: the verdicts first, then what they depend on.
+
+An acceptance takes a line for each check, and a rejection at most 20 lines for its event, reason and core.
+"""
 
 import re
 from collections import Counter
@@ -10,8 +13,9 @@ from dscheck.report.text.assumptions import caveats_of_passes, separate_runs_not
 from dscheck.report.text.columns import WIDTH, beside, display_width, flow, pad, printable, sentence_lines
 from dscheck.report.text.status import TextOptions, duration
 from dscheck.report.text.style import Role, Style, plain
+from dscheck.traces.account import Cause
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
-from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
+from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable, conditions_of
 from dscheck.wording import counted
 
 _LEFT = 10  # The width of the outcome column.
@@ -22,6 +26,7 @@ _FOLDED_FROM = 3  # The number of equal events from which they share a line.
 _MAX_PLACES = 5  # The locations listed in such a line.
 _MIN_EVENT_WIDTH = 20  # The minimum width of an event's text, however long the file names and roles are.
 _MAX_TRACES = 20  # Further accepted traces are only counted.
+_NO_CHECK = "Name the fields of the events in a mapping file, and pass it with --mapping."
 _ROLES: dict[TraceOutcome, Role] = {
     TraceOutcome.ACCEPTED: "good",
     TraceOutcome.REJECTED: "bad",
@@ -62,18 +67,17 @@ def traces_as_text(
     if options.quiet or (len(report.traces) > 1 and not options.full_runs):
         blocks += filter(None, ["\n".join(_assumptions(report, style))])
     if report.apart:
-        blocks.append(
-            "\n".join(_keyed("note", sentence_lines(separate_runs_note(report), WIDTH - _KEY), "dim", style, left=0))
-        )
+        blocks.append("\n".join(_remark("note", separate_runs_note(report), style)))
+    is_one_acceptance = len(blocks) == len(report.traces) == accepted_count == 1
     blocks.append(summary_of_traces(report, style=style))
-    return "\n\n".join(blocks) + "\n"
+    return ("\n" if is_one_acceptance else "\n\n").join(blocks) + "\n"
 
 
 def _assumptions(report: TraceReport, style: Style) -> Iterator[str]:
     """Render what the accepted traces rest on, for a report that omits their details. Each text appears once."""
     for caveat in caveats_of_passes(replace(report, apart="", skipped=())):  # These are stated elsewhere.
         note = caveat.text if len(report.traces) == 1 else str(caveat)
-        yield from _keyed("note", sentence_lines(note, WIDTH - _KEY), "dim", style, left=0)
+        yield from _remark("note", note, style)
 
 
 def _in_a_line(trace: TraceResult, style: Style) -> str:
@@ -119,75 +123,105 @@ def unreadable_as_text(error: Unreadable, style: Style = plain) -> str:
 
 
 def _trace(trace: TraceResult, options: TextOptions, style: Style) -> Iterator[str]:
-    about = f"{trace.format}, {counted(trace.events, 'event')} of {counted(trace.nodes, 'node')}"
-    yield style("heading", printable(trace.name)) + "  " + style("dim", about)
-    if options.full_runs:
-        yield from _keyed("format", [printable(trace.why)], "dim", style, left=0)
-    for note in trace.notes:
-        yield from _keyed("note", sentence_lines(note, WIDTH - _KEY), "dim", style, left=0)
+    yield style("heading", printable(trace.name)) + "  " + style("dim", _counts(trace))
     decided = trace.answered
+    accepting = [finding for finding in decided if finding.outcome is TraceOutcome.ACCEPTED]
+    failing = [finding for finding in decided if finding.outcome is not TraceOutcome.ACCEPTED]
     if not decided:
-        yield style("unsure", "unknown") + "   no check applies to this trace"
-    is_short = trace.outcome is not TraceOutcome.ACCEPTED and not options.full_runs
-    if is_short and not options.quiet:
-        yield from _accepted_checks(trace, style)
-    for finding in decided:
-        if (options.quiet or is_short) and finding.outcome is TraceOutcome.ACCEPTED:
-            continue
-        lines = list(_finding(trace, finding, options, style))
-        if len(lines) > _MAX_LINES and not options.full_runs and finding.outcome is not TraceOutcome.ACCEPTED:
-            lines[_MAX_LINES - 1 :] = [" " * _LEFT + style("dim", "… (-v shows all)")]
-        yield from lines
-    yield from _not_asked(
-        [finding for finding in trace.findings if finding not in decided], options, style, why=not decided
-    )
+        yield style("unsure", "unknown") + f"   no check applies to this trace ({Cause.VACUOUS})"
+    for finding in sorted(failing, key=lambda finding: finding.outcome is not TraceOutcome.REJECTED):
+        yield from _failure(trace, finding, options, style)
+    if options.full_runs:
+        yield from _remark("format", trace.why, style)
+    if not options.quiet:
+        yield from _remark("read", trace.reading, style)
+        if failing and not options.full_runs:
+            names = flow([finding.check for finding in accepting], WIDTH - _LEFT)
+            for number, line in enumerate(names):
+                yield (" " * _LEFT if number else style("good", "accepted") + " " * (_LEFT - 8)) + style("name", line)
+        else:
+            for finding in accepting:
+                yield from _acceptance(trace, finding, options, style)
+    yield from _notes(trace, [] if options.quiet else accepting, options, style)
+    if options.full_runs or not (decided or options.quiet or trace.advice):
+        for finding in trace.findings:
+            if finding not in decided:
+                yield from _remark("not asked", f"{finding.check}: {finding.reason}", style)
     if trace.advice:
         yield from map(printable, trace.advice.splitlines())  # not wrapped, so that it can be copied
+    elif not decided:
+        yield from _remark("next", _NO_CHECK, style)
 
 
-def _accepted_checks(trace: TraceResult, style: Style) -> Iterator[str]:
-    """Name the checks that accept a trace on one line, followed by what they assumed or left unchecked."""
-    names = [finding.check for finding in trace.answered if finding.outcome is TraceOutcome.ACCEPTED]
-    for number, line in enumerate(flow(names, WIDTH - _LEFT)):
-        yield (" " * _LEFT if number else style("good", "accepted") + " " * (_LEFT - 8)) + style("name", line)
-    for text in trace.assumptions:
-        if text not in trace.notes:
-            yield from _keyed("note", sentence_lines(text, WIDTH - _LEFT - _KEY), "dim", style)
+def _counts(trace: TraceResult) -> str:
+    """Return a text such as `log, 193 lines (2 unreadable), 32 events of 3 nodes`."""
+    lines = ""
+    if (counts := trace.lines) is not None:
+        lines = counted(counts.events + counts.irrelevant + counts.unreadable, "line")
+        lines += f" ({counts.unreadable:,} unreadable)" if counts.unreadable else ""
+    events = f"{counted(trace.events, 'event')} of {counted(trace.nodes, 'node')}"
+    return ", ".join(filter(None, (trace.format, lines, events)))
 
 
-def _not_asked(findings: Sequence[TraceFinding], options: TextOptions, style: Style, *, why: bool) -> Iterator[str]:
-    """List the checks that do not apply with their reasons, but only with `why` or in verbose mode."""
-    if options.quiet or not (options.full_runs or why):
-        return
-    for finding in findings:
-        for number, line in enumerate(sentence_lines(f"{finding.check}: {finding.reason}", WIDTH - 11)):
-            yield style("dim", pad("not asked" if number == 0 else "", 11) + line)
+def _notes(trace: TraceResult, accepting: Sequence[TraceFinding], options: TextOptions, style: Style) -> Iterator[str]:
+    """Render the assumptions that the verdicts used, each once, and then the other notes."""
+    conditions = (text for finding in accepting if finding.unconditional for text in conditions_of(finding))
+    assumed = dict.fromkeys(_nearby(text, trace) for text in (*conditions, *trace.assumed))
+    for text in assumed:
+        yield from _remark("assumed", text, style)
+    if trace.outcome is not TraceOutcome.ACCEPTED and not options.full_runs:
+        for finding in accepting:
+            for text in () if finding.unconditional else conditions_of(finding):
+                yield from _remark("note", f"{finding.check}: {text}", style)
+    for note in trace.notes:
+        if note not in trace.assumed and (options.full_runs or note not in trace.routine_notes):
+            yield from _remark("note", note, style)
 
 
-def _finding(trace: TraceResult, finding: TraceFinding, options: TextOptions, style: Style) -> Iterator[str]:
-    """Render the outcome and reason of a check and, unless it accepts, the events that show it."""
-    accepted = finding.outcome is TraceOutcome.ACCEPTED
-    word = {TraceOutcome.REJECTED: "REJECTED", TraceOutcome.NOT_ASKED: "unknown"}.get(finding.outcome, finding.outcome)
-    kind = f"  {finding.kind}" if finding.kind and not accepted else ""
-    left = f"{pad(word, _LEFT)}{finding.check}{kind}"
-    shown = finding.events or finding.core
-    place = printable(str(shown[0].place)) if shown and not accepted else ""
-    role: Role = "unsure" if word == "unknown" else _ROLES[finding.outcome]
-    styled = style(role, word) + " " * (_LEFT - len(word)) + style("name", finding.check) + printable(kind)
-    yield styled + (" " * beside(left, place) + style("place", place) if place else "")
-    core = list(_core(trace, finding, options, style)) if not accepted else []
-    room = _MAX_LINES - 2 - len(core)
+def _remark(key: str, text: str, style: Style) -> Iterator[str]:
+    """Render a text beside a key in the outcome column. An empty text takes no line."""
+    left = max(_LEFT, len(key) + 2)
+    for number, line in enumerate(sentence_lines(text, WIDTH - left)):
+        yield pad("" if number else key, left) + style("dim", line)
+
+
+def _acceptance(trace: TraceResult, finding: TraceFinding, options: TextOptions, style: Style) -> Iterator[str]:
+    """Render what a check has tested, starting beside its name."""
+    tested = _nearby(finding.unconditional or finding.reason, trace)
+    name = "_" * (len(finding.check) + 1)  # reserves the room for the name
+    first, *others = _wrapped(f"{name} {tested}", WIDTH - _LEFT + 2)
+    start = style("good", "accepted") + " " * (_LEFT - 8) + style("name", finding.check)
+    yield start + ("  " + style("dim", beside_name) if (beside_name := first[len(name) + 1 :]) else "")
+    yield from (" " * _LEFT + style("dim", line) if line else "" for line in others)
+    if options.full_runs:
+        yield from _keyed("order", [printable(step) for step in finding.order])
+        yield from _statistics(finding, style)
+
+
+def _failure(trace: TraceResult, finding: TraceFinding, options: TextOptions, style: Style) -> Iterator[str]:
+    """Render a rejection or an unknown result: its kind and location, its reason, and the events that show it."""
+    is_rejected = finding.outcome is TraceOutcome.REJECTED
+    word = "REJECTED" if is_rejected else "unknown"
+    cause = f"({finding.cause})" if finding.cause and finding.cause != finding.kind else ""
+    kind = printable(f"  {' '.join(filter(None, (finding.kind, cause)))}".rstrip())
+    first = finding.place or next((event.place for event in finding.events or finding.core), "")
+    place = printable(str(first))
+    gap = " " * beside(f"{pad(word, _LEFT)}{finding.check}{kind}", place)
+    start = style("bad" if is_rejected else "unsure", word) + " " * (_LEFT - len(word))
+    yield start + style("name", finding.check) + kind + (gap + style("place", place) if place else "")
+    core = list(_core(trace, finding, options, style))
     reason = list(_wrapped(_nearby(finding.reason, trace), WIDTH - _LEFT))
-    if accepted and not options.full_runs:
-        yield from (" " * _LEFT + style("dim", line) for line in reason)
-        return
+    room = _MAX_LINES - 1 - len(core)
     if len(reason) > room and not options.full_runs:
-        reason[room - 1 :] = ["… (-v shows all)"]
-    for line in reason:
-        yield " " * _LEFT + line if line else ""
+        remedy = sentence_lines(finding.remedy, WIDTH - _LEFT)
+        reason[max(1, room - 1 - len(remedy)) :] = ["… (-v shows all)", *remedy]
+    yield from (" " * _LEFT + line if line else "" for line in reason)
     yield from core
-    if options.full_runs and finding.order:
-        yield from _keyed("order", [printable(step) for step in finding.order], None, style)
+    if options.full_runs:
+        yield from _statistics(finding, style)
+
+
+def _statistics(finding: TraceFinding, style: Style) -> Iterator[str]:
     numbers = [_number(name, number) for name, number in finding.counts.items() if number]
     for line in flow([*numbers, duration(finding.seconds)], WIDTH - _LEFT):
         yield " " * _LEFT + style("dim", line)
@@ -224,7 +258,7 @@ def _core(trace: TraceResult, finding: TraceFinding, options: TextOptions, style
         lines.append(f"{style('place', pad(_place(trace, first), width))}  {row_text}")
     if left_out := len(events) - sum(map(len, rows)):
         lines.append(style("dim", f"… {left_out} more (-v shows all)"))
-    yield from _keyed("core", lines, None, style)
+    yield from _keyed("core", lines)
 
 
 def _operation(witness: Witness) -> str:
@@ -290,6 +324,6 @@ def _wrapped(text: str, width: int) -> Iterator[str]:
             yield " " * (indent + 2 if number and indent else indent) + part
 
 
-def _keyed(key: str, lines: Sequence[str], role: Role | None, style: Style, left: int = _LEFT) -> Iterator[str]:
+def _keyed(key: str, lines: Sequence[str]) -> Iterator[str]:
     for number, line in enumerate(lines):
-        yield " " * left + pad(key if number == 0 else "", _KEY) + (style(role, line) if role else line)
+        yield " " * _LEFT + pad(key if number == 0 else "", _KEY) + line

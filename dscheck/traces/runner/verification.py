@@ -50,6 +50,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.draft_trial import with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits
+from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
 from dscheck.traces.runner.validation import (
@@ -153,9 +154,8 @@ class _Verification:
             self._report_unfinished(sources, cause)
         except KeyboardInterrupt:
             self._interrupted = True
-        report = TraceReport(
-            version(), tuple(self._results), tuple(self._errors), interrupted=self._interrupted, apart=runs.apart
-        )
+        results = tuple(map(with_sorted_notes, self._results))
+        report = TraceReport(version(), results, tuple(self._errors), interrupted=self._interrupted, apart=runs.apart)
         if not self._interrupted:
             with suppress(LimitReached, MemoryError), self._limits.enforced():
                 return with_tried_drafts(report, options.format, runs.reading)
@@ -532,6 +532,8 @@ def _result(trace: Trace, file: str, findings: tuple[TraceFinding, ...]) -> Trac
         notes=trace.notes,
         files=trace.files,
         skipped=trace.skipped,
+        reading=trace.edges.reading,
+        lines=trace.edges.lines,
     )
 
 
