@@ -241,7 +241,7 @@ class TraceChecks:
         """Validate a run. Without `has_steps` it can fail, but its acceptance does not count."""
         trace = replace(trace, header=replace(trace.header, initial={}))  # That is the object of the operations.
         finding = self._specs.check_conformance(trace, _NAME)
-        _, _, skipped = finding.reason.partition("note: not compared: ")
+        skipped = "; ".join(finding.data.get("not_compared", ()))
         if skipped and finding.outcome is TraceOutcome.ACCEPTED:
             return Verdict(unknown=f"the scenario records {skipped}")
         if trace.unparsed and finding.outcome is not TraceOutcome.REJECTED:

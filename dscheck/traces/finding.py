@@ -162,6 +162,11 @@ def doubted(finding: TraceFinding, kind: str, doubt: Doubt, *others: Doubt) -> T
     )
 
 
+def unconfirmed(rejection: TraceFinding, kind: str, doubt: Doubt) -> TraceFinding:
+    """Make a rejection unknown because it may be mistaken. Its explanation follows the doubt."""
+    return replace(doubted(rejection, kind, doubt), reason=f"{doubt}\n{rejection.reason}")
+
+
 def rejected(
     check: str, fault: Fault, counts: Mapping[str, int] | None = None, data: Mapping[str, Any] | None = None
 ) -> TraceFinding:

@@ -581,8 +581,8 @@ def test_a_quiet_run_says_that_a_limit_stopped_the_search_for_vacuity(dscheck, w
 @pytest.mark.parametrize(
     ("event", "note"),
     [
-        ({**TOGGLE, "vars": {"burning": False}}, "not compared: `burning`"),
-        ({**TOGGLE, "vc": {"Lamp": 1}}, "not compared: the setting K = 2"),
+        ({**TOGGLE, "vars": {"burning": False}}, "Not compared: `burning`"),
+        ({**TOGGLE, "vc": {"Lamp": 1}}, "Not compared: the setting K = 2"),
     ],
 )
 def test_outputs_without_details_say_what_an_accepted_trace_was_not_compared_with(dscheck, write, event, note):

@@ -455,7 +455,7 @@ def rejection_notes(report: TraceReport) -> Iterator[str]:
     for result in report.traces:
         for finding in result.findings:
             if (finding.check, finding.outcome) == (CONFORMANCE, TraceOutcome.REJECTED):
-                yield from (f"{CONFORMANCE}: {note}" for note in finding.reason.split("\nnote: ")[1:])
+                yield from (f"{CONFORMANCE}: {note}" for note in finding.assumptions)
 
 
 def _of_trace(expected: ExpectedTrace, result: TraceResult) -> str:

@@ -15,6 +15,7 @@ from dscheck.model.system import UNOBSERVED_KINDS, System
 from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import initial_states
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
@@ -42,12 +43,12 @@ from dscheck.traces.conformance.quorum_deliveries import (
 from dscheck.traces.conformance.send_times import assumed_send_times
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Steps, messages_between, persistent_kinds
-from dscheck.traces.conformance.validation import Validation, undecided
+from dscheck.traces.conformance.validation import Validation
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, NETWORK, Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, sequence_numbers
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, assuming, doubted, unconfirmed, unknown
 from dscheck.traces.formats.header_fields import has_settings
 
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard", *UNOBSERVED_KINDS}  # no process can observe these
@@ -134,8 +135,8 @@ def conforms(
     unread = [*unapplied, *unread_fields(classes, system, ignored)]
     try:
         return _with_flat_fields(problem, unread)
-    except UnknownName as unknown:
-        return TraceFinding(NAME, TraceOutcome.UNKNOWN, str(unknown), kind="unknown node")
+    except UnknownName as error:
+        return unknown(NAME, "unknown node", error.doubt)
 
 
 def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
@@ -156,7 +157,8 @@ def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
         return plain
     fields = listed_values([f"`{field.partition('.')[2]}` as `{field}`" for field in translator.flat_fields], 3)
     remedy = "Record such a field under that name, or rename it if it means something else."
-    return undecided(finding, f"The trace is rejected if its fields are read as the spec names them: {fields}.", remedy)
+    doubt = Doubt(Cause.AMBIGUOUS, f"The trace is rejected if its fields are read as in the spec: {fields}.", remedy)
+    return unconfirmed(finding, "assumption", doubt)
 
 
 def _without_flat_events(problem: _Problem) -> _Problem:
@@ -194,30 +196,55 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
     hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
     if problem.sends_only:
         hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
-    findings = []
+    results = []
     for reading in readings(problem.steps, grouped, hidden):
         counting = unrecorded_counting(problem.steps, reading.steps.values())
-        findings.append(_validate_steps(problem, matcher, reading, hidden | counting, tallies, unread))
-        if findings[-1].outcome is TraceOutcome.ACCEPTED:
-            return findings[-1]
-    best = max(findings, key=lambda one: (one.outcome is TraceOutcome.UNKNOWN, one.counts.get("explained", 0)))
-    if best is findings[0]:
-        return best
-    text, separator, notes = best.reason.partition("\nnote: ")
-    otherwise = findings[0].reason.partition("\nnote: ")[0]
-    text += f"\nThis assumes that deliveries of votes are unrecorded. Otherwise:\n{otherwise}"
-    return replace(best, reason=text + separator + notes)
+        results.append(_validate_steps(problem, matcher, reading, hidden | counting, tallies))
+        if results[-1][0].outcome is TraceOutcome.ACCEPTED:
+            break
+    finding, assumptions = max(results, key=lambda result: _preference(result[0]))
+    if finding.outcome is not TraceOutcome.ACCEPTED and finding is not (first := results[0][0]):
+        reason = f"{finding.reason}\nThis assumes that deliveries of votes are unrecorded. Otherwise:\n{first.reason}"
+        finding = replace(finding, reason=reason)
+    if finding.kind == "no such name" and not _names_a_step(grouped):
+        return doubted(replace(finding, core=()), finding.kind, _no_step_named(problem, system))
+    if not_compared := list(dict.fromkeys((*matcher.ignored, *unread, *grouped.unread))):
+        more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
+        text = f"Not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}."
+        assumptions.append(Assumption(AssumptionKind.SCOPE, text))
+        finding = replace(finding, data={**finding.data, "not_compared": not_compared})
+    return assuming(finding, *assumptions)
+
+
+def _preference(finding: TraceFinding) -> tuple[bool, bool, int]:
+    outcome = finding.outcome
+    return outcome is TraceOutcome.ACCEPTED, outcome is TraceOutcome.UNKNOWN, finding.counts.get("explained", 0)
+
+
+def _names_a_step(grouped: GroupedSteps) -> bool:
+    """Return whether some event names a step or a message that the spec has."""
+    return any(
+        (one.event.action and one.rules) or one.involves or (one.message and one.message.kinds is not None)
+        for step in grouped.steps.values()
+        for one in (step.first, *step.sends)
+    )
+
+
+def _no_step_named(problem: _Problem, system: System) -> Doubt:
+    """Return the doubt about a trace whose actions are all foreign to the spec, such as those of an audit log."""
+    recorded = listed_values([f"`{name}`" for name in dict.fromkeys(one.action for one in problem.distinct) if name], 3)
+    steps = listed_values(list(dict.fromkeys(rule.name for rule in system.rules if rule.process)), 6)
+    return Doubt(
+        Cause.SETUP,
+        f"No event names a step of {system.protocol} ({steps}); the trace has only {recorded}.",
+        "Read the steps from another field with --mapping, or translate their names with --word NAME=STEP.",
+    )
 
 
 def _validate_steps(
-    problem: _Problem,
-    matcher: StepMatcher,
-    grouped: GroupedSteps,
-    hidden: frozenset[int],
-    tallies: Collection[int],
-    unread: Sequence[str],
-) -> TraceFinding:
-    """Search for a matching execution, and say what was and was not compared."""
+    problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, hidden: frozenset[int], tallies: Collection[int]
+) -> tuple[TraceFinding, list[Assumption]]:
+    """Search for a matching execution. Return the finding and, separately, what it assumes."""
     trace = problem.trace
     system = matcher.system
     properties = Properties(system if problem.invariants else replace(system, properties=()), problem.steps.engine)
@@ -226,50 +253,65 @@ def _validate_steps(
     moves = Moves(problem.steps, matcher, hidden, grouped)
     validation = Validation(trace, grouped, moves, properties, initial, problem.effort, sends_only=problem.sends_only)
     finding = validation.run() if initial else rejected(explain_initial_mismatch(matcher, trace), kind="initial")
-    unstated = set(matcher.up_slots.values()) - {observed.slot for observed in pattern}
-    torn_start = any(not state[slot] for state in initial for slot in unstated)
-    finding = _with_coverage(finding, grouped, moves, properties, torn_start=torn_start)
+    finding = _with_coverage(finding, grouped, properties)
     acting = {event.node for event in problem.distinct}
-    notes = [*validation.notes, *_guessed_nodes(problem, matcher, acting)]
-    notes += [f"assumed that {text}" for text in matcher.names.assumed]
+    assumed = {
+        AssumptionKind.IDENTITY: list(_guessed_nodes(problem, matcher, acting)),
+        AssumptionKind.READING: [f"It is assumed that {text}." for text in matcher.names.assumed],
+    }
     if finding.outcome is TraceOutcome.ACCEPTED:
-        assert validation.execution is not None
+        execution = validation.execution
+        assert execution is not None
+        unstated = set(matcher.up_slots.values()) - {observed.slot for observed in pattern}
+        unrecorded = [f"deliveries of {kind}" for kind in sorted(moves.deliveries.assumed)]
+        unrecorded += ["a crash in `on start`"] if any(not one[slot] for one in initial for slot in unstated) else []
+        skipped = int(kinds_of(grouped.events, _RECORDED_KINDS).sum()) - sum(map(len, grouped.groups.values()))
+        blank = finding.data["compared"]["blank"]
         actors = {node: matcher.names.actors[node] for node in acting}
-        notes += assumed_send_times(trace, grouped, moves, validation.execution, actors, sends_only=problem.sends_only)
-        notes += [f"assumed that {text}" for text in system.assumptions]
-        if byzantine := _byzantine_processes(matcher, validation.execution.state):
-            notes.append(f"assumed that {listed_values(byzantine, 3)} {'are' if byzantine[1:] else 'is'} Byzantine")
-        is_seen = any(one.role == "channel" and one.name in properties.read for one in system.variables)
-        if is_seen and moves.tags.is_fifo and persistent_kinds(system):
-            notes.append("assumed that after a persistent message is delivered, a copy may remain in its FIFO channel")
-        left = problem.partly_read
+        send_times = assumed_send_times(trace, grouped, moves, execution, actors, sends_only=problem.sends_only)
+        assumed[AssumptionKind.READING] += _assumed_deliveries(problem, grouped, moves, properties, tallies)
+        assumed |= {
+            AssumptionKind.COMPLETENESS: [*uncovered(system, hidden, skipped=skipped, blank=blank, assumed=unrecorded)],
+            AssumptionKind.ORDER: list(send_times),
+            AssumptionKind.SCOPE: list(_unchecked(problem, matcher, execution.state)),
+        }
         if others := other_fields(problem.classes, is_itf=trace.format == "itf"):
             finding = replace(finding, data={**finding.data, "other_fields": others})
-            left = [*left, listed_values([f"`{name}`" for name in others], _MAX_UNREAD)]
-        if left:
-            notes.append(f"left to other checks, if any: {'; '.join(left)}")
-        if tallies:
-            place = trace.events[min(tallies)].place
-            notes.append(f"assumed that a delivery just before a quorum step, as at {place}, may only join the tally")
-        if (event := first_global_delivery(problem.steps, grouped)) is not None:
-            notes.append(
-                f"assumed that `{event.action}` of `{EVERYWHERE}`, as at {event.place}, may be a single delivery"
-            )
-        if problem.sends_only and any(one.name.startswith("signed ") for one in system.variables):
-            notes.append("assumed that a message is `signed` or `said` from its step on, even if it is never sent")
-        if problem.sends_only and any(channel.has_ghosts for channel in matcher.channels.values()):
-            notes.append("assumed that a delivery may bring the causal past of any equal message, even an unsent one")
-        if bounds := [f"`{declared.name}`" for declared in system.properties if declared.kind == "bound"]:
-            notes.append(f"cost bounds are not checked: {listed_values(bounds, 3)}")
-        if formulas := [f"`{declared.name}`" for declared in system.properties if declared.kind == "temporal"]:
-            notes.append(f"temporal formulas are not checked along a trace: {listed_values(formulas, 3)}")
-    if not_compared := list(dict.fromkeys((*matcher.ignored, *unread, *grouped.unread))):
-        more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
-        notes.append(f"not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}")
-        finding = replace(finding, data={**finding.data, "not_compared": not_compared})
-    reason = "\n".join((finding.reason, *(f"note: {note}" for note in notes)))
+    assumptions = [Assumption(kind, text) for kind, texts in assumed.items() for text in texts]
     counts = {"events": len(problem.chosen), "steps": len(grouped.steps), **finding.counts}
-    return replace(finding, reason=reason, counts=counts)
+    return replace(finding, counts=counts), [*validation.assumptions, *assumptions]
+
+
+def _assumed_deliveries(
+    problem: _Problem, grouped: GroupedSteps, moves: Moves, properties: Properties, tallies: Collection[int]
+) -> Iterator[str]:
+    """Yield sentences on the deliveries and messages that an acceptance may have supplied."""
+    system = moves.matcher.system
+    is_seen = any(one.role == "channel" and one.name in properties.read for one in system.variables)
+    if is_seen and moves.tags.is_fifo and persistent_kinds(system):
+        yield "After a persistent message is delivered, a copy may remain in its FIFO channel."
+    if tallies:
+        place = problem.trace.events[min(tallies)].place
+        yield f"A delivery just before a quorum step, as at {place}, may only join the tally."
+    if (event := first_global_delivery(problem.steps, grouped)) is not None:
+        yield f"`{event.action}` of `{EVERYWHERE}`, as at {event.place}, may be a single delivery."
+    if problem.sends_only and any(one.name.startswith("signed ") for one in system.variables):
+        yield "A message counts as `signed` or `said` from its step on, even if it is never sent."
+    if problem.sends_only and any(channel.has_ghosts for channel in moves.matcher.channels.values()):
+        yield "A delivery may bring the causal past of any equal message, even an unsent one."
+
+
+def _unchecked(problem: _Problem, matcher: StepMatcher, final: State) -> Iterator[str]:
+    """Yield sentences on the parts of the spec and of the events that an acceptance did not test."""
+    system = matcher.system
+    yield from (f"It is assumed that {text}." for text in system.assumptions)
+    if byzantine := _byzantine_processes(matcher, final):
+        yield f"It is assumed that {listed_values(byzantine, 3)} {'are' if byzantine[1:] else 'is'} Byzantine."
+    if problem.partly_read:
+        yield f"Left to other checks, if any: {'; '.join(problem.partly_read)}."
+    for kind, noun in ("bound", "Cost bounds"), ("temporal", "Temporal formulas"):
+        if names := [f"`{declared.name}`" for declared in system.properties if declared.kind == kind]:
+            yield f"{noun} are not checked along a trace: {listed_values(names, 3)}."
 
 
 def _byzantine_processes(matcher: StepMatcher, state: State) -> list[str]:
@@ -281,7 +323,7 @@ def _byzantine_processes(matcher: StepMatcher, state: State) -> list[str]:
 
 
 def _guessed_nodes(problem: _Problem, matcher: StepMatcher, acting: set[str]) -> Iterator[str]:
-    """Yield notes on the names whose process is a guess that may matter. The `acting` nodes have events."""
+    """Yield sentences on the names whose process is a guess that may matter. The `acting` nodes have events."""
     silent = {event.peer for event in problem.distinct} - acting
     is_alone = len(matcher.names.ids) == 1
     guesses = {node: process for node, process in matcher.names.by_position.items() if node in silent or not is_alone}
@@ -290,37 +332,29 @@ def _guessed_nodes(problem: _Problem, matcher: StepMatcher, acting: set[str]) ->
         guesses[EVERYWHERE] = "any process"
     for noun, nodes in ("peer", silent), ("node", guesses.keys() - silent):
         if texts := [f"`{node}` is {process}" for node, process in guesses.items() if node in nodes]:
-            yield f"assumed that the {noun} {listed_values(texts, 3)}; assign it with --node"
+            yield f"It is assumed that the {noun} {listed_values(texts, 3)}; assign it with --node."
     named = {*acting, *silent, *problem.trace.header.nodes}
     unused = [f"`{node}`" for node in problem.nodes if node not in named]
     if unused and any(matcher.names.actors[node] for node in acting - problem.nodes.keys()):
-        yield f"assigned to a process, but neither a node nor a peer of the trace: {listed_values(unused, 3)}"
+        yield f"Assigned to a process, but neither a node nor a peer of the trace: {listed_values(unused, 3)}."
 
 
-def _with_coverage(
-    finding: TraceFinding, grouped: GroupedSteps, moves: Moves, properties: Properties, *, torn_start: bool
-) -> TraceFinding:
+def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, properties: Properties) -> TraceFinding:
     """Add what was compared to an acceptance. A verdict that rests on missing information becomes unknown."""
     if finding.outcome is TraceOutcome.REJECTED and finding.kind != "initial" and grouped.detached:
         place = grouped.events[grouped.detached[0]].place
-        cause = f"`step_of` at {place} names no earlier delivery, so the send was matched with the step before it."
-        return undecided(finding, cause, "Record the id of that delivery, or pass --sends-only.")
+        problem = f"`step_of` at {place} names no earlier delivery, so the send was matched with the step before it."
+        remedy = "Record the id of that delivery, or pass --sends-only."
+        return unconfirmed(finding, "assumption", Doubt(Cause.INCOMPLETE, problem, remedy, place))
     if finding.outcome is not TraceOutcome.ACCEPTED:
         return finding
     coverage = coverage_of(grouped)
     if coverage.is_empty:
-        reason = (
-            "No event names an action, a message or a variable of the spec, so any steps would match. "
-            "Record `action`, `kind` or `vars`, or supply them with --mapping."
-        )
-        return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="nothing checked")
-    skipped = int(kinds_of(grouped.events, _RECORDED_KINDS).sum()) - sum(map(len, grouped.groups.values()))
-    plain = f"{finding.reason}\n{coverage.describe(properties.count)}"
-    assumed = [f"deliveries of {kind}" for kind in sorted(moves.deliveries.assumed)]
-    assumed += ["a crash in `on start`"] if torn_start else []
-    caveats = uncovered(moves.steps.system, moves.hidden, skipped=skipped, blank=coverage.blank, assumed=assumed)
-    by_timestamps = finding.data.get("by_timestamps")
-    return replace(finding, reason="; ".join((plain, *caveats)), unconditional="" if by_timestamps else plain)
+        problem = "No event names an action, a message or a variable of the spec, so any steps would match."
+        remedy = "Record `action`, `kind` or `vars`, or supply them with --mapping."
+        return doubted(finding, "nothing checked", Doubt(Cause.VACUOUS, problem, remedy))
+    tested = f"{finding.reason}: {coverage.describe(properties.count)}"
+    return accepted(NAME, tested, counts=finding.counts, data={**finding.data, "compared": coverage.counts()})
 
 
 def _names_of_values(system: System) -> frozenset[str]:
@@ -351,7 +385,7 @@ def _nodes(trace: Trace, events: Sequence[Event]) -> list[str]:
     peers = [event.peer for event in events if event.kind in ("send", "recv") and event.peer is not None]
     peers = [peer for peer in peers if peer not in BROADCAST_PEERS]
     if NETWORK in peers:
-        raise UnknownName(f"`{NETWORK}` is not a process, so it cannot send or receive a message")
+        raise UnknownName(f"`{NETWORK}` is not a process, so it cannot send or receive a message", "Rename the node")
     nodes = list(dict.fromkeys((*trace.header.nodes, *(event.node for event in events))))
     # Nodes may be matched by position, which must not depend on how the lines of a per-node trace are interleaved.
     named = [*(sorted(nodes) if trace.header.order == "per-node" else nodes), *peers]
@@ -374,7 +408,7 @@ def _hidden_rules(
     for name in hidden:
         rules = rules_named(system, words.get(name, name))
         if not rules:
-            raise UnknownName(f"the spec has no step called `{name}`, so it cannot be hidden")
+            raise UnknownName(f"the spec has no step called `{name}`, so it cannot be hidden", "Correct the name")
         found |= rules
     seen = {words.get(event.action, event.action) for event in events if event.action is not None}
     seen -= {rule.name for rule in system.rules if rule.kind == "action"}

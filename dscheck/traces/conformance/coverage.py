@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
+from dataclasses import fields
 
 from dscheck.model.domains import Optional
 from dscheck.model.system import System
@@ -46,24 +47,27 @@ class Coverage:
         """Whether the events say nothing about the steps that they stand for."""
         return not (self.actions or self.messages or self.arguments or self.variables or self.quiet)
 
+    def counts(self) -> dict[str, int]:
+        """Return the numbers by name."""
+        return {field.name: getattr(self, field.name) for field in fields(self)}
+
     def describe(self, properties: int) -> str:
-        """Say what was compared, and how many properties were checked."""
-        by_id = f" ({counted(self.linked, 'delivery', 'deliveries')} linked by id)" if self.linked else ""
-        parts = [
-            (self.actions, "action", ""),
-            (self.messages, "message event", by_id),
-            (self.arguments, "argument", ""),
-            (self.variables, "variable value", ""),
-            (self.quiet, "quiet state", ""),
-        ]
-        compared = ", ".join(counted(number, noun) + remark for number, noun, remark in parts if number)
-        return f"compared {compared}; checked {counted(properties, 'property', 'properties')}"
+        """Name what was compared, and count the properties that were checked."""
+        parts = {
+            "actions": self.actions,
+            "messages": self.messages,
+            "arguments": self.arguments,
+            "variables": self.variables,
+            "quiet states": self.quiet,
+            counted(properties, "property", "properties"): properties,
+        }
+        return ", ".join(name for name, number in parts.items() if number)
 
 
 def uncovered(
     system: System, hidden: frozenset[int], *, skipped: int, blank: int, assumed: Sequence[str]
 ) -> Iterator[str]:
-    """Yield clauses on the events and steps that an acceptance did not compare.
+    """Yield sentences on the events and steps that an acceptance did not compare.
 
     Args:
         system: the transition system of the spec.
@@ -73,11 +77,11 @@ def uncovered(
         assumed: descriptions of the other things that may have happened without an event.
     """
     if skipped:
-        yield f"skipped {counted(skipped, 'event')}"
+        yield f"The options skip {counted(skipped, 'event')}."
     if blank:
-        yield f"{counted(blank, 'event')} without an action, a message or a variable of the spec may be any step"
+        yield f"{counted(blank, 'event')} without an action, a message or a variable of the spec may be any step."
     if len(hidden) == len(system.rules):
-        yield "any step may be unrecorded"
+        yield "Any step may be unrecorded."
         return
     rules = [system.rules[at] for at in sorted(hidden)]
     names = list(assumed)
@@ -88,7 +92,7 @@ def uncovered(
     names += ["loss"] if keeps and "network.loss" in system.settings else []
     names += ["Byzantine messages"] if any(rule.fault_variant == "lie" or rule.forges for rule in system.rules) else []
     if names:
-        yield f"may be unrecorded: {listed_values(list(dict.fromkeys(names)), 6)}"
+        yield f"These may be unrecorded: {listed_values(list(dict.fromkeys(names)), 6)}."
 
 
 def coverage_of(grouped: GroupedSteps) -> Coverage:
@@ -118,16 +122,14 @@ def coverage_of(grouped: GroupedSteps) -> Coverage:
 def partly_read_fields(
     classes: EventClasses, system: System, ignored: Collection[str], *, is_generated: bool
 ) -> Iterator[str]:
-    """Describe the fields that are left to other checks: those of operations, and those also in `args` or `vars`.
+    """Describe the fields that are left to other checks, although some events have their names in `args` or `vars`.
 
-    That some events have a name in `args` or `vars` says nothing about the field in others, unless the trace
-    `is_generated` or the field is their position or time.
+    That says nothing about the field in other events, unless the trace `is_generated` or the field is their position
+    or time.
     """
     events = _examined(classes, ignored)
     names = set() if is_generated else _recorded_names(events) - {"seq", "src", "ts"}
     yield from (text for name, text in _shadowed_fields(classes, system, events) if name in names)
-    if any(event.kind in OPERATION_KINDS for event in events):
-        yield "`f`, `key` and `value` of operation events"
 
 
 def other_fields(classes: EventClasses, *, is_itf: bool) -> list[str]:

@@ -148,7 +148,7 @@ class EventTranslator:
             else:
                 advice = hint(str(name), self._message_kinds, f"it has {', '.join(self._message_kinds) or 'none'}")
                 problem = f"the spec has no message called `{name}`; {advice}"
-                raise UnknownName(f"{event.place}: {problem}\nTranslate the name with --word {name}=MESSAGE.")
+                raise UnknownName(problem, f"Translate the name with --word {name}=MESSAGE", event.place)
         if known is None or kinds is not None:
             return kinds
         name = known.other.get("message")
@@ -250,5 +250,5 @@ def switch_of(event: Event, name: str, *words: str) -> bool | str:
     if text not in ("true", "1", "false", "0"):
         allowed = ("true", "false", *words)
         advice = hint(text, allowed, f"its values are {', '.join(allowed)}")
-        raise UnknownName(f"{event.place}: `{name}` cannot be `{recorded_text(value)}`; {advice}")
+        raise UnknownName(f"`{name}` cannot be `{recorded_text(value)}`; {advice}", "Correct the field", event.place)
     return text in ("true", "1")

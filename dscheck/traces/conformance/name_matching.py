@@ -14,8 +14,9 @@ from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.effects import Choose
 from dscheck.model.system import Rule, System
 from dscheck.record import record
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.steps import Actor
-from dscheck.traces.events.event import NETWORK
+from dscheck.traces.events.event import NETWORK, Place
 from dscheck.wording import listed
 
 _MAX_NAMES = 6
@@ -26,6 +27,12 @@ _NUMBERED = re.compile(r"(.*?)[\[(_:#-]*(\d+)[\])]*")
 
 class UnknownName(Exception):
     """A name in the trace or the options has no counterpart in the spec."""
+
+    def __init__(self, problem: str, remedy: str = _ASSIGNMENT_HINT, place: Place | None = None) -> None:
+        """Take the problem and the remedy as sentences without their full stops."""
+        problem += "" if problem.endswith("?") else "."
+        self.doubt = Doubt(Cause.SETUP, f"{place}: {problem}" if place else problem, f"{remedy}.", place)
+        super().__init__(self.doubt)
 
 
 @record
@@ -57,7 +64,7 @@ class Naming:
             UnknownName: the value casts doubt on the numbering of the nodes.
         """
         if process in self.may_lack_zero and str(recorded) == "0":
-            raise UnknownName(f"a value refers to the node `0`, but the nodes are numbered from 1. {_ASSIGNMENT_HINT}")
+            raise UnknownName("a value refers to the node `0`, but the nodes are numbered from 1")
         names = self.ids[process, index]
         if process in self.from_one and str(recorded).isdecimal():
             self.assumed[f"a number denotes a process by its index, so 0 is `{self.from_one[process]}`"] = None
@@ -89,7 +96,7 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
             problem = (
                 f"`{node}` is assigned to {name}, which is not a process; the spec has {listed(written, _MAX_NAMES)}"
             )
-            raise UnknownName(f"{problem}. {_ASSIGNMENT_HINT}")
+            raise UnknownName(problem)
         actors[node] = written[name]
     lowered = {name.lower(): actor for name, actor in written.items()}
     for node in nodes:
@@ -106,11 +113,11 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
     free = [actor for actor in written.values() if actor not in taken]
     if len(open_nodes) > len(free):
         problem = f"there are more nodes than unassigned processes; the spec has {listed(written, _MAX_NAMES)}"
-        raise UnknownName(f"{listed(open_nodes, _MAX_NAMES)}: {problem}. {_ASSIGNMENT_HINT}")
+        raise UnknownName(f"{listed(open_nodes, _MAX_NAMES)}: {problem}")
     sets = {process for process, _ in free}
     if open_nodes and len(sets) > 1:
         problem = f"the matching process is ambiguous; the spec has {listed(written, _MAX_NAMES)}"
-        raise UnknownName(f"{listed(open_nodes, _MAX_NAMES)}: {problem}. {_ASSIGNMENT_HINT}")
+        raise UnknownName(f"{listed(open_nodes, _MAX_NAMES)}: {problem}")
     for node in open_nodes:
         word = match[1] if (match := _NUMBERED.fullmatch(node.lower())) else node.lower()
         if word in sizes and word != free[0][0].lower():
@@ -129,7 +136,7 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
 
 def _no_process(node: str, processes: Collection[str]) -> UnknownName:
     problem = f"`{node}` is not a process; the spec has {listed(processes, _MAX_NAMES)}"
-    return UnknownName(f"{problem}. {_ASSIGNMENT_HINT}, or add processes with --set")
+    return UnknownName(problem, f"{_ASSIGNMENT_HINT}, or add processes with --set")
 
 
 def _naming(system: System, actors: Mapping[str, Actor], named: Mapping[tuple[str, int], set[str]]) -> Naming:
@@ -167,7 +174,7 @@ def require_distinct(system: System, names: Naming, nodes: Iterable[str], given:
         actor = names.actors[node]
         if actor is not None and (other := first.setdefault(actor, node)) != node and other not in given:
             problem = f"the nodes `{other}` and `{node}` both match {system.process_name(*actor)}"
-            raise UnknownName(f"{problem}. Assign them with --node NODE=PROCESS, or add processes with --set")
+            raise UnknownName(problem, "Assign them with --node NODE=PROCESS, or add processes with --set")
 
 
 def require_known_peers(system: System, names: Naming, peers: Iterable[str], nodes: Collection[str]) -> None:
@@ -183,9 +190,9 @@ def require_known_peers(system: System, names: Naming, peers: Iterable[str], nod
             continue
         name = system.process_name(*actor)
         if actor in taken and peer.lower() not in (name.lower(), str(actor[1])):
-            raise UnknownName(f"the node `{taken[actor]}` and the peer `{peer}` both match {name}. {_ASSIGNMENT_HINT}")
+            raise UnknownName(f"the node `{taken[actor]}` and the peer `{peer}` both match {name}")
         if peer in names.by_position and names.by_position.keys().isdisjoint(nodes):
-            raise UnknownName(f"the peer `{peer}` is neither a node of the trace nor a process. {_ASSIGNMENT_HINT}")
+            raise UnknownName(f"the peer `{peer}` is neither a node of the trace nor a process")
 
 
 def _by_number(

@@ -19,24 +19,24 @@ def assumed_send_times(
     *,
     sends_only: bool,
 ) -> Iterator[str]:
-    """Yield a note for each way in which the recorded position of a send may differ from the one that was checked.
+    """Yield a sentence for each way in which the recorded position of a send may differ from the one that was checked.
 
     Args:
         actors: the process of each node that has events.
     """
     if grouped.late:
         place = grouped.events[grouped.late[0]].place
-        yield f"assumed that sends took place in their steps, though some follow a later step, as at {place}"
+        yield f"Sends are assumed to happen in their steps, though some follow a later step, as at {place}."
     elif _may_share_a_process(actors) and any(step.sends for step in grouped.steps.values()):
-        yield "assumed that sends took place in their steps, though several nodes may record the steps of one process"
+        yield "Sends are assumed to happen in their steps, though several nodes may be one process."
     if sends_only and moves.tags.is_fifo and any(step.is_lone_send for step in grouped.steps.values()):
-        yield "assumed that messages enter a FIFO channel in the order of their steps, and not of their send events"
+        yield "Messages are assumed to enter a FIFO channel in the order of their steps, not of their send events."
     handlers = frozenset(at for at, rule in enumerate(moves.steps.system.rules) if rule.kind == "arrival")
     delivery = None if sends_only else _first_without_id(grouped, handlers)
     if delivery is not None and (_declares_causes(trace) or _has_later_sends(grouped, execution)):
-        yield f"assumed that a delivery without the id of one send, as at {delivery.place}, follows its send event"
+        yield f"A delivery without the id of one send, as at {delivery.place}, is assumed to follow its send event."
     elif (moves.deliveries.assumed or handlers & moves.hidden) and _declares_causes(trace):
-        yield "assumed that an unrecorded delivery follows its send, even if the trace shows them as concurrent"
+        yield "An unrecorded delivery is assumed to follow its send, even if they appear concurrent."
 
 
 def _may_share_a_process(actors: Mapping[str, Actor]) -> bool:

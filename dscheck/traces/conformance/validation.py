@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import cached_property
 
 from dscheck.model.layout import State
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import TableTooLarge, columns_of
 from dscheck.traces.causality.delivery_order import fifo_fault, first_deliveries
 from dscheck.traces.causality.happens_before import NoOrder, matching_of
@@ -29,22 +30,18 @@ from dscheck.traces.conformance.step_order import StepOrder, all_interleavings, 
 from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unconfirmed, unknown
 from dscheck.wording import counted
 
 _TOO_MANY = "too many"
-
-
-def undecided(finding: TraceFinding, cause: str, remedy: str, kind: str = "assumption") -> TraceFinding:
-    """Turn a rejection that rests on an assumption into an unknown result, which keeps its explanation."""
-    return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=f"{cause}\n{finding.reason}\n{remedy}", kind=kind)
+_RECORD_MORE = "Record more variables, events or message ids."
 
 
 class Validation:
     """Decides whether some interleaving of the recorded steps is an execution that satisfies the properties.
 
     Attributes:
-        notes: sentences about the interleavings that were tried.
+        assumptions: about the interleavings that were tried.
         execution: the end of the last execution that matched all steps, if any did.
     """
 
@@ -68,7 +65,7 @@ class Validation:
         self._limit = effort * (1 + len(grouped.steps) // 1_000)
         self._sends_only = sends_only
         self._independence = Independence(moves.steps.system, grouped.steps, moves.hidden, grouped.links.is_certain)
-        self.notes: dict[str, None] = {}
+        self.assumptions: list[Assumption] = []
         self.execution: Explanation | None = None
 
     def run(self) -> TraceFinding:
@@ -91,7 +88,8 @@ class Validation:
         is_validated = np.isin(messages.sends, validated) & np.isin(messages.deliveries, validated)
         if (fault := fifo_fault(columns, matching, messages.selected(np.flatnonzero(is_validated)))[0]) is None:
             place = anywhere.core[0].place
-            self.notes[f"the channels of the spec are FIFO, but a skipped message is out of order at {place}"] = None
+            text = f"The channels of the spec are FIFO, but a skipped message is out of order at {place}."
+            self.assumptions.append(Assumption(AssumptionKind.SCOPE, text))
             return None
         reason = f"the channels of {self._moves.steps.system.protocol} are FIFO, but {fault.reason}"
         return _with_basis(rejected(reason, fault.core[:1], fault.core, fault.kind), by_timestamps=False)
@@ -112,15 +110,16 @@ class Validation:
         if certain.outcome is TraceOutcome.REJECTED:
             return certain
         otherwise = "not" if certain.outcome is TraceOutcome.ACCEPTED else "perhaps not"
-        cause = f"The trace is rejected {IF_CLOCKS_AGREE}, but {otherwise} in another order of its events."
-        return undecided(finding, cause, DECLARE_SKEW, "no skew")
+        problem = f"The trace is rejected {IF_CLOCKS_AGREE}, but {otherwise} in another order of its events."
+        return unconfirmed(finding, "no skew", Doubt(Cause.ORDER, problem, DECLARE_SKEW))
 
     def _in_order(self, order: KnownOrder | NoOrder) -> TraceFinding:
         if (finding := self._contradiction(order)) is not None:
             return finding
         if isinstance(order, NoOrder):  # Nothing is known to be wrong with the steps.
-            reason = f"The order of the events is unknown: {order.reason}"
-            return TraceFinding(NAME, TraceOutcome.UNKNOWN, reason, kind="no order")
+            problem = f"The order of the events is unknown: {order.reason}."
+            remedy = "Correct the vector clocks if they are invalid, or else verify a part of the trace."
+            return unknown(NAME, "no order", Doubt(Cause.ORDER, problem, remedy))
         return _with_basis(self._in_partial_order(order), by_timestamps=order.times is not None)
 
     def _contradiction(self, order: KnownOrder | NoOrder) -> TraceFinding | None:
@@ -140,9 +139,8 @@ class Validation:
         finding = None
         if shared := self._independence.shared:
             names = ", ".join(f"`{name}`" for name in shared[:3])
-            self.notes[f"any interleaving that the known order allows may explain the trace: nodes share {names}"] = (
-                None
-            )
+            text = f"Nodes share {names}, so any interleaving that the known order allows may explain the trace."
+            self.assumptions.append(Assumption(AssumptionKind.ORDER, text))
         else:
             finding = self._search(one_interleaving(self._grouped, order))
             is_conclusive = finding.outcome is TraceOutcome.ACCEPTED or (
@@ -153,17 +151,17 @@ class Validation:
         try:
             return self._in_all_interleavings(all_interleavings(self._grouped, order), finding)
         except TableTooLarge as error:
-            return _unconfirmed(finding, TraceFinding(NAME, TraceOutcome.UNKNOWN, str(error), kind=_TOO_MANY))
+            return _widened(finding, unknown(NAME, _TOO_MANY, Doubt(Cause.UNFINISHED, f"{error}.", _RECORD_MORE)))
 
     def _in_all_interleavings(self, lanes: StepOrder, finding: TraceFinding | None) -> TraceFinding:
         """Confirm or refute the finding for one interleaving, if there is one."""
         if finding is None or not _is_violation(finding):
             # This reduction preserves whether the steps match, but not whether the properties hold.
-            finding = _unconfirmed(finding, self._search(replace(lanes, eager=self._eager)))
+            finding = _widened(finding, self._search(replace(lanes, eager=self._eager)))
             if not _is_violation(finding):
                 return finding
         eager = self._independence.eager(self._properties.watched)
-        return _unconfirmed(finding, self._search(replace(lanes, eager=eager)))
+        return _widened(finding, self._search(replace(lanes, eager=eager)))
 
     @cached_property
     def _eager(self) -> set[int]:
@@ -174,17 +172,14 @@ class Validation:
         try:
             found = search.run(self._initial, self._limit)
         except SearchLimitExceeded as limit:
-            reason = (
-                f"more than {limit} candidate executions were explored without a result; "
-                "record more variables, events or message ids"
-            )
-            return TraceFinding(NAME, TraceOutcome.UNKNOWN, reason, kind=_TOO_MANY)
+            problem = f"The search explored more than {limit} candidate executions without a result."
+            return unknown(NAME, _TOO_MANY, Doubt(Cause.UNFINISHED, problem, _RECORD_MORE))
         if found.steps < order.length:
             finding = explain_rejection(self._trace, search, found)
         else:
             self.execution = found.furthest[0]
-            reason = f"{counted(found.steps, 'recorded step')}: a behaviour of {self._moves.steps.system.protocol}"
-            finding = violation_finding(self._trace, search, found) or TraceFinding(NAME, TraceOutcome.ACCEPTED, reason)
+            tested = f"{counted(found.steps, 'step')} of {self._moves.steps.system.protocol}"
+            finding = violation_finding(self._trace, search, found) or accepted(NAME, tested)
         return replace(finding, counts={"explained": found.steps, "explanations": found.widest})
 
 
@@ -197,9 +192,9 @@ def _is_violation(finding: TraceFinding) -> bool:
     return finding.outcome is TraceOutcome.REJECTED and "property" in finding.data
 
 
-def _unconfirmed(first: TraceFinding | None, second: TraceFinding) -> TraceFinding:
+def _widened(first: TraceFinding | None, second: TraceFinding) -> TraceFinding:
     """Return the result of a wider search. If it is unknown, keep the explanation that a narrower one found."""
     if second.outcome is not TraceOutcome.UNKNOWN or first is None or first.outcome is not TraceOutcome.REJECTED:
         return second
-    cause = "The trace is rejected in the interleavings that were checked, but perhaps not in all."
-    return undecided(first, cause, second.reason, _TOO_MANY)
+    problem = "The trace is rejected in the interleavings that were checked, but there are too many to check all."
+    return unconfirmed(first, _TOO_MANY, Doubt(Cause.UNFINISHED, problem, second.remedy))

@@ -24,15 +24,15 @@ from dscheck.options import setting_text
 from dscheck.property_kinds import KINDS
 from dscheck.search.stepper import StepperFactory
 from dscheck.source import SourceFile
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.steps import Steps
-from dscheck.traces.conformance.validation import undecided
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import FAULT_INJECTOR
 from dscheck.traces.events.packed_events import column_of, kinds_of, packed
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.spec_actions import NotAnObject
@@ -212,7 +212,7 @@ class TraceSpecs:
         if finding.outcome is TraceOutcome.ACCEPTED and (lost := self._lost_settings(path, trace, file, steps.system)):
             cause = f"The header's settings are for {trace.header.spec}, which was not found and may be this spec."
             remedy = f"Pass {' '.join(lost)} to apply them, or other values to replace them."
-            return undecided(finding, cause, remedy)
+            return doubted(finding, "assumption", Doubt(Cause.SETUP, cause, remedy))
         return finding
 
     def _lost_settings(self, path: str, trace: Trace, file: str, system: System) -> list[str]:

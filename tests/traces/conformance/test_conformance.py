@@ -241,7 +241,7 @@ def test_order_of_concurrent_events_does_not_affect_the_verdict() -> None:
             )
             assert found.outcome is ACCEPTED, found.reason
             assert found.reason.count("note") == 1
-            assert "note: cost bounds are not checked" in found.reason
+            assert "Cost bounds are not checked" in found.reason
 
 
 def test_shared_variable_forces_all_interleavings_and_is_named() -> None:

@@ -351,7 +351,7 @@ def counted(*ids, won):
 
 
 CASES = {
-    "in order": ("pipe", [*PUTS, recv("m1"), recv("m2")], "accepted", "2 deliveries linked by id"),
+    "in order": ("pipe", [*PUTS, recv("m1"), recv("m2")], "accepted", "actions, messages"),
     "overtaken": ("pipe", [*PUTS, recv("m2"), recv("m1")], "rejected", "1 message is ahead of it"),
     "overtaken without FIFO": ("bag", [*PUTS, recv("m2"), recv("m1")], "accepted", ""),
     "overtaken by an equal message": ("pipe", [*TWICE, recv("m2"), recv("m1")], "rejected", "ahead of it"),
@@ -543,7 +543,7 @@ CASES = {
         "pipe",
         [TOTAL, act("put"), recv(None), send(None)],
         "accepted",
-        "follows its send event",
+        "follow its send event",
     ),
     # One event for a delivery and a quorum handler
     "delivery that completes a quorum": (
@@ -653,9 +653,9 @@ CASES = {
         "small loose tally",
         [GENERATED, *TALLIED[1:3], *COUNTED],
         "accepted",
-        "assumed that a delivery",
+        "may only join the tally",
     ),
-    "generated votes after a cut": ("cut poll", [GENERATED, *TALLIED[1:3], CUT, *COUNTED], "accepted", "assumed that"),
+    "generated votes after a cut": ("cut poll", [GENERATED, *TALLIED[1:3], CUT, *COUNTED], "accepted", "the tally"),
     "generated votes without a quorum step": (
         "small loose tally",
         [GENERATED, *TALLIED[1:3], *COUNTED[:2]],
@@ -700,7 +700,7 @@ CASES = {
     "torn without that fault": ("pipe", [act("put"), send("m1", torn=True)], "rejected", "cannot crash in the middle"),
     # Names and values
     "field named like a parameter": ("shifted pipe", [send("m1", action="stop", **TWO)], "accepted", ""),
-    "field named like a timer": ("timed pipe", [act("put", t=True)], "accepted", "not compared: the field `t`"),
+    "field named like a timer": ("timed pipe", [act("put", t=True)], "accepted", "Not compared: the field `t`"),
     "node beyond the processes": (
         "free",
         [act("enter", "Node[0]"), act("enter", "Node[1]"), act("leave", "Node[2]")],
@@ -727,7 +727,9 @@ CASES = {
     "message without a kind": ("pipe", [act("put", message="Stop")], "rejected", "neither sent nor handled"),
     "sent message without a kind": ("pipe", [act("put", message="Put")], "accepted", ""),
     "unknown message without a kind": ("pipe", [act("put", message="Delete")], "unknown", "no message called"),
-    "action with letters outside ASCII": ("pipe", [act("put失败")], "rejected", "no step called"),
+    "action with letters outside ASCII": ("pipe", [act("put"), act("put失败")], "rejected", "no step called"),
+    "no action of the spec": ("pipe", [act("login"), act("logout")], "unknown", "--mapping"),
+    "foreign action before one of the spec": ("pipe", [act("login"), act("put")], "rejected", "no step called"),
     "earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 0})], "accepted", ""),
     "wrong earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 2})], "rejected", ""),
     "wrong earlier value in a step": (
@@ -745,12 +747,12 @@ CASES = {
     "action of an observation": ("pipe", [act("explode", observes=True, vars={"n": 0})], "accepted", "`explode`"),
     "observes as text": ("pipe", [{"node": "Writer", "observes": "true", "vars": {"n": 1}}], "rejected", ""),
     "misspelt observes": ("pipe", [{"node": "Writer", "observes": "quite", "vars": {"n": 1}}], "unknown", "`quiet`?"),
-    "right variable as a field": ("pipe", [act("put", n=1)], "accepted", "1 variable value"),
+    "right variable as a field": ("pipe", [act("put", n=1)], "accepted", "variables"),
     "wrong variable as a field": ("pipe", [act("put", n=2)], "unknown", "`n` as `vars.n`"),
     "wrong argument as a field": ("pipe", [send("m1", action="put", v=2)], "unknown", "`v` as `args.v`"),
     "wrong step beside a field": ("pipe", [act("stop", n=0)], "rejected", ""),
     "nothing named": ("pipe", [{"node": "Writer"}, {"node": "Writer"}], "unknown", "No event names"),
-    "only unread variables": ("pipe", [{"node": "Writer", "vars": {"m": 1}}], "unknown", "not compared: `m`"),
+    "only unread variables": ("pipe", [{"node": "Writer", "vars": {"m": 1}}], "unknown", "Not compared: `m`"),
     "reply to an unknown delivery": (
         "relay",
         [
@@ -839,7 +841,7 @@ CASES = {
         "bag",
         [TOTAL, PUTS[0], act("put", step=2), recv("m1", args={"v": 2}), send("m1", step=2)],
         "accepted",
-        "follows its send event",
+        "follow its send event",
     ),
     "dotted variable": ("pipe", [act("put", **{"vars.n": 1}), act("put", **{"vars.n": 1})], "rejected", "n is 2"),
     "dotted earlier variable": ("pipe", [act("put", **{"vars_before.n": 1})], "rejected", "n is 0"),
@@ -956,15 +958,17 @@ def test_nodes_that_the_user_assigns_may_share_a_process():
 @pytest.mark.parametrize(("node", "nodes"), [("system", {}), ("new", {"new": "Writer", "Writer": "Writer"})])
 def test_acceptance_says_that_a_send_may_follow_a_step_that_another_node_records(node, nodes):
     records = [TOTAL, TWICE[0], act("crash", node), TWICE[1]]
-    assert "assumed that sends took place in their steps" in verdict("torn pipe", records, nodes=nodes).reason
+    assert "assumed to happen in their steps" in verdict("torn pipe", records, nodes=nodes).reason
 
 
 def test_acceptance_says_what_was_compared_skipped_and_hidden():
     records = [*PUTS, recv("m1", vars={"last": 1}), act("debug")]
-    assert verdict("pipe", records, ignored=["debug"], hidden=["stop"]).reason.splitlines()[1] == (
-        "compared 2 actions, 3 message events (1 delivery linked by id), 1 variable value; checked 0 properties; "
-        "skipped 1 event; may be unrecorded: stop"
-    )
+    found = verdict("pipe", records, ignored=["debug"], hidden=["stop"])
+    compared = {name: number for name, number in found.data["compared"].items() if number}
+    assert compared == {"actions": 2, "messages": 3, "linked": 1, "variables": 1}
+    skipped, hidden = found.assumptions
+    assert "1 event" in skipped
+    assert "stop" in hidden
 
 
 def test_concurrent_steps_that_no_property_reads_are_not_interleaved():
@@ -997,7 +1001,7 @@ def test_entries_of_a_vector_are_compared_as_integers(recorded, outcome):
         (act("put", "system", vars={"last": {"0": 0}}), "assumed that `last` by index is that of Writer, not Reader"),
         (send("m1", message="Put", v=1), "assumed that the plain field `v` is `args.v`, not `vars.v`"),
         (send("m1", message="Stop", term=0), "assumed that the plain field `term` is `vars.term`, not `args.term`"),
-        (act("put", "system", vars={"last": 0}), "not compared: `last`, which is recorded without its process"),
+        (act("put", "system", vars={"last": 0}), "Not compared: `last`, which is recorded without its process"),
     ],
 )
 def test_acceptance_says_how_it_read_a_name_that_the_spec_has_twice(record, note):
@@ -1100,10 +1104,10 @@ def test_acceptance_lists_a_plain_null_beside_a_variable_of_that_name():
     ("spec", "records", "note"),
     [
         ("free", [SKEW | {"nodes": ["b", "a"]}, act("enter", "a")], "assumed that the node `a` is Node[0]"),
-        ("pipe", [SKEW | {"order": "causal"}, recv(None), send(None)], "follows its send event"),
-        ("pipe", [recv(None, vc={"Reader": 1}), send(None, vc={"Writer": 1})], "follows its send event"),
-        ("pipe", [recv(None, lc=1), send(None, lc=5)], "follows its send event"),
-        ("pipe", [recv(None, hlc=[1, 0]), send(None, hlc=[5, 0])], "follows its send event"),
+        ("pipe", [SKEW | {"order": "causal"}, recv(None), send(None)], "follow its send event"),
+        ("pipe", [recv(None, vc={"Reader": 1}), send(None, vc={"Writer": 1})], "follow its send event"),
+        ("pipe", [recv(None, lc=1), send(None, lc=5)], "follow its send event"),
+        ("pipe", [recv(None, hlc=[1, 0]), send(None, hlc=[5, 0])], "follow its send event"),
         ("free", [SKEW | {"nodes": ["Node[0]", "b"]}, act("enter", "Node[0]")], "the node `b` is Node[1]"),
         ("patient poll", [TOTAL, VOTES[0], act("t", "Chair")], "assumed that a `Vote` that only joins a tally"),
         (
@@ -1131,7 +1135,7 @@ def test_acceptance_names_an_assignment_that_no_node_has():
 def test_acceptance_says_that_the_time_of_a_row_is_not_a_variable(tmp_path):
     (spec := tmp_path / "pipe.dsc").write_text(PIPE.replace("last", "timestamp"))
     (table := tmp_path / "run.csv").write_text("node,action,timestamp\nWriter,put,7\n")
-    assert "not compared: the field `timestamp`" in str(dscheck.verify(table, spec))
+    assert "Not compared: the field `timestamp`" in str(dscheck.verify(table, spec))
 
 
 def test_rejection_does_not_deny_that_a_step_exists():
@@ -1171,12 +1175,12 @@ def test_plain_field_is_compared_with_a_choice_that_is_named_like_a_loop_variabl
     ("spec", "records", "note"),
     [
         ("settled pipe", [*TWICE, recv("m1"), recv("m2")], "a copy may remain in its FIFO channel"),
-        ("signed poll", [VOTES[0], recv("v01", "Chair", q="Voter[1]")], "not compared: the plain field `q`"),
-        ("choosy pipe", [PUTS[0], recv("m1", w=2)], "not compared: the plain field `w`"),
+        ("signed poll", [VOTES[0], recv("v01", "Chair", q="Voter[1]")], "Not compared: the plain field `q`"),
+        ("choosy pipe", [PUTS[0], recv("m1", w=2)], "Not compared: the plain field `w`"),
         ("lossy poll", BOTH_VOTES, "may be unrecorded: loss"),
         ("lying poll", [VOTES[0], WON], "Byzantine messages"),
         ("lying poll", [*VOTES[:2], recv(None, "Chair", peer="Voter[2]")], "assumed that Voter[2] is Byzantine"),
-        ("typed poll", [*BOTH_VOTES, WON | {"args": {"Q": 2}}], "not compared: `Q`, which `on Vote` does not read"),
+        ("typed poll", [*BOTH_VOTES, WON | {"args": {"Q": 2}}], "Not compared: `Q`, which `on Vote` does not read"),
         ("pipe with namesakes", [send("m", args={"v": 1}, v=1)], "`v` is `args.v`, not `vars.v`"),
     ],
 )
@@ -1188,7 +1192,7 @@ def test_acceptance_names_what_it_leaves_open(spec, records, note):
 
 def test_plain_field_stays_listed_if_events_with_nothing_else_are_skipped():
     finding = verdict("pipe", [act("put", last=2), *[{"node": "Reader", "n": 1}] * 3], sends_only=True)
-    assert "not compared: the plain field `last`" in finding.reason
+    assert "Not compared: the plain field `last`" in finding.reason
 
 
 @pytest.mark.parametrize(
@@ -1196,7 +1200,7 @@ def test_plain_field_stays_listed_if_events_with_nothing_else_are_skipped():
     [
         ("beating pipe", [send("m", action="put")], "`put` on a send is the message, not the step `timeout put`"),
         ("beating pipe", [send("m", action="STOP")], "`STOP` on a send is the message, not the action `stop`"),
-        ("pipe", [act("put", **{"n2.last": 2})], "not compared: the plain field `n2.last`"),
+        ("pipe", [act("put", **{"n2.last": 2})], "Not compared: the plain field `n2.last`"),
     ],
 )
 def test_acceptance_names_its_reading_of_a_name(spec, records, note):
@@ -1228,11 +1232,20 @@ CLOCKED_PUT = act("put", vc={"Writer": 1})
             (),
             "the field `put` with the spec's `put`",
         ),
-        ("pipe", [act("put"), {"node": "Writer", "kind": "invoke", "f": "stop"}], (), "`value` of operation events"),
-        ("pipe", [CLOCKED_PUT, act("on Put", "Reader", vc={"Reader": 1})], (), "as at run.jsonl:2, follows its send"),
-        ("pipe", [act("put"), send("m"), act("on Put", "Reader")], (), "as at run.jsonl:3, follows its send"),
-        ("relay", [send("m", "Middle", lc=1)], ("think", "ask"), "as at run.jsonl:1, follows its send"),
-        ("pipe", [CLOCKED_PUT], ("on Put",), "an unrecorded delivery follows its send"),
+        (
+            "pipe",
+            [CLOCKED_PUT, act("on Put", "Reader", vc={"Reader": 1})],
+            (),
+            "as at run.jsonl:2, is assumed",
+        ),
+        (
+            "pipe",
+            [act("put"), send("m"), act("on Put", "Reader")],
+            (),
+            "as at run.jsonl:3, is assumed",
+        ),
+        ("relay", [send("m", "Middle", lc=1)], ("think", "ask"), "as at run.jsonl:1, is assumed"),
+        ("pipe", [CLOCKED_PUT], ("on Put",), "unrecorded delivery is assumed to follow"),
     ],
 )
 def test_acceptance_names_what_only_some_events_leave_open(spec, records, hidden, note):

@@ -79,11 +79,10 @@ def test_wrong_value_changes_the_verdict_or_is_named(seed, spec):
 def test_acceptance_lists_the_fields_that_it_did_not_use(spec, record, fields):
     found = verdict(spec, [record])
     assert (found.outcome, found.data.get("other_fields")) == ("accepted", fields)
-    assert all(f"`{name}`" in found.reason.removeprefix(found.unconditional) for name in fields or ())
 
 
 def test_action_that_is_translated_to_nothing_is_still_compared():
-    assert verdict("pipe", [act("explode", vars={"n": 1})], words={"explode": ""}).outcome == "rejected"
+    assert verdict("pipe", [act("explode", vars={"n": 1})], words={"explode": ""}).kind == "no such name"
 
 
 def test_acceptance_says_that_it_read_the_name_of_a_node_as_an_index():

@@ -49,7 +49,7 @@ def state(first: int, second: int, time: int = 0, action: str = "", **picked: in
         ([state(0, 0), state(0, 1, action="increase", who=1), state(0, 1, action="increase", who=1)], "where 1 is"),
         ([state(0, 0), state(1, 1)], "Node[1].n is 0, where 1 is recorded"),
         ([state(0, 0), state(0, 1, action="increase", who=0)], "`increase` is enabled, but"),
-        ([state(0, 0), state(0, 1, action="grow")], "Count has no step called `grow`; it has: increase, tick"),
+        ([state(0, 0), state(0, 1, action="grow")], "No event names a step of Count (increase, tick)"),
         ([state(3, 0), state(4, 0)], "no run of Count starts with the header's initial values"),
     ],
 )

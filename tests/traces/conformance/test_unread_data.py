@@ -242,7 +242,7 @@ def call(function, argument, result, **fields):
         (FRAGILE, ALONE, [act("put", step=1), send("m1", step=1)], "accepted", "`step` and `step_of`"),
         (FRAGILE, ALONE, [act("put"), send("m1")], "accepted", "in the order of their steps"),
         (FRAGILE, ALONE, [*PUTS, recv("m2"), recv("m1")], "accepted", "a skipped message is out of order"),
-        (BOUNDED, {}, [act("put")], "accepted", "not checked: `silent`"),
+        (BOUNDED, {}, [act("put")], "accepted", "not checked along a trace: `silent`"),
         (BALLOT, {}, [act("stand", "n1", vars={"vote": {"tag": "Some", "value": "n1", "x": 7}})], "accepted", "`tag`"),
         (LOOKUP, {}, call("put", 1, None, args={"v": 2}), "accepted", "`args` of an operation"),
         (LOOKUP, {}, call("look", None, {"found": 7}), "unknown", "payload of `found`"),
