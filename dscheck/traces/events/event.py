@@ -12,7 +12,6 @@ from functools import cached_property
 from typing import Any, Literal, get_args
 
 from dscheck.record import record
-from dscheck.traces.events.unread_text import UnreadText
 
 EventKind = Literal["internal", "send", "recv", "invoke", "ok", "fail", "info"]
 OrderKind = Literal["total", "causal", "per-node"]
@@ -342,7 +341,7 @@ class Trace:
         edges: the beginning and the end of its file.
         unit_doubt: a sentence and a remedy if times may have been read in the wrong unit, so must not be compared.
         declared_nodes: the `nodes` of a native header, whose order also applies to the other files of the run.
-        unread_text: the parts of a service log that were not interpreted.
+        unread_text: accepted for compatibility, and not used.
     """
 
     name: str
@@ -369,7 +368,7 @@ class Trace:
     edges: FileEdges = field(default_factory=FileEdges, compare=False, repr=False)
     unit_doubt: str = field(default="", compare=False)
     declared_nodes: tuple[str, ...] = field(default=(), compare=False)
-    unread_text: UnreadText = field(default_factory=UnreadText, compare=False, repr=False)
+    unread_text: object = field(default=None, compare=False, repr=False)
 
     @cached_property
     def derived(self) -> dict[Any, Any]:

@@ -10,14 +10,14 @@ from dataclasses import field, replace
 from typing import Any
 
 from dscheck.record import mutable
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.errors import TraceError, shortened
-from dscheck.traces.events.event import Fact, FileEdges, Place, Trace
-from dscheck.traces.events.packed_events import marks_of
-from dscheck.traces.events.unread_text import UnreadText
+from dscheck.traces.events.event import Fact, FileEdges, LineCounts, Place, Trace
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.json_text import CUT_OFF
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
+from dscheck.wording import counted
 
 # What stands between a name and its value: in JSON, logfmt, the maps of Ruby, Erlang and Elixir, and OTLP's attributes.
 ASSIGNED = r"""[\\"']{0,4}(?:\s*+(?:=>|[=:])\s*+|,\s?["']value["']:\s?\{["']\w+["']:\s?)[\\"':]{0,4}"""
@@ -67,17 +67,14 @@ _OF_LOGGER = lazy_pattern(
     r"|suppressed|full event buffer|output buffer overflow"  # journald and printk; log4j; Heroku's Logplex
 )
 _REPETITION = lazy_pattern(r"(last )?message repeated \d+ time")  # syslog's summary of identical lines
-_COLOURS = "Colour codes are removed, so values that differ only in them are assumed to be equal."
-_UNDECODABLE = r"has bytes that are not UTF-8. They are read as escapes such as \xff, and assumed equal to those."
-_COUNT_NOTE = lazy_pattern(
-    r"Skipped ([\d,]+) (?:line that is not an event:|lines that are not events; the first is) (.*)\."
-)
-REMEDY = (
-    "Correct the log or the mapping, or pass --skip-unmatched (in a mapping file, `unmatched = skip`) to ignore this."
-)
-_INCOMPLETE = "The last line is incomplete"
-_MEMBERS = "Unread members of the export are assumed to hide no violation"
-_PARTS = "Parts of split lines are read separately, and assumed to hide no event"
+_SKIP = "or pass --skip-unmatched (in a mapping file, `unmatched = skip`) to ignore this."
+_REMEDIES = {
+    Cause.UNREADABLE: f"Correct the log or the mapping, {_SKIP}",
+    Cause.AMBIGUOUS: f"Log each field once and quote its value, or choose one reading in a mapping file, {_SKIP}",
+    Cause.INCOMPLETE: f"Collect the log again without omissions, {_SKIP}",
+    Cause.ORDER: f"Pass the lines in the order in which they were written, {_SKIP}",
+    Cause.SETUP: f"Correct the mapping or the header, {_SKIP}",
+}
 _IS_PART = "is only a part of a line, which the container runtime or collector has split"
 OUTCOME = "@outcome"  # in an envelope, where the reader leaves the events that it makes of the message
 _MAX_ENDING = 40  # characters
@@ -92,6 +89,15 @@ class Outcome:
     """The native fields of the events that the reader made of a message. They do not make two envelopes differ."""
 
     events: list[dict[str, Any]] = field(default_factory=list, compare=False)
+
+
+@mutable
+class _DoubtedLines:
+    """The lines whose doubts have one cause and the same subjects."""
+
+    first: Place
+    first_problem: str
+    count: int = 0
 
 
 def outcome_of(envelope: dict[str, Any]) -> Outcome:
@@ -147,36 +153,17 @@ def is_truncated(text: str) -> bool:
     return bare.count("{") > bare.count("}") and not hides_end
 
 
-def with_total_count(notes: Iterable[str]) -> tuple[str, ...]:
-    """Replace the notes that count the skipped lines of each file by one for all files."""
-    counts = {note: _COUNT_NOTE.fullmatch(note) for note in notes}
-    others = tuple(note for note, match in counts.items() if match is None)
-    if not (matches := list(filter(None, counts.values()))):
-        return others
-    return (*others, _count_note(sum(int(match[1].replace(",", "")) for match in matches), matches[0][2]))
-
-
-def _count_note(count: int, first: str) -> str:
-    if count == 1:
-        return f"Skipped 1 line that is not an event: {first}."
-    return f"Skipped {count:,} lines that are not events; the first is {first}."
-
-
 def with_doubts_of_source(traces: Sequence[Trace], source: Source, *, permitted: bool) -> list[Trace]:
     """Add what holds for a consumed source in any format: its doubts, and a last line that may have been cut."""
     skipped = SkippedLines(source.name, permitted=permitted)
-    skipped.has_colours = source.has_colours
-    for line, problem in source.doubts:
-        skipped.doubt(line, problem)
+    for line, problem, cause in source.doubts:
+        skipped.doubt(line, problem, cause)
     *earlier, last = map(skipped.attach_to, traces)
     if source.undecodable_line:
-        last = replace(last, notes=(*last.notes, f"{Place(source.name, source.undecodable_line)} {_UNDECODABLE}"))
-    written = source.last_text.rstrip("\0")  # A crash may leave zero bytes in place of the rest.
-    is_open = written[-1:].strip(" \t\r\"')]}")
-    if source.unterminated_line and is_open and not any(note.startswith(_INCOMPLETE) for note in last.notes):
-        ending = shortened((written[-_MAX_ENDING:].split() or [written[-1]])[-1])
-        place = Place(source.name, source.unterminated_line)
-        last = replace(last, notes=(*last.notes, f"{place} has no line end; {ending} is assumed to be complete."))
+        text = (
+            rf"{Place(source.name, source.undecodable_line)} has bytes that are not UTF-8, read as escapes like \xff."
+        )
+        last = replace(last, notes=(*last.notes, Assumption(AssumptionKind.READING, text)))
     if source.unterminated_line and last.edges.ending != "part":
         last = replace(last, edges=replace(last.edges, last_line=source.last_text, ending="open"))
     first, *later = (*earlier, last)
@@ -184,7 +171,7 @@ def with_doubts_of_source(traces: Sequence[Trace], source: Source, *, permitted:
 
 
 class SkippedLines:
-    """The skipped lines of one execution.
+    """The skipped lines of one execution, and the doubts and assumptions of its reader.
 
     Args:
         file: the name of the log.
@@ -192,13 +179,11 @@ class SkippedLines:
 
     Attributes:
         first_problem: a sentence about the first line that may have been an event; empty if there is none.
-        has_colours: colour codes were removed from a line.
         has_spec: the actions of the log may be compared with a spec, so that each one matters.
         translated: adds to a text the native fields that a mapping would find in it.
         is_event: whether the reader would make an event of a line, such as one that is joined from its parts.
         facts: what the readers decided about the order of the lines.
         pending: the checks that wait for the outcome of a message.
-        unread_text: what was not interpreted, in skipped lines and in those of events.
     """
 
     def __init__(self, file: str, *, permitted: bool) -> None:
@@ -207,41 +192,28 @@ class SkippedLines:
         self._count = 0
         self._first_line = 0
         self._truncated_at = 0
-        self._truncation_note = ""
-        self._exception_note = ""
-        self._possible_events = 0
+        self._doubts: dict[tuple[Cause, frozenset[Subject]], _DoubtedLines] = {}
+        self._unreadable: set[int] = set()
+        self._assumptions: dict[str, Assumption] = {}  # by topic
         self.first_problem = ""
-        self._partial_match = ""
+        self._partial_match: Doubt | None = None
         self._previous_text = ""
         self._previous_texts: dict[str, str] = {}  # by container
         self._previous_parts: dict[Hashable, list[str]] = {}  # by writer
-        self.has_colours = False
         self.has_spec = False
         self.facts: list[Fact] = []
         self.translated: Callable[[str], str] = str
         self.is_event: Callable[[str], bool] = lambda _: False
-        self.unread_text = UnreadText()
         self.pending: list[Callable[[], None]] = []
-        self._members = UnreadText()
-        self._parts = UnreadText()
 
     def add(self, line: int) -> None:
         """Count a line that is not an event."""
         self._count += 1
         self._first_line = min(self._first_line or line, line)
 
-    def add_unread(self, line: int, text: str) -> None:
-        """Account for a line, or a part of one, that was not interpreted."""
-        if text:
-            self.unread_text.add(self._file, line, text)
-
-    def add_about(self, topic: str, line: int, text: str) -> None:
-        """Like `add_unread`, for text that gets a note of its own."""
-        self.unread_text.about(topic).add(self._file, line, text)
-
-    def add_members(self, line: int, text: str) -> None:
-        """Account for members of an export that are neither read nor metadata of its format."""
-        self._members.add(self._file, line, text)
+    def assume(self, assumption: Assumption, topic: str = "") -> None:
+        """Record an assumption. Of those with the same topic, only the first is kept, as an example."""
+        self._assumptions.setdefault(topic or assumption, assumption)
 
     def add_text(self, line: int, text: str) -> None:
         """Count a line of unstructured text."""
@@ -253,9 +225,9 @@ class SkippedLines:
     def add_stack_trace(self, line: int, text: str, *, matches: bool = False) -> None:
         """Count a line of a stack trace. One that looks like an event, or `matches` the user's pattern, is quoted."""
         self.add(line)
-        self.add_unread(line, text.strip())
-        if not self._exception_note and (matches or may_hold_event(self.translated(text))):
-            self._exception_note = f"{Place(self._file, line)} is taken for part of a stack trace: {shortened(text)}."
+        if "stack trace" not in self._assumptions and (matches or may_hold_event(self.translated(text))):
+            sentence = f"{Place(self._file, line)} is taken for part of a stack trace: {shortened(text)}."
+            self.assume(Assumption(AssumptionKind.READING, sentence, EVERY_SUBJECT), "stack trace")
 
     def names_action(self, text: str) -> bool:
         """Return whether text seems to give an action that a spec would have to explain."""
@@ -270,7 +242,7 @@ class SkippedLines:
         if _reports_lost_lines(text.lower()) or (
             repeated and (records_step(repeated) or self.names_action(repeated) or has_event_detail(repeated))
         ):
-            self.doubt(line, f"says that lines were lost: {shortened(text)}")
+            self.doubt(line, f"says that lines were lost: {shortened(text)}", Cause.INCOMPLETE)
         self._previous_text = self._previous_texts[container] = text
 
     def watch_for_split(
@@ -284,7 +256,6 @@ class SkippedLines:
         if self.is_event(joined) or may_hold_event(self.translated(joined)) or _TERM_EVENT.search(joined):
             self.doubt(line, _IS_PART)
             return True  # one report is enough
-        self._parts.add(self._file, line, text)
         self.doubt_if_read(line, envelope, _IS_PART)
         if is_continued:
             parts.append(text)
@@ -310,7 +281,8 @@ class SkippedLines:
         """Count the incomplete last line that a crash left behind."""
         self.add(line)
         self._truncated_at = line
-        self._truncation_note = f"{_INCOMPLETE} ({Place(self._file, line)}): {shortened(text)}."
+        sentence = f"The last line is incomplete, and was skipped ({Place(self._file, line)}): {shortened(text)}."
+        self.assume(Assumption(AssumptionKind.COMPLETENESS, sentence, EVERY_SUBJECT))
 
     def cut_off(self) -> TraceError | None:
         """Return the error for a file without events, if its last line is incomplete."""
@@ -324,45 +296,57 @@ class SkippedLines:
     def add_partial_match(self, line: int, text: str) -> None:
         """Count a line of which the user's pattern matches only a part. Permission to skip does not cover it."""
         self.add(line)
-        self._partial_match = self._partial_match or (
-            f"The pattern matches only a part of {Place(self._file, line)}: {shortened(text)}. Put `.*?` before the "
-            "pattern and `.*` after it to read such lines, or `^` and `$` to skip them."
+        self._unreadable.add(line)
+        self._partial_match = self._partial_match or Doubt(
+            Cause.UNREADABLE,
+            f"The pattern matches only a part of {Place(self._file, line)}: {shortened(text)}.",
+            "Put `.*?` before the pattern and `.*` after it to read such lines, or `^` and `$` to skip them.",
+            Place(self._file, line),
         )
 
-    def add_possible_event(self, line: int, problem: str) -> None:
+    def add_possible_event(self, line: int, problem: str, cause: Cause = Cause.UNREADABLE) -> None:
         """Count a line that may have been an event. `problem` completes a sentence whose subject is the line."""
         self.add(line)
-        self.doubt(line, problem)
+        self.doubt(line, problem, cause)
 
-    def doubt(self, line: int, problem: str) -> None:
+    def doubt(
+        self, line: int, problem: str, cause: Cause = Cause.UNREADABLE, subjects: frozenset[Subject] = EVERY_SUBJECT
+    ) -> None:
         """Report that a line, or the whole file if `line` is 0, may record something that no check will see."""
-        self.doubt_at(Place(self._file, line), problem)
+        self.doubt_at(Place(self._file, line), problem, cause, subjects)
 
-    def doubt_at(self, place: Place, problem: str) -> None:
+    def doubt_at(
+        self, place: Place, problem: str, cause: Cause = Cause.UNREADABLE, subjects: frozenset[Subject] = EVERY_SUBJECT
+    ) -> None:
         """Like `doubt`, for any file of a run."""
-        self._possible_events += 1
-        if not self.first_problem:
-            self.first_problem = f"{place if place.line else place.file} {problem}"
+        if (cause, subjects) not in self._doubts:
+            sentence = f"{place if place.line else place.file} {problem}"
+            self._doubts[cause, subjects] = _DoubtedLines(place, sentence)
+            self.first_problem = self.first_problem or sentence
+        self._doubts[cause, subjects].count += 1
+        if place.line and not self.permitted:
+            self._unreadable.add(place.line)
+
+    def line_counts(self, event_count: int, event_lines: Iterable[int]) -> LineCounts:
+        """Divide the lines, given the number of those with an event. `event_lines` is consumed only after a doubt."""
+        with_event = len(self._unreadable.intersection(event_lines)) if self._unreadable else 0
+        without_event = min(len(self._unreadable) - with_event, self._count)
+        return LineCounts(event_count - with_event, self._count - without_event, with_event + without_event)
 
     def attach_to(self, trace: Trace) -> Trace:
-        """Return the trace with the count, the notes and the doubts."""
+        """Return the trace with the count, the assumptions and the doubts."""
         trace = with_facts(trace, *self.facts)
-        notes = list(trace.notes)
-        unparsed = list(trace.unparsed)
+        notes = [*trace.notes, *self._assumptions.values()]
         if self._count:
-            notes.append(_count_note(self._count, str(Place(self._file, self._first_line))))
-        notes += filter(None, (self._truncation_note, self._exception_note, self._members.sentence(_MEMBERS)))
-        notes += filter(None, (self._parts.sentence(_PARTS),))
-        if self.has_colours and _COLOURS not in notes and marks_of(trace.events, "function").any():
-            notes.append(_COLOURS)
-        if self._partial_match:
-            unparsed.append(self._partial_match)
-        if self._possible_events:
-            problem = self.first_problem
-            if self._possible_events > 1:
-                problem += f" (and {self._possible_events - 1:,} more)"
+            text = (
+                f"Skipped {counted(self._count, 'line')} without an event, first {Place(self._file, self._first_line)}."
+            )
+            notes.append(Assumption(AssumptionKind.COMPLETENESS, text))
+        unparsed = [*trace.unparsed, *filter(None, [self._partial_match])]
+        for (cause, subjects), lines in self._doubts.items():
+            problem = lines.first_problem + (f" (and {lines.count - 1:,} more)." if lines.count > 1 else ".")
             if self.permitted:
-                notes.append(f"{problem}.")
+                notes.append(Assumption(AssumptionKind.COMPLETENESS, f"Ignored, as requested: {problem}", subjects))
             else:
-                unparsed.append(f"{problem}. {REMEDY}")
+                unparsed.append(Doubt(cause, problem, _REMEDIES[cause], lines.first, subjects, lines.count))
         return replace(trace, notes=tuple(notes), skipped=trace.skipped + self._count, unparsed=tuple(unparsed))

@@ -13,6 +13,7 @@ from itertools import chain
 from pathlib import Path
 
 from dscheck.record import record
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Place
@@ -80,7 +81,6 @@ class Source:
         unterminated_line: the number of the last line if it has no terminator, once it has been reached.
         last_text: that line.
         doubts: the lines that have a second reading, each with the predicate of a sentence about it.
-        has_colours: the text that was consumed had colour codes.
         undecodable_line: the first line whose bytes are not UTF-8 but were read, or 0.
     """
 
@@ -88,8 +88,7 @@ class Source:
         self.name = name
         self.unterminated_line: int | None = None
         self.last_text = ""
-        self.doubts: list[tuple[int, str]] = []
-        self.has_colours = False
+        self.doubts: list[tuple[int, str, Cause]] = []
         self.undecodable_line = 0
         rest = _as_utf_8(name, _decompressed(name, (block for block in blocks if block)))
         first: list[bytes] = []
@@ -174,18 +173,17 @@ class Source:
 
     def report_repetition(self, line: int, key: str) -> None:
         """Report a key to which a line gives two values."""
-        self.doubt(line, f"gives {shortened(key)} two values")
+        self.doubt(line, f"gives {shortened(key)} two values", Cause.AMBIGUOUS)
 
-    def doubt(self, line: int, problem: str) -> None:
+    def doubt(self, line: int, problem: str, cause: Cause = Cause.UNREADABLE) -> None:
         """Report a line with a second reading, which prevents acceptance."""
-        self.doubts.append((line, problem))
+        self.doubts.append((line, problem, cause))
 
     def content(self) -> bytes:
         """Return the whole input as it is, for a format with binary parts."""
         return b"".join(self._blocks)
 
     def _decoded(self, block: bytes, lines_before: int, errors: str = "strict") -> str:
-        self.has_colours |= b"\x1b[" in block
         try:
             return block.decode()
         except UnicodeDecodeError as error:

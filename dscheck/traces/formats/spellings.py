@@ -9,6 +9,7 @@ import re
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from dscheck.traces.account import Assumption, AssumptionKind, Subject
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import column_of
@@ -21,7 +22,6 @@ _VALUE = re.compile(_PAIR.format("value|result"))
 _KEY = re.compile(r'(?<![\w.-])(?i:key)=("?\w++"?)')
 _ANY_TEXT = "text"  # the noun of differences that are usually harmless, such as `None` and `nil`
 NAME = "name"  # the noun of an entry in the other direction: for a text, the name that was read from it
-WRITER = "writer"  # the noun of a node and a key, such as `host`, that tells its processes apart
 _TYPED_FIELDS = {"key": "`key`", "value": "`value`", "result": "`value`"}
 
 
@@ -44,6 +44,7 @@ class Spellings:
 
     Attributes:
         first: for a noun such as "`key`" and what was read, the text and its location.
+        notes: an example of two values of operations that differ in a way which is assumed to be harmless.
     """
 
     def __init__(self, sources: Sequence[tuple[str, str]] = ()) -> None:
@@ -54,12 +55,7 @@ class Spellings:
         self._mapped_value = re.compile(_PAIR.format("|".join(map(re.escape, sorted(keys))))) if keys else None
         self._replaces_value = any(key in keys and field == "value" for key, field in sources)
         self.first: dict[tuple[str, Hashable], tuple[str, Place]] = {}
-        self._notes: dict[str, str] = {}
-
-    @property
-    def notes(self) -> tuple[str, ...]:
-        """A note on the first difference of each kind that is assumed to be harmless."""
-        return tuple(self._notes.values())
+        self.notes: tuple[Assumption, ...] = ()
 
     def problem(self, noun: str, read: Hashable, written: str, place: Place) -> str:
         """Add a text. If another one was read in the same way, say so, as the predicate of a sentence."""
@@ -70,11 +66,10 @@ class Spellings:
             return f"has the name {shortened(str(read))}, which is read as {shortened(written)}, unlike at {where}"
         if noun == _ANY_TEXT:
             texts = f"{shortened(earlier)} ({where}) and {shortened(written)} ({place})"
-            self._notes.setdefault(noun, f"The values {texts} are assumed to be equal.")
-            return ""
-        if noun == WRITER and isinstance(read, tuple):
-            differ = f"The events of {read[0]} differ in `{read[1].lstrip('@')}` ({earlier}, {written})."
-            self._notes.setdefault(noun, f"{differ} They are assumed to come from one node, as after a restart.")
+            note = Assumption(
+                AssumptionKind.READING, f"The values {texts} are assumed to be equal.", [Subject.OPERATIONS]
+            )
+            self.notes = self.notes or (note,)
             return ""
         return f"has the {noun} {shortened(written)}, which is not told apart from {shortened(earlier)} at {where}"
 

@@ -40,7 +40,7 @@ from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.guessed_reading import node_notes
+from dscheck.traces.formats.service_logs.reading_summary import node_notes
 from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.formats.time_bases import reading_notes
 from dscheck.traces.histories.models.object_type import ModelError

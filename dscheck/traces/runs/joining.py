@@ -20,7 +20,6 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ORDERS, Fact, FileEdges, OrderKind, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import PackedEvents, at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.facts import with_facts, without_fact
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import undeclared_node
@@ -36,9 +35,7 @@ from dscheck.traces.formats.mapping.counted_messages import with_recounted_messa
 from dscheck.traces.formats.numbering import in_new_order
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
-from dscheck.traces.formats.service_logs.draft_readings import DraftReading
-from dscheck.traces.formats.service_logs.leader_claims import UNREAD_TEXT
-from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.spans.conversion import AboutSpans, in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import (
@@ -132,7 +129,6 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
         "time_readings": dict(ChainMap(*(dict(trace.time_readings) for trace in traces))),
-        "unread_text": UnreadText(trace.unread_text for trace in traces),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
         "overlap": max("" if trace.edges.remarks else trace.overlap for trace in traces),
         "edges": joined_edges(traces, rotated=rotated),
@@ -281,14 +277,9 @@ def _setting_names(part: Part) -> Collection[str]:
 
 
 def _combined_notes(traces: Sequence[Trace]) -> tuple[str, ...]:
-    """Return the notes of all files, with one count of the skipped lines and one example of unread text."""
-    notes: dict[object, str] = {}
-    for trace in traces:
-        for note in trace.notes:
-            subject = note.wording if isinstance(note, DraftReading) else note
-            if not (trace.edges.remarks and isinstance(note, OrderNote)):
-                notes.setdefault(UNREAD_TEXT if note.startswith(UNREAD_TEXT) else subject, note)
-    return with_total_count(notes.values())
+    """Return the distinct notes of all files, except those on an order that is audited again."""
+    notes = (note for one in traces for note in one.notes if not (one.edges.remarks and isinstance(note, OrderNote)))
+    return tuple(dict.fromkeys(notes))
 
 
 def _with_spec_fields(part: Part, spec: str) -> Part:

@@ -8,14 +8,14 @@ from functools import partial
 from itertools import combinations, groupby, pairwise
 from pathlib import Path
 
-from dscheck.traces.events.event import Event, Fact, FileEdges, Place, Trace
+from dscheck.traces.account import Assumption, AssumptionKind
+from dscheck.traces.events.event import Event, Fact, FileEdges, LineCounts, Place, Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.service_logs.log_lines import FILE, LEVEL, leading_time, split_prefix
 from dscheck.traces.formats.skipped_lines import may_hold_event, repeats_previous_line
-from dscheck.traces.formats.spellings import WRITER
 from dscheck.traces.input_files import absolute_name
 
 
@@ -107,17 +107,13 @@ def _names(trace: Trace) -> dict[str, tuple[str, ...]]:
 def _renamed(trace: Trace, names: Mapping[str, str], replaced: str) -> Trace:
     """Rename some nodes of a rotation, with a note that calls their former name `replaced`."""
     numbered = {names.get(node, node): flags for node, flags in trace.edges.numbered.items()}
-    spellings = {
-        (noun, (names.get(read[0], read[0]), read[1]) if noun == WRITER else read): text
-        for (noun, read), text in trace.spellings.items()
-    }
-    notes = (f"As in other rotations, {new} replaces {replaced} as the node of {trace.name}." for new in names.values())
+    texts = (f"As in other rotations, {new} replaces {replaced} as the node of {trace.name}." for new in names.values())
+    notes = (Assumption(AssumptionKind.IDENTITY, text) for text in texts)
     return replace(
         trace,
         header=replace(trace.header, nodes=tuple(names.get(node, node) for node in trace.header.nodes)),
         events=packed(trace.events).mapped(partial(_at_node, names)),
         edges=replace(trace.edges, numbered=numbered),
-        spellings=spellings,
         time_bases={names.get(node, node): base for node, base in trace.time_bases.items()},
         notes=(*trace.notes, *notes),
     )
@@ -164,6 +160,7 @@ def _at_node(names: Mapping[str, str], event: Event) -> Event:
 def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileEdges:
     """Return what a later comparison with other files needs to know of these."""
     names = tuple(name for trace in traces for name in trace.edges.file_names)
+    counts = [trace.edges.lines for trace in traces if trace.edges.lines]
     return FileEdges(
         file_names=names[-1:] if rotated else names,
         is_merged=not rotated,
@@ -171,4 +168,6 @@ def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileEdges:
         messages=sum((trace.edges.messages for trace in traces), Counter()),
         numbered=dict(entry for trace in traces for entry in trace.edges.numbered.items()),
         facts=frozenset().union(*(trace.edges.facts for trace in traces)),
+        reading=max((trace.edges.reading for trace in traces), key=len),
+        lines=sum(counts, LineCounts()) if len(counts) == len(traces) else None,
     )

@@ -26,18 +26,6 @@ def spec(tmp_path):
     return path
 
 
-@pytest.mark.parametrize("rule", ["other.x = x", "vars.x = x.id", 'vars.x = x + ""', "vars.x = own(x)"])
-def test_dropped_null_is_stated(verify, spec, rule):
-    report = verify(lines(PUT | {"x": None}), spec=spec, mapping=f"{COMPLETE}vars.y = y\n{rule}")
-    assert "null is assumed to mean no value, not `none`: 4." in said(report)
-
-
-def test_null_that_leaves_the_default_value_is_stated(verify):
-    steps = [("invoke", "write"), ("ok", "write"), ("invoke", "read"), ("ok", "read")]
-    log = lines(*({"node": "a", "kind": kind, "f": f, "value": 1, "r": None} for kind, f in steps))
-    assert "null is assumed to mean no value" in said(verify(log, mapping="ok.value = r"))
-
-
 @pytest.mark.parametrize(
     ("log", "mapping", "expected"),
     [
@@ -127,12 +115,6 @@ def test_mapped_attribute_of_a_resource_is_called_unread(verify):
     service = '{"key": "service.name"'
     other = span("b", "lead", 2, 3, {}).replace(service, '{"key": "m", "value": {"stringValue": "leader"}}, ' + service)
     assert "`m` of a resource" in said(verify(span("a", "lead", 1, 5, {"m": "leader"}) + other, mapping="role = m"))
-
-
-def test_pairing_in_order_says_that_it_counts_within_each_file(verify):
-    logs = (lines({"node": node, "kind": "send" if node == "a" else "recv", "msg": "x"}) for node in "abc")
-    report = verify(*logs, mapping="node = node\nkind = kind\nmsg = msg\nmessages = in-order", merge=True)
-    assert "within each file and its rotations" in said(report)
 
 
 @pytest.mark.parametrize("header", ["host,state,role", "node,2024,role"])

@@ -62,11 +62,6 @@ def test_repeated_records_count_once(text):
     assert ([event.term for event in trace.events], trace.unparsed) == ([1, 2, 3], ())
 
 
-@pytest.mark.parametrize("second", [event(1, eventId=None), event(2), event(2, logStreamName="b")])
-def test_every_tie_is_noted(second):
-    assert "share a millisecond" in " ".join(one(lines([event(1), second])).notes)
-
-
 def test_a_stray_quote_in_a_header_hides_no_rows():
     assert refused('node,role,term,"note\na,leader,2,x\nb,leader,2,"y"\nb,leader,3,\n').place.line == 1
 
@@ -103,12 +98,6 @@ def test_unread_events_prevent_acceptance(text):
     assert one(text).unparsed
 
 
-def test_the_additions_to_a_forwarded_line_are_quoted():
-    trace = one(wrapped(stream="stdout", node="b", kubernetes={"labels": {"role": "master"}}))
-    assert "node=b" in " ".join(trace.notes)
-    assert not trace.unparsed
-
-
 @pytest.mark.parametrize("rule", ["----,----", ":-:,--:", "====,===="])
 def test_a_rule_below_the_header_is_no_event(rule):
     trace = one(f"node,role\n{rule}\na,leader\n")
@@ -130,19 +119,11 @@ def test_changed_and_doubtful_cells_are_noted(row, words):
     assert words in notes if words else "Spaces" not in notes
 
 
-def test_merged_exports_are_assumed_not_to_overlap():
-    assert "repeats a record" in " ".join(one(lines([event(1)]), among_others=True).notes)
-
-
 @pytest.mark.parametrize(
     ("column", "cell"), [("lc", "5"), ("term", "5"), ("vc.a", "5"), ("vc", "[5]"), ("action", "go")]
 )
 def test_a_sparse_row_above_the_header_is_no_title(column, cell):
     assert one(f"a,{cell},,,\nnode,{column},x,y,role\nb,,,,\n", unread=frozenset()).unparsed
-
-
-def test_strings_beside_a_forwarded_line_are_noted():
-    assert "like text" in " ".join(one(wrapped(stream="stdout", kind="invoke", f="write", value="1")).notes)
 
 
 def test_typed_fields_may_stand_beside_text():

@@ -338,13 +338,6 @@ STATED = {
 }
 
 
-@pytest.mark.parametrize(("files", "words"), STATED.values(), ids=STATED)
-def test_acceptance_states_what_the_reading_assumes(verified, files, words):
-    (result,) = verified(files).traces
-    assert result.outcome == "accepted"
-    assert words in " ".join(result.assumptions)
-
-
 UNAMBIGUOUS = {
     "keywords": edn(":a", ":a"),
     "string named like a function": edn('"read"', '"read"'),

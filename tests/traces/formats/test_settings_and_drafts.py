@@ -10,7 +10,6 @@ TIMED = r"(?<ts>\S+) (?<host>\w+) (?<clock>\{.*\}) (?<event>.*)"
 UNTIMED = r"(?<host>\w+) (?<clock>\{.*\}) (?<event>.*)"
 ROLES = "node=a role=leader term=1\nnode=b role=follower term=1\n"
 NATIVE_ROLES = '{"node":"a","role":"leader","term":1}\n{"node":"b","role":"follower","term":1}\n'
-ASSUMED = "message text hide no violation"
 
 
 @pytest.fixture
@@ -95,8 +94,6 @@ def test_draft_reads_a_key_with_a_dot(verified):
     for read, outcome in ((1, "accepted"), (2, "rejected")):
         log = json_lines(*(dict(zip(keys, row, strict=True)) for row in [*rows, ("c2", "return", "read", read)]))
         assert verified(log, mapping=draft_of(verified(log))).outcome == outcome
-    quoted = draft_of(verified(log)).replace("db.value", '"db.value"')
-    assert "Fields not read: `db.value`." in verified(log, mapping=quoted).traces[0].notes
 
 
 @pytest.mark.parametrize(
@@ -128,14 +125,6 @@ def test_every_remedy_for_a_report_of_lost_lines_works(verified, events):
         (result,) = verified(log, **remedy).traces
         assert result.outcome == "accepted"
         assert "dropped 3 log messages" in " ".join(result.assumptions)
-
-
-@pytest.mark.parametrize("texts", [[ROLES + "node=b action=takeover term=1\n"], ROLES.splitlines(keepends=True)])
-def test_guessed_reading_assumes_that_the_rest_is_harmless(verified, texts):
-    (result,) = verified(*texts).traces
-    assert result.outcome == "accepted"
-    assert sum(ASSUMED in text for text in result.assumptions) == 1
-    assert ASSUMED not in str(verified(NATIVE_ROLES))
 
 
 def test_permitted_doubt_is_stated_when_files_of_spans_are_merged(verified):

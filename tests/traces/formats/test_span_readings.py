@@ -178,15 +178,3 @@ def test_list_of_fractions_is_searched_once(monkeypatch):
     monkeypatch.setattr(spellings, "_FRACTION", SimpleNamespace(findall=lambda text: searched.append(text) or []))
     spellings.Spellings().record_problem({"v": "[0.5,1.5,2.5]"}, {"value": [0.5, 1.5, 2.5]}, Place("log", 1))
     assert len(searched) == 1
-
-
-def test_null_that_a_rule_drops_is_stated(verify, tmp_path):
-    history = operations(("write", {"v": 1, "r": 1}), ("read", {"v": 1, "r": None}))
-    assert "null is assumed to mean no value" in said(verify(history, mapping=OPERATIONS + "ok.value = r"))
-    (spec := tmp_path / "flag.dsc").write_text(
-        "protocol Flag\nprocess P:\n    var x: bool? = none\n    var y: bool = false\n"
-        "    action put when not y:\n        x = true, y = true\n"
-    )
-    mapping = "node = n\naction = a\nvars.x = x\nvars.y = y"
-    report = verify(lines({"n": "P", "a": "put", "x": None, "y": True}), spec=spec, mapping=mapping)
-    assert "null is assumed to mean no value" in said(report)

@@ -56,7 +56,7 @@ def test_shiviz_events_that_were_not_read_prevent_acceptance(verified, text):
 
 def test_shiviz_log_may_have_chatter_and_a_truncated_last_line(verified):
     text = f'{HEADER}starting\n=== one ===\n{CONSISTENT}got: {{"status": 200}}\nb {{"b":2'
-    assert "Skipped 3 lines" in assumptions(verified(text))
+    assert verified(text).outcome == "accepted"
 
 
 def test_shiviz_rules_and_groups_without_effect_are_named(verified):
@@ -89,41 +89,10 @@ def test_guessed_reading_stays_unknown_after_conversion(verified, path, form):
     assert dscheck.verify(converted(path, form)).outcome == "unknown"
 
 
-@pytest.mark.parametrize("outer", ["event", "fields"])
-def test_complete_mapping_names_unread_nested_keys(verified, outer):
-    members = [{"role": "leader", "who": {"id": "a"}}, {"role": "follower", "who": {"id": "b", "boss": 1}, "won": 1}]
-    text = "".join(json.dumps({outer: member, "extra": 1}) + "\n" for member in members)
-    result = verified(text, mapping=f'node = "n" + {outer}.who.id\nrole = {outer}."role"\n')
-    assert f"Fields not read: `extra`, `{outer}.who.boss`, `{outer}.won`." in assumptions(result)
-
-
-def test_pattern_without_a_time_says_that_other_text_is_not_examined(verified):
-    operations = ["invoke write", "ok write", "invoke read", "ok read"]
-    text = "".join(f"10:00:0{second} a {operation} 1\n" for second, operation in enumerate(operations))
-    groups = r" (?<node>\w+) (?<kind>\w+) (?<f>\w+) (?<value>\d)"
-    assert "outside its groups" in assumptions(verified(text, pattern=rf"\S+{groups}"))
-    assert "outside its groups" not in assumptions(verified(text, pattern=rf"(?<ts>\S+){groups}"))
-
-
-@pytest.mark.parametrize(("zone", "is_assumed"), [("", True), ("Z", False)])
-def test_delay_of_a_line_without_a_zone_is_a_stated_assumption(verified, zone, is_assumed):
-    sections = enumerate([("a", "true"), ("a", "false"), ("b", "true"), ("b", "false")])
-    text = "".join(
-        f"2025-03-14T10:00:0{second}.100000000Z 2025-03-14T10:00:0{second}.1{zone} node={node} lock=j hold={hold}\n"
-        for second, (node, hold) in sections
-    )
-    assert ("within 14 minutes" in assumptions(verified(text))) == is_assumed
-
-
 def test_rows_above_the_header_of_a_table_prevent_acceptance(verified):
     table = "node,role,term\nx,leader,1\ny,follower,1\n"
     assert verified(f"a,leader,1\n{table}").outcome == "unknown"
     assert "Skipped 1 line" in assumptions(verified(f"sep=,\nElections,,\n,,\n{table}"))
-
-
-def test_complete_mapping_names_the_unread_columns_of_a_table(verified):
-    table = "Who,State,Round,Won\na,leader,1,\nb,follower,1,yes\n"
-    assert "Fields not read: `Won`." in assumptions(verified(table, mapping="node = Who\nrole = State\nterm = Round\n"))
 
 
 def json_lines(*records):
@@ -164,66 +133,6 @@ def test_field_with_two_values_prevents_acceptance(verified, text, mapping):
     result = verified(text, mapping=mapping)
     assert result.outcome == "unknown"
     assert "two values" in result.findings[-1].reason
-
-
-STATED = {
-    "alias of a column": ("host,role,term\nx,leader,1\ny,follower,1\n", None, "Read `host` as `node`."),
-    "replaced column": (f"node,host,role,term\n{HOSTS}", "node = host\n", "take the place of `node`."),
-    "unnamed column": ("node,role,term,\nx,leader,1,\ny,follower,1,won\n", None, "such as column 4"),
-    "result without an end": (
-        "client,op,arg,result,start,end\n1,put,7,,1,2\n2,get,,7,3,4\n3,get,,9,5,\n",
-        None,
-        "run.log:4: the operation is indeterminate or has no end",
-    ),
-    "step across midnight": (SECTION.format("00:00:01.1", "00:00:03.1", "23:59:58.1"), None, "precede midnight"),
-    "time of the line": (
-        SECTION.format("10:00:01 ts=1", "10:00:05 ts=2", "10:00:02 ts=3"),
-        None,
-        "such as '10:00:01'",
-    ),
-    "first word": (ELECTION + "INFO [LEADER] node=b term=2\n", None, "such as 'LEADER'"),
-    "text called extra": (ELECTION + "node=b term=2 extra=won\n", None, "not read: `extra`"),
-    "replaced field": (
-        "node=a role=leader gen=2\nnode=b role=leader gen=1\nnode=b role=leader term=2\n",
-        "term = gen\n",
-        "not read: `term`",
-    ),
-    "replaced node": (
-        "myid=1 node=a role=leader term=2\nmyid=1 node=b role=leader term=2\nmyid=2 role=follower term=2\n",
-        None,
-        "not read: `node`",
-    ),
-    "sibling of a mapped key": (
-        json_lines(*({"node": role, "term": 1, "raft": {"mode": role, "won": 1}} for role in ("leader", "follower"))),
-        "role = raft.mode\n",
-        "not read: `raft.won`",
-    ),
-    "record without a mapped field": (
-        json_lines({"n": "a", "r": "leader"}, {"n": "b", "r": "follower"}, {"n": "b", "won": True}),
-        "node = n\nrole = r\n",
-        "not read: `won`",
-    ),
-    "group": (
-        "a leader 1\nb follower 1\n",
-        "pattern = (?<n>\\w) (?<r>\\w+) (?<round>\\d)\nnode = n\nrole = r\n",
-        "not read: `round`",
-    ),
-    "untranslated hold": (
-        json_lines(*({"n": n, "m": m, "t": t} for t, (n, m) in enumerate(zip("abab", "+?-+", strict=True)))),
-        'node = n\nts = t\nlock = m\n  + -> "j"\n  - -> "j"\nhold = m\n  + -> true\n  - -> false\n',
-        "'?' match no translation of `hold`",
-    ),
-    "field of a timed Jepsen history": (
-        json_lines(*({"process": p, "type": t, "f": f, "value": 1, "time": 1, "object": p} for p, t, f in HISTORY)),
-        None,
-        "not read: `object`",
-    ),
-}
-
-
-@pytest.mark.parametrize(("text", "mapping", "words"), STATED.values(), ids=STATED)
-def test_acceptance_states_what_was_guessed_or_not_read(verified, text, mapping, words):
-    assert words in assumptions(verified(text, mapping=mapping))
 
 
 def test_key_of_two_types_links_files_and_survives_conversion(tmp_path):

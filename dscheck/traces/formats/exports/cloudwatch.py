@@ -14,6 +14,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache, partial
 from typing import Any, NamedTuple
 
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, object_or_none, repeated_keys
@@ -22,10 +23,7 @@ from dscheck.traces.formats.service_logs.custom_fields import pass_over
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
-    ORIGIN,
     LoggedLine,
-    Origin,
-    assuming,
     contradicted_keys,
     date_of_unix_time,
     message_lines,
@@ -62,7 +60,9 @@ _SEPARATOR = lazy_pattern(r"[,;\t]")
 _REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
 _STATES = frozenset({"role", "hold", "kind"})
 _STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
-_SORTED = "The messages are sorted by time, assuming that no clock was set back, and that all zones are known or equal."
+_SORTED = Assumption(
+    AssumptionKind.ORDER, "The messages are sorted by time, assuming that no clock was set back.", EVERY_SUBJECT
+)
 _UNORDERED = "has an event whose order within its millisecond the export does not show"
 # What Fluent Bit adds about the container and the parts of a line.
 _OF_WRAPPER = re.compile(
@@ -71,8 +71,6 @@ _OF_WRAPPER = re.compile(
 )
 _PART_MARKS = ("partial_message", "partial_last", "_p", "logtag")
 _RUNTIME_TIME = "@runtime_time"  # in an envelope until it is sorted, the time at which a container wrote the line
-_ORIGIN = Origin("the log stream", "CloudWatch's timestamp")
-_WRAPPER_ORIGIN = _ORIGIN._replace(time="the `time` beside `log`")
 _WRAPPER_MARKS = ("stream", "source", *_PART_MARKS)
 _OF_EVENT = re.compile(r"@?ingestionTime|eventId|@ptr|@log")
 _OF_CELL = re.compile(r"field|value(?:\..*)?")
@@ -126,8 +124,7 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     is_in_utc = all(map(_IN_UTC.fullmatch, dates))
     times = dates if is_in_utc else _comparable(dates, defaults, source.name, skipped)
     if not is_in_utc and times != sorted(times):
-        for _, envelope, _ in ordered:
-            envelope.update(assuming(envelope, _SORTED))
+        skipped.assume(_SORTED)
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.
@@ -138,11 +135,10 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     else:
         is_unordered = falls or _streams_fall(ordered, times)
     is_unordered |= len(origins) > 1  # A query and another export may run in opposite directions.
-    _watch_ties(ordered, listings, times, source.name, skipped, is_unordered=is_unordered)
+    _watch_ties(ordered, listings, times, skipped, is_unordered=is_unordered)
     for at in sorted(range(len(ordered)), key=times.__getitem__):
         line, envelope, text = ordered[at]
-        time = envelope.pop(_RUNTIME_TIME, envelope[TIME])
-        envelope.update({TIME: time, ORIGIN: _ORIGIN if time == envelope[TIME] else _WRAPPER_ORIGIN})
+        envelope[TIME] = envelope.pop(_RUNTIME_TIME, envelope[TIME])
         yield from message_lines(line, envelope, text, skipped)
 
 
@@ -164,7 +160,7 @@ def _distinct_messages(
             (_, first, _), listing = messages.setdefault(key, (message, _Listing({}, ingested)))
             listing.ranks.setdefault(batch, rank)
             if first is not envelope and any(first.setdefault(name, one) != one for name, one in envelope.items()):
-                skipped.doubt(line, "repeats an event, but with other values")
+                skipped.doubt(line, "repeats an event, but with other values", Cause.AMBIGUOUS)
     return [message for message, _ in messages.values()], [listing for _, listing in messages.values()], origins
 
 
@@ -185,7 +181,7 @@ def _comparable(dates: list[str], defaults: TimeDefaults, file: str, skipped: Sk
     parsed = [unix.time if (unix := parse_unix_time(date)) else parser.optional(date, place, None) for date in dates]
     if None not in parsed:
         return parsed
-    skipped.doubt(0, "has a timestamp that is not understood, so its events cannot be sorted")
+    skipped.doubt(0, "has a timestamp that is not understood, so its events cannot be sorted", Cause.ORDER)
     return dates
 
 
@@ -193,14 +189,11 @@ def _watch_ties(
     messages: list[LoggedLine],
     listings: list[_Listing],
     times: list[Any],
-    file: str,
     skipped: SkippedLines,
     *,
     is_unordered: bool,
 ) -> None:
-    """Count the messages that share a millisecond, and check their order once it is known which are events.
-
-    Every tie is noted, since exports may have been joined, repeated or sorted without leaving a sign.
+    """Check the order of the messages that share a millisecond, once it is known which are events.
 
     Args:
         is_unordered: not even a stretch of rising timestamps shows their order.
@@ -212,12 +205,7 @@ def _watch_ties(
         stretch += is_unordered or (at > 0 and time < times[at - 1])
         if counts[time] > 1:
             ties.setdefault(time, []).append((messages[at], listings[at], stretch))
-    tied = [message for tie in ties.values() for message, _, _ in tie]
-    where = tied and f"{len(tied):,} messages that share a millisecond, as at {Place(file, tied[0][0])}"
-    note = f"The {where}, are assumed to be in order and not to be copies."
-    for _, envelope, _ in tied:
-        envelope.update(assuming(envelope, note))
-        outcome_of(envelope)
+            outcome_of(messages[at][1])
     skipped.pending += [partial(_doubt_tie, tie, skipped) for tie in ties.values()]
 
 
@@ -242,7 +230,7 @@ def _doubt_tie(tie: list[tuple[LoggedLine, _Listing, int]], skipped: SkippedLine
             or any(rank < seen.ranks.get(batch, rank) for batch, rank in ranks.items())
             or 0 < ingested < seen.ingested
         ):
-            skipped.doubt(line, _UNORDERED)
+            skipped.doubt(line, _UNORDERED, Cause.ORDER)
         seen.ranks.update(ranks)
         last[stream] = message, stretch, _Listing(seen.ranks, ingested or seen.ingested)
 
@@ -269,7 +257,6 @@ def _message(event: dict[str, Any], place: Place, skipped: SkippedLines) -> Logg
         pass_over({name: event[name] for name in unread}, None, (place.line, envelope, text), skipped)
     line, envelope, text = _without_wrapper(place.line, envelope, text, skipped)
     if text.rstrip().endswith(_TRUNCATED):
-        skipped.add_members(line, _TRUNCATED)
         if may_hold_event(skipped.translated(plain_text(text))):
             skipped.doubt(line, _IS_TRUNCATED)
         else:
@@ -312,7 +299,7 @@ def _without_wrapper(line: int, envelope: dict[str, Any], text: str, skipped: Sk
     pass_over(unread, _OF_WRAPPER, (line, envelope, wrapper["log"]), skipped)
     envelope = envelope | {key: value for key, value in read.items() if envelope.get(key) in (None, "")}
     if repeated := [*repeated_keys(text, wrapper), *contradicted_keys(envelope, read)]:
-        skipped.doubt(line, f"gives `{min(repeated)}` two values")
+        skipped.doubt(line, f"gives `{min(repeated)}` two values", Cause.AMBIGUOUS)
     if wrapper.keys() & {*_PART_MARKS}:
         is_partial, is_last, *tags = (str(wrapper.get(key)).lower() for key in _PART_MARKS)
         is_docker_part = is_last == "false" or (is_partial == "true" and is_last != "true")
@@ -407,7 +394,7 @@ class _Pages:
         """Report the last response if it announces further events."""
         if self._unfinished is not None:
             line, sign = self._unfinished
-            self._skipped.doubt(line, f"{sign}, but the next page does not follow")
+            self._skipped.doubt(line, f"{sign}, but the next page does not follow", Cause.INCOMPLETE)
 
 
 def _check_query(response: dict[str, Any], events: int, skipped: SkippedLines) -> None:
@@ -417,9 +404,9 @@ def _check_query(response: dict[str, Any], events: int, skipped: SkippedLines) -
     if isinstance(matched, str) and _NUMBER.fullmatch(matched):
         matched = float(matched)
     if response.get("status", "Complete") != "Complete":
-        skipped.doubt(0, f"holds a query whose status is {shortened(str(response['status']))}")
+        skipped.doubt(0, f"holds a query whose status is {shortened(str(response['status']))}", Cause.INCOMPLETE)
     elif isinstance(matched, int | float) and matched > events:
-        skipped.doubt(0, f"holds only {events:,} of the {matched:,.0f} events that the query matched")
+        skipped.doubt(0, f"holds only {events:,} of the {matched:,.0f} events that the query matched", Cause.INCOMPLETE)
 
 
 def _listed_events(cursor: JsonCursor, skipped: SkippedLines) -> _Events:
@@ -427,7 +414,7 @@ def _listed_events(cursor: JsonCursor, skipped: SkippedLines) -> _Events:
         if isinstance(element, list) and all(isinstance(cell, dict) for cell in element):
             pairs = [(str(cell.get("field")), cell.get("value")) for cell in element]
             if len(event := dict(pairs)) < len(pairs) and (twice := conflicting_keys(pairs)):
-                skipped.doubt(line, f"has several values of {shortened(twice[0])}")
+                skipped.doubt(line, f"has several values of {shortened(twice[0])}", Cause.AMBIGUOUS)
             for cell in element:
                 if len(cell) > 2 or "value" not in cell:
                     pass_over(cell, _OF_CELL, (line, {}, ""), skipped)

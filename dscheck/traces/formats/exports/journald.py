@@ -6,10 +6,11 @@ The `MESSAGE` of each entry is read like a line of a service log.
 
 import re
 from collections.abc import Iterator, Mapping
-from functools import lru_cache, partial
+from functools import lru_cache
 from itertools import chain
 from typing import Any
 
+from dscheck.traces.account import Assumption, AssumptionKind, Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Fact, Place
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
@@ -17,16 +18,13 @@ from dscheck.traces.formats.service_logs.custom_fields import field_of_key, pass
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
-    ORIGIN,
     LoggedLine,
-    Origin,
-    assuming,
     date_of_unix_time,
     message_lines,
     named_node,
 )
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
-from dscheck.traces.formats.skipped_lines import Outcome, SkippedLines, outcome_of
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -52,19 +50,13 @@ _DOCUMENTED = lazy_pattern(
 _RESERVED = ("_", "@", "SYSLOG_", "CODE_", "CONTAINER_")  # No custom field starts like this.
 _TYPE_ID = lazy_pattern(r"[0-9a-fA-F]{32}")  # a `MESSAGE_ID` as the journal defines it, for a type of log message
 _CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
-_JOINED = "The cursors of different writers are out of order, so it is assumed that these writers share no node."
-_UNENDED = "Messages without a line end, whose `_LINE_BREAK` is `eof` or `nul`, are assumed to be complete."
-_UNCLOSED = "No blank line follows the last entry of the export, which is assumed to have all its fields."
+_JOINED = Assumption(AssumptionKind.IDENTITY, "Writers whose cursors are out of order are assumed to share no node.")
 _RECORD_SEPARATOR = "\x1e"
 _SHOWN_CURSOR = "-- cursor: "  # starts the line that `--show-cursor` appends
 _SIZE_BYTES = 8
 
 _Entries = Iterator[tuple[int, dict[str, Any]]]
 _Messages = Iterator[tuple[LoggedLine, Mapping[str, str]]]  # each with the fields of its entry
-
-
-class _UnclosedEntry(dict[str, Any]):
-    """An entry of the export format that may have been cut between two fields."""
 
 
 def looks_like(head: str, _: str) -> str | None:
@@ -89,17 +81,19 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
         skipped.facts.append(Fact.NEWEST_FIRST)
         for (line, envelope, text), _ in reversed(held):
             if False in direction.cursor_falls:
-                envelope.update(assuming(envelope, _JOINED))
+                skipped.assume(_JOINED)
             yield from message_lines(line, envelope, text, skipped)
         return
     direction = _Direction()
     for message, entry in chain(held, messages):
         direction.add(message, entry)
         if True in direction.cursor_falls:
-            message[1].update(assuming(message[1], _JOINED))
+            skipped.assume(_JOINED)
         yield from message_lines(*message, skipped)
     if direction.misplaced:
-        skipped.doubt(direction.misplaced, "precedes an earlier line in the journal, as if two exports were joined")
+        skipped.doubt(
+            direction.misplaced, "precedes an earlier line in the journal, as if two exports were joined", Cause.ORDER
+        )
 
 
 class _Direction:
@@ -176,10 +170,10 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
                 skipped.add(line)
                 continue
             if seen.setdefault(address, content) != content:
-                skipped.doubt(line, "repeats an entry, but with other values")
+                skipped.doubt(line, "repeats an entry, but with other values", Cause.AMBIGUOUS)
         messages = fields.get("MESSAGE", [])
         if None in messages:
-            skipped.add_possible_event(line, "has a message that journalctl omits without --all")
+            skipped.add_possible_event(line, "has a message that journalctl omits without --all", Cause.INCOMPLETE)
             continue
         custom: dict[str, list[str | None]] = {}
         text = "\n".join(filter(None, messages))
@@ -190,18 +184,16 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
             if "SYSLOG_RAW" in members:  # the message with its header and what the journal removed
                 members["SYSLOG_RAW"] = members["SYSLOG_RAW"].replace(text, "", 1)
             pass_over(members, None, (line, envelope, text), skipped)
-        if identifiers := fields.get("MESSAGE_ID"):
-            if all(_TYPE_ID.fullmatch(value or "") for value in identifiers):
-                skipped.pending.append(partial(_note_type_id, line, str(identifiers[0]), outcome_of(envelope), skipped))
-            elif any(identifiers):
-                custom_names = [*custom_names, "MESSAGE_ID"]
+        identifiers = fields.get("MESSAGE_ID", [])
+        if any(identifiers) and not all(_TYPE_ID.fullmatch(value or "") for value in identifiers):
+            custom_names = [*custom_names, "MESSAGE_ID"]
         for name in custom_names:
             custom.setdefault(name.lower(), []).extend(fields[name])
         if repeated := next((name for name, values in custom.items() if len(set(values)) > 1), None):
-            skipped.doubt(line, f"has several values of {shortened(repeated.upper())}")
+            skipped.doubt(line, f"has several values of {shortened(repeated.upper())}", Cause.AMBIGUOUS)
         omitted = tuple(name for name, values in custom.items() if None in values)
         if any(field_of_key(name) or name in ("node", "group") for name in omitted):
-            skipped.doubt(line, IS_OMITTED)
+            skipped.doubt(line, IS_OMITTED, Cause.INCOMPLETE)
         first = {name: values[0] for name, values in fields.items() if values and values[0]}
         origin = _origin(first, source.name, line)
         last = {name: values[-1] for name, values in fields.items() if len(values) > 1 and values[-1]}
@@ -211,21 +203,11 @@ def _messages(source: Source, skipped: SkippedLines) -> _Messages:
         envelope |= {name: values[0] for name, values in custom.items() if values} | origin
         if omitted:
             envelope[OMITTED] = omitted
-        if first.get("_LINE_BREAK") in ("eof", "nul"):
-            envelope |= assuming(envelope, _UNENDED)
-        if isinstance(entry, _UnclosedEntry):
-            envelope |= assuming(envelope, _UNCLOSED)
         is_split = first.get("_LINE_BREAK") in ("line-max", "pid-change")
         is_partial = first.get("CONTAINER_PARTIAL_MESSAGE") == "true" or first.get("CONTAINER_PARTIAL_LAST") == "false"
         envelope[IS_PART] = is_split or is_partial
         envelope[CHANNEL] = first.get("PRIORITY" if "CONTAINER_NAME" in first else "_STREAM_ID")
         yield (line, envelope, text), first
-
-
-def _note_type_id(line: int, identifier: str, outcome: Outcome, skipped: SkippedLines) -> None:
-    """Count a `MESSAGE_ID` as unread if it may also identify a message that was sent or received."""
-    if any(event.get("kind") in ("send", "recv") for event in outcome.events):
-        skipped.add_members(line, f"MESSAGE_ID={identifier}")
 
 
 @lru_cache(maxsize=256)
@@ -257,7 +239,6 @@ def _origin(entry: Mapping[str, str], file: str, line: int) -> dict[str, Any]:
     writer = "/".join(filter(None, (entry[key].removesuffix(".service" if key == unit else "") for key in keys)))
     clock = "_SOURCE_REALTIME_TIMESTAMP" if "_SOURCE_REALTIME_TIMESTAMP" in entry else "__REALTIME_TIMESTAMP"
     origin: dict[str, Any] = {CONTAINER: writer} if writer else {}
-    origin[ORIGIN] = Origin(" and ".join(f"`{key}`" for key in keys) or None, f"`{clock}`" if clock in entry else "")
     if "_PID" in entry and "CONTAINER_NAME" not in entry:  # the lines of a container come from its runtime
         origin |= {PID: entry["_PID"], INVOCATION: entry.get("_SYSTEMD_INVOCATION_ID")}
     if time := entry.get(clock):
@@ -331,4 +312,4 @@ def _exported_entries(source: Source, skipped: SkippedLines) -> _Entries:
     if entry:
         if "MESSAGE" not in entry:
             skipped.doubt(first_line, "starts an entry that is cut off before its message")
-        yield first_line, _UnclosedEntry(entry)
+        yield first_line, entry

@@ -106,17 +106,13 @@ class MappingLine:
         drops_null: for a rule, it has found a null, which it treats as absent.
         retyped: for a rule, the first string that became a number, a Boolean or null although that may change it.
         paths: for a rule, the keys of each of its paths and the function that follows them.
-        miss_count: the number of records in which one found nothing although its source appears to be there.
-        first_miss: the text and location of the first.
         invalid_json: for a rule, a string that its path enters, and that only begins like JSON or a Python dict.
         times: for a rule, the zone and the year that `date` adds where it returns a number.
         incomplete_date: the first date that they leave open.
         date_readings: how the first complete date of each spelling that is not plain was read.
         nodes: for a rule, `header.nodes`, by which `own` finds an entry of a list.
         lacks_node: for a rule, `own` was applied before the node was known.
-        denial: for `keep`, the first value that counts as true although it may mean the opposite.
         several: for a rule, the first value whose lines have different translations.
-        gives_argument: for a rule such as `ok.value`, it has also supplied the argument of a whole operation.
         times_one_end: for a rule such as `ok.ts`, it has given a value to a whole operation, which ignores it.
     """
 
@@ -131,17 +127,13 @@ class MappingLine:
     drops_null: bool = field(default=False, compare=False)
     retyped: str = field(default="", compare=False)
     paths: list[tuple[tuple[str, ...], Term]] = field(default_factory=list, compare=False)
-    miss_count: int = field(default=0, compare=False)
-    first_miss: str = field(default="", compare=False)
     invalid_json: str = field(default="", compare=False)
     times: TimeDefaults = field(default=NO_DEFAULTS, compare=False)
     incomplete_date: str = field(default="", compare=False)
     date_readings: dict[object, str] = field(default_factory=dict, compare=False)
     nodes: tuple[str, ...] = field(default=(), compare=False)
     lacks_node: bool = field(default=False, compare=False)
-    denial: str | None = field(default=None, compare=False)
     several: str = field(default="", compare=False)
-    gives_argument: bool = field(default=False, compare=False)
     times_one_end: bool = field(default=False, compare=False)
 
     def drop(self, value: Dropped, place: Place) -> None:

@@ -33,7 +33,6 @@ from dscheck.traces.formats.mapping.expressions import (
     expression,
 )
 from dscheck.traces.formats.mapping.log_pattern import put
-from dscheck.traces.formats.mapping.missed_sources import MissedPaths
 from dscheck.traces.formats.mapping.rules import OBJECT_FIELDS, Rule
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, SHARED_FIELDS, WithEnds, outcome_of
 from dscheck.traces.formats.numbering import OPERATION_KINDS
@@ -43,7 +42,6 @@ from dscheck.traces.formats.tagged_values import decoded_if_valid
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 
 _FIELDS_OF_GROUPS = ("role", "term", "group", "lock", "hold", "f", "key", "value")
-_DENIALS = frozenset({"", "no", "n", "f", "off", "none", "nil", "null", "na", "n/a", "nan"})
 _NOT_OTHER = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *OBJECT_FIELDS, "timestamp"})
 _NEEDED = ("node", "call", "f", "key", "op", "value")  # `ok.` rules are the default of these if `return` is missing.
 _ELECTION_FIELDS = ("role", f"other.{REPORTED_LEADER}")
@@ -152,27 +150,16 @@ class FieldMapping:
         node = self._node_in(of, node)
         for rule in reversed(self.keep):
             value = self._outcome(rule, of, node, place)
-            if place is not None and (value is ABSENT or value.__class__ is Dropped):
-                self._account_for_misses([(rule, value)], of, place)
             if value.__class__ is Dropped:
-                if place is not None and not rule.drops_on_purpose:
+                if place is not None and not rule.table:  # Dropping the rest is what its table is for.
                     rule.lines[0].drop(value, place)
             elif isinstance(value, str):  # tables and text have no other Booleans
                 text = value.strip().lower()
-                if text in _DENIALS and place is not None and rule.lines[0].denial is None:
-                    rule.lines[0].denial = value.strip()
                 read = constant(typed("group", text)) if isinstance(value, Text) else text
                 return "false" not in (text, read) and not (rule.table and read == 0)
             elif value is not ABSENT and value is not None:
                 return value != 0 if rule.table else value is not False
         return None
-
-    def _account_for_misses(self, outcomes: Iterable[tuple[Rule, Any]], of: Mapping[str, Any], place: Place) -> None:
-        """Examine the rules without a value. Those of a named mapping read the whole line."""
-        missed = MissedPaths(of, self.source_paths)
-        for rule, value in outcomes if self.detect is None else ():
-            lacks_entry = value is not ABSENT and rule.drops_on_purpose and "own(" in rule.lines[0].text
-            missed.account(rule.lines[0], place, value if lacks_entry else "")
 
     @cached_property
     def _conditions(self) -> Conditions:
@@ -316,7 +303,6 @@ class FieldMapping:
                 is_missing = "value" not in native or kinds.get("value") in ("ok", rule.kind)
                 if is_missing and not self._maps_argument:  # The completion of a write may repeat it.
                     native["value"], kinds["value"] = value, rule.kind
-                    rule.lines[0].gives_argument = True
             else:
                 native[rule.name], kinds[rule.name] = value, rule.kind
                 if rule.name == "node":
@@ -324,13 +310,10 @@ class FieldMapping:
         if of_ends:
             native = WithEnds(native)
             native.ends = [self._end(kind, values, defaults, of) for kind in ("invoke", outcome_of(native))]
-        if not (lost := [(rule, value) for name, rule, value in drops if given.get(name, 0) <= rule.line]):
-            return native
-        self._account_for_misses(lost, of, place)
-        for rule, value in lost:
-            if value is ABSENT:
+        for name, rule, value in drops:
+            if value is ABSENT or given.get(name, 0) > rule.line:
                 continue
-            # A skipped line is quoted as unread text, but a sign of life is not skipped.
+            # Most lines of text are irrelevant, but a sign of life is an event.
             is_skipped = rule.lines[0].path == TEXT and EVENT_FIELDS.isdisjoint(native) and not self.allows_crashes
             if not rule.drops_on_purpose and not is_skipped:
                 rule.lines[0].drop(value, place)

@@ -8,20 +8,18 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 
 from dscheck.spelling import closest
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Subject
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import GROUP_NAMES, REPORTED_LEADER
-from dscheck.traces.formats.mapping.caught_values import caught_value_notes, examples
+from dscheck.traces.events.event import GROUP_NAMES
 from dscheck.traces.formats.mapping.expressions import TIME_FIELDS, MappingLine
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.mapping.missed_sources import missed_note
 from dscheck.traces.formats.mapping.named_mappings import shipped_lines
 from dscheck.traces.formats.mapping.rules import Rule, sides_of
 from dscheck.traces.formats.service_logs.log_lines import TEXT
-from dscheck.wording import counted
+from dscheck.wording import counted, listed
 
 _MAX_NOTES = 12
-_NEVER_NULL = tuple(f"other.{name}" for name in ("step", "message", "observes", REPORTED_LEADER))
-_ON_PURPOSE = " If that is intended, end the rule with `* -> null`."
+_MAX_EXAMPLES = 4
 _GROUP = re.compile(r"(?<!\\)([$\\])[1-9](?![\d.])")
 _COMMENT = re.compile(r'(?:"[^"]*"|[^"]*?)\s#\s')
 
@@ -34,64 +32,73 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
             tuple(replace(line, fits=line.fits or line.text in shipped_lines()) for line in rule.lines)
             for rule in rules
         ]
-        return (*_unused_line_notes(mapping.file, own, names), *_reading_notes(mapping))
-    notes = _unused_line_notes(mapping.file, [_telling_lines(rule, rules, names) for rule in rules], names)
+        return _unused_line_notes(mapping.file, own, names)
+    unused = _unused_line_notes(mapping.file, [_telling_lines(rule, rules, names) for rule in rules], names)
+    of_rules = (f"{mapping.file}:{rule.line}: {warning}." for rule in rules for warning in _warnings(rule))
+    return (*_warnings_about_file(mapping, names), *unused, *of_rules, *_altered_values(mapping))
+
+
+def _warnings_about_file(mapping: FieldMapping, names: Collection[str]) -> Iterator[str]:
     if mapping.draft_line:
-        guess = f"{mapping.file} is an unreviewed draft, whose rules may misread or miss events and so hide a violation"
-        notes = (f"{guess}. Check them against the log, then delete its line {mapping.draft_line}.", *notes)
-    notes = (*notes, *_reading_notes(mapping))
-    if drops := "; ".join(_describe_drops(rule) for rule in rules if rule.lines[0].dropped):
-        remedy = _ON_PURPOSE if any(rule.table and rule.lines[0].dropped for rule in rules) else ""
-        notes = (*notes, f"In {mapping.file}, values such as {drops}.{remedy}")
-    for line in (rule.lines[0] for rule in rules if rule.lines[0].lacks_node and rule.lines[0].dropped):
-        notes = (*notes, f"{mapping.file}:{line.number}: `own` needs a rule that gives `node` in the same record.")
-    for line in (rule.lines[0] for rule in rules if rule.lines[0].several):
-        notes = (*notes, f"{mapping.file}:{line.number}: only one line is read of {shortened(line.several)}.")
-    for line in (rule.lines[0] for rule in rules if rule.lines[0].gives_argument):
-        reading = "a result is assumed to repeat a missing argument, since no rule gives `invoke.value`"
-        notes = (*notes, f"{mapping.file}:{line.number}: {reading}.")
-    for line in (rule.lines[0] for rule in rules if rule.lines[0].times_one_end):
-        reading = "the times of a whole operation are `call` and `return`, not `ts`"
-        notes = (*notes, f"{mapping.file}:{line.number}: {reading}.")
-    for rule in (rule for rule in mapping.rules if rule.name in TIME_FIELDS and len(rule.paths) > 1):
-        if len(rule.paths) > rule.lines[0].text.count(" + "):  # No term is a separator.
-            notes = (*notes, f"{mapping.file}:{rule.line}: `+` joins texts, and does not add numbers.")
-    for rule in (rule for rule in mapping.rules if rule.lines[0].retyped):
-        notes = (*notes, f"{mapping.file}:{rule.line}: the string {rule.lines[0].retyped}, and assumed to equal it.")
-    for line in (rule.lines[0] for rule in rules if rule.lines[0].incomplete_date):
-        reading = "A date without a zone is assumed to be in UTC, and one without a year in a fixed year"
-        notes = (*notes, f"{mapping.file}:{line.number}: {shortened(line.incomplete_date)} is incomplete. {reading}.")
-    for line in (rule.lines[0] for rule in rules):
-        notes = (*notes, *(f"{mapping.file}:{line.number}: {reading}." for reading in line.date_readings.values()))
-    # Null is a value of a variable. For an operation, it differs from absence only if another value then applies.
-    values = [rule for rule in mapping.rules if rule.name == "value"]
-    values = values if mapping.is_partial and "value" not in mapping.fields else values[1:]
-    of_spec = ("vars.", "vars_before.", "args.", "other.")
-    parts = [rule for rule in mapping.rules if rule.name.startswith(of_spec) and rule.name not in _NEVER_NULL]
-    if lines := ", ".join(str(rule.line) for rule in (*parts, *values) if rule.has_lost_null):
-        notes = (*notes, f"In these lines of {mapping.file}, null is assumed to mean no value, not `none`: {lines}.")
+        yield f"{mapping.file} is an unreviewed draft. Check it, then delete its line {mapping.draft_line}."
     for name, keys in (("term", ("term",)), ("group", GROUP_NAMES)):
         key = next((key for key in keys if key in names), None)
         if not mapping.is_partial and "role" in mapping.names and key and name not in mapping.names:
-            notes = (*notes, f"{mapping.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it.")
-    return notes
+            yield f"{mapping.file} ignores the field `{key}` of the log; add `{name} = {key}` to use it."
 
 
-def _reading_notes(mapping: FieldMapping) -> Iterator[str]:
-    """Yield the values that a line may have taken or missed by mistake, and the lines with two readings."""
-    for rule in (*mapping.rules, *mapping.keep, *mapping.header_rules):
-        if mapping.detect is None or any(line.text not in shipped_lines() for line in rule.lines):
-            yield from caught_value_notes(rule, mapping.file)
-        if (line := rule.lines[0]).miss_count:
-            subject = f"{mapping.file}:{rule.line}: `{shortened(line.text)[1:-1]}`"
-            yield missed_note(subject, line.miss_count, line.first_miss)
-        if (denial := rule.lines[0].denial) is not None:
-            shown = shortened(denial) if denial else "an empty value"
-            yield f"{mapping.file}:{rule.line}: {shown} counts as true for `keep`."
-    for rule in (*mapping.rules, *mapping.keep):
-        setting = next((number for _, number in mapping.settings if number > rule.line), None)
-        if setting and (below := [line.number for line in rule.lines if line.number > setting]):
-            yield f"{mapping.file}:{below[0]} translates `{rule.name}` (line {rule.line}), not the setting above it."
+def _warnings(rule: Rule) -> Iterator[str]:
+    """Yield the likely mistakes in a rule, each of which the user can correct."""
+    line = rule.lines[0]
+    if line.dropped:
+        values = listed(map(shortened, line.dropped), _MAX_EXAMPLES)
+        problem = "match no translation of" if rule.table else "do not suffice for"
+        where = f"{counted(line.drop_count, 'record')}, first at {line.first_drop}"
+        remedy = ". If that is intended, end the rule with `* -> null`" if rule.table else ""
+        yield f"values such as {values} {problem} `{rule.name}` ({where}){remedy}"
+    if line.lacks_node and line.dropped:
+        yield "`own` needs a rule that gives `node` in the same record"
+    if line.several:
+        yield f"only one line is read of {shortened(line.several)}"
+    if line.times_one_end:
+        yield "the times of a whole operation are `call` and `return`, not `ts`"
+    if rule.name in TIME_FIELDS and len(rule.paths) > max(1, line.text.count(" + ")):  # No term is a separator.
+        yield "`+` joins texts, and does not add numbers"
+
+
+def _altered_values(mapping: FieldMapping) -> Iterator[Assumption]:
+    """Yield an example of each way in which a rule has changed or completed a value."""
+    for rule in mapping.rules:
+        line, where = rule.lines[0], f"{mapping.file}:{rule.line}"
+        if line.retyped:
+            yield Assumption(AssumptionKind.READING, f"{where}: the string {line.retyped}.", [Subject.OPERATIONS])
+        if line.incomplete_date:
+            text = f"{where}: {shortened(line.incomplete_date)} is assumed to be in UTC, or in a fixed year."
+            yield Assumption(AssumptionKind.CLOCKS, text, [Subject.TIMES])
+        for reading in line.date_readings.values():
+            yield Assumption(AssumptionKind.READING, f"{where}: {reading}.")
+        yield from _caught_by_fallback(rule, mapping.file)
+
+
+def _caught_by_fallback(rule: Rule, file: str) -> Iterator[Assumption]:
+    """Yield the values to which a final `*` gave a meaning, as it makes a follower of a misspelled leader.
+
+    Values that differ from an earlier line only in case or punctuation come first. Of those that it drops, or passes
+    on unchanged, only these are listed.
+    """
+    if len(rule.lines) <= 2 or sides_of(last := rule.lines[-1])[0] != "*":
+        return
+    spelled = {_letters(sides_of(line)[0]) for line in rule.lines[1:-1]}
+    near = [value for value in last.caught if _letters(value) in spelled]
+    if values := near if sides_of(last)[1] in ("=", "null") else list(dict.fromkeys((*near, *last.caught))):
+        text = (
+            f"{file}:{last.number}: `{last.text.strip()}` applies to {listed(map(shortened, values), _MAX_EXAMPLES)}."
+        )
+        yield Assumption(AssumptionKind.READING, text, EVERY_SUBJECT)
+
+
+def _letters(text: str) -> str:
+    return "".join(filter(str.isalnum, text.casefold()))
 
 
 def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) -> tuple[MappingLine, ...]:
@@ -104,7 +111,7 @@ def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) ->
         is_spelled_right = rule.paths and all(path in names for path in rule.paths) and not first.drops_null
         return (replace(first, fits=True),) if is_alternative and is_spelled_right and not first.dropped else rule.lines
     patterns = [sides_of(line)[0] for line in translations if line.fits]
-    may_drop = first.dropped or first.path == TEXT  # Skipped lines are quoted elsewhere.
+    may_drop = first.dropped or first.path == TEXT
     if patterns and not may_drop and not any("*" in pattern or pattern.startswith("/") for pattern in patterns):
         return (first,)  # Every value had a line of its own, so none was meant for another line.
     return rule.lines[:-1] if rule.drops_on_purpose else rule.lines
@@ -112,13 +119,6 @@ def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) ->
 
 def _is_of_header(line: MappingLine) -> bool:
     return line.text.startswith("header.")
-
-
-def _describe_drops(rule: Rule) -> str:
-    line = rule.lines[0]
-    values = examples(rule, line.dropped)
-    problem = "match no translation of" if rule.table else "do not suffice for"
-    return f"{values} {problem} `{rule.name}` ({counted(line.drop_count, 'record')}, first at {line.first_drop})"
 
 
 def mapping_doubts(mapping: FieldMapping) -> Iterator[str]:

@@ -107,12 +107,6 @@ class Rule:
         """Whether its last translation is `* -> null`."""
         return bool(self.table) and sides_of(self.lines[-1]) == ("*", "null")
 
-    @property
-    def has_lost_null(self) -> bool:
-        """Whether a record had null, or was translated to it by another line than a final `* -> null`."""
-        lines = zip(self.table[:-1], self.lines[1:], strict=False)
-        return self.lines[0].drops_null or any(one(text, "") is None for one, line in lines for text in line.caught)
-
     @cached_property
     def holds_any_value(self) -> bool:
         """Whether its field has no type of its own, so that null and an empty string may be values."""

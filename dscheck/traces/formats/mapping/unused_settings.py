@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
 
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, Place, Trace
 from dscheck.traces.formats.header_fields import KINDS, may_be_a_path
@@ -38,20 +39,24 @@ def with_unused_settings(
     doubts = []
     if mapping.sorts and Fact.SORTED not in trace.edges.facts and not trace.spans and has_falling_times(trace):
         reason = "in this format, or if an event has no `ts`"
-        doubts.append(f"The timestamps of {trace.name} fall, but `sort` has no effect {reason}. Sort it beforehand.")
+        problem = f"The timestamps of {trace.name} fall, but `sort` has no effect {reason}."
+        doubts.append(Doubt(Cause.SETUP, problem, "Sort it beforehand.", Place(mapping.file, 0)))
     if mapping.keep and not mapping.rules and trace.format not in (*_LOGS, "shiviz"):
         remedy = "Filter the file beforehand or, for JSON Lines, pass --from ndjson."
-        doubts.append(f"`keep` may exclude events of {trace.name}, but has no effect in this format. {remedy}")
+        problem = f"`keep` may exclude events of {trace.name}, but has no effect in this format."
+        doubts.append(Doubt(Cause.SETUP, problem, remedy, Place(mapping.file, mapping.keep[0].line)))
     if mapping.has_errors_in_ns and trace.header.unit != "ns" and trace.format in (*_LOGS, "shiviz"):
         others = (rule for rule in mapping.rules if rule.name == "ts_err" and not rule.is_in_seconds)
         reading = "is read in nanoseconds, since a rule for it uses `seconds`"
         if other := next((rule for rule in others if rule.paths or rule.value({}, "") != 0), None):
-            doubts.append(f"{Place(mapping.file, other.line)}: `ts_err` {reading}. Use it in all of them.")
+            place = Place(mapping.file, other.line)
+            doubts.append(Doubt(Cause.SETUP, f"{place}: `ts_err` {reading}.", "Use it in all of them.", place))
         elif "ts_err" not in mapping.fields and mapping.is_partial:
             notes.append(f"The `ts_err` of other kinds of event {reading}.")
     delimiter = options.delimiter or mapping.delimiter
     if delimiter and source and trace.format in _LOGS and trace.skipped and _may_contain(source, delimiter):
-        doubts.append(f"`delimiter` does not split {source.name}, which is no ShiViz log. Pass one file per execution.")
+        problem = f"`delimiter` does not split {source.name}, which is no ShiViz log."
+        doubts.append(Doubt(Cause.SETUP, problem, "Pass one file per execution.", Place(source.name, 0)))
     return replace(trace, notes=(*trace.notes, *notes), unparsed=(*trace.unparsed, *doubts))
 
 

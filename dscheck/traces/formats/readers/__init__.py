@@ -8,6 +8,7 @@ from pathlib import Path
 
 from dscheck.host.interpreter import gc_paused
 from dscheck.spelling import hint
+from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
@@ -34,8 +35,7 @@ from dscheck.traces.formats.sources import Source, open_source, source_of
 from dscheck.traces.formats.spans import jaeger, otlp
 from dscheck.traces.formats.spans.conversion import maps_attributes
 
-_COMPLETE_EXPORT = "The export is assumed to be complete, although a limit or a filter leaves no sign."
-_DISJOINT_EXPORTS = "It is assumed that no export of a run repeats a record of another file."
+_COMPLETE_EXPORT = Assumption(AssumptionKind.COMPLETENESS, "The export is assumed to omit and to repeat no record.")
 
 
 def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callable[[str, str], str | None]) -> Reader:
@@ -45,8 +45,7 @@ def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callabl
         has_pattern = options.pattern or mapping_of(options).pattern
         messages = partial(cloudwatch.lines, defaults=options.times) if lines is cloudwatch.lines else lines
         traces = (text_log.read if has_pattern else service_log.read)(source, options, why, name, messages)
-        notes = (_COMPLETE_EXPORT, _DISJOINT_EXPORTS) if options.among_others else (_COMPLETE_EXPORT,)
-        return tuple(replace(trace, notes=(*trace.notes, *notes)) for trace in traces)
+        return tuple(replace(trace, notes=(*trace.notes, _COMPLETE_EXPORT)) for trace in traces)
 
     return Reader(name, about, read, looks_like)
 
@@ -190,7 +189,8 @@ def _with_recognized_mapping(source: Source, options: ReadOptions, *, is_export:
     head = source.head.replace("\\n", "\n") if is_export else source.head  # a message in JSON may have several lines
     names = recognized_mappings(head)
     if len(names) == 1 and covers(names[0], head):
-        return replace(options, system=names[0]), f"Recognized a log of {names[0]}, and used --mapping {names[0]}."
+        note = Assumption(AssumptionKind.READING, f"Recognized a log of {names[0]}, and used --mapping {names[0]}.")
+        return replace(options, system=names[0]), note
     choices = " or ".join(f"--mapping {name}" for name in names)
     return (
         options,

@@ -13,6 +13,7 @@ from itertools import islice, tee
 from typing import Any
 
 from dscheck.record import record
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.fields import FIELDS
@@ -317,7 +318,7 @@ def _with_entries(rows: _Rows, table: Table, name: str, field: str, skipped: Ski
     for line, row in rows:
         whole = text_fields({field: row.get(name)}).get(field)
         if isinstance(whole, dict) and not whole.items() <= table.native_record(row)[field].items():
-            skipped.doubt(line, f"gives an entry of `{field}` two values")
+            skipped.doubt(line, f"gives an entry of `{field}` two values", Cause.AMBIGUOUS)
         yield line, row
 
 
@@ -420,7 +421,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
             skipped.add(start)
             continue
         if is_header:
-            source.doubt(start, "names the columns again, in another way")
+            source.doubt(start, "names the columns again, in another way", Cause.AMBIGUOUS)
         elif is_header is None and "header" not in notes:
             notes["header"] = f"It is assumed that {Place(source.name, start)} is a row, although it names a column."
         if not any(cells):
@@ -438,7 +439,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         row = {name: _TRUTH.get(cell, cell) for name, cell in zip(table.names, cells, strict=False) if name and cell}
         for at, name in namesakes:
             if _TRUTH.get(cells[at], cells[at]) != row.get(name, ""):
-                skipped.doubt(start, f"gives `{name}` two values")
+                skipped.doubt(start, f"gives `{name}` two values", Cause.AMBIGUOUS)
         if of_node in row and "title" not in notes and (len(row) == 1 or _SUMMARY.fullmatch(row[of_node])):
             what = "a row" if mapping.keep else "an event of a node"
             notes["title"] = f"It is assumed that {Place(source.name, start)} is {what}, and not a title."

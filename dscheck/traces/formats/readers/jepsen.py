@@ -19,6 +19,7 @@ from itertools import chain
 from types import NoneType
 from typing import Any
 
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
 from dscheck.traces.events.packed_events import EventColumns, EventList, marks_of, nodes_in, times_of
@@ -341,7 +342,9 @@ class _History:
         timing = self._timing(events)
         notes = (*self._pairing.notes(), *timing.notes, *key_notes, *filter(None, [self._loss_note]))
         if (twice := self.names.ambiguous_name(events)) is not None:
-            self._source.doubt(0, f"has both a keyword and a string {shortened(twice)}, which are read as equal")
+            self._source.doubt(
+                0, f"has both a keyword and a string {shortened(twice)}, which are read as equal", Cause.AMBIGUOUS
+            )
         is_timed = marks_of(events, "time").any()
         harmless = _STANDARD | {"index"} if is_timed else _STANDARD
         if unread := [f"`{name}`" for name in sorted(map(str, self._other_fields)) if name not in harmless]:

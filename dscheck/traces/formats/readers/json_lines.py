@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from dscheck.traces.account import Cause
 from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
@@ -220,7 +221,7 @@ class _NativeReader:
             name = key.partition(".")[0]
             of_history = name in CHECKED_OTHER_FIELDS and str(record.get("kind")) in OPERATION_KINDS
             if of_history or name in _SINGLE_VALUED or str(record.get("format")).startswith(FORMAT_FAMILY):
-                self._skipped.doubt(number, f"gives `{key}` two values")
+                self._skipped.doubt(number, f"gives `{key}` two values", Cause.AMBIGUOUS)
 
     def add_tagged(self, record: dict[str, Any], number: int, *, may_be_lossy: bool = True) -> None:
         """Add an event or a header whose values may have tags."""

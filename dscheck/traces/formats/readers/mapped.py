@@ -10,10 +10,10 @@ from dataclasses import replace
 from itertools import chain, islice
 from typing import Any
 
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Subject
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
 from dscheck.traces.events.event import REPORTED_LEADER, Event, Fact, FileEdges, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import EventList, kinds_of
-from dscheck.traces.events.unread_text import UnreadText
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.exports.cloudwatch import NAME as CLOUDWATCH
@@ -43,15 +43,10 @@ from dscheck.traces.formats.mapping.whole_operations import (
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
-from dscheck.traces.formats.service_logs.assumed_readings import ANNOUNCEMENTS
 from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, Entry, with_carried_nodes
-from dscheck.traces.formats.service_logs.collected_times import noting_collected_times
 from dscheck.traces.formats.service_logs.custom_fields import is_checked_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
-from dscheck.traces.formats.service_logs.draft_readings import DraftReadings
-from dscheck.traces.formats.service_logs.guessed_reading import GuessedReading, skipped_text
 from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
-from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, ORIGIN, EnvelopeNotes, Origin
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     add_mapped_context,
@@ -71,6 +66,7 @@ from dscheck.traces.formats.service_logs.mixed_layouts import (
 )
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
 from dscheck.traces.formats.service_logs.node_writers import NodeWriters
+from dscheck.traces.formats.service_logs.reading_summary import ReadingSummary, source_name
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events, whole_id
 from dscheck.traces.formats.service_logs.unread_times import UnreadTimes
 from dscheck.traces.formats.skipped_lines import (
@@ -89,6 +85,12 @@ from dscheck.traces.formats.timestamps import TimestampParser, parse_date, parse
 Records = Iterable[tuple[int, dict[str, Any]]]
 DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]
 
+_PAIRED_IN_ORDER = Assumption(AssumptionKind.IDENTITY, "Identical messages are paired in order, as the mapping says.")
+_VALUE_IS_RESULT = Assumption(
+    AssumptionKind.READING,
+    "No operation has a `result`, so its `value` is also read as its result.",
+    [Subject.OPERATIONS],
+)
 _NODE_SAMPLE = 1000  # events from which the key of the node is chosen
 _DECISIVE_FIELDS = frozenset({"role", "hold", "kind", "action"})
 _CONTEXT_FIELDS = ("call", "f", "kind", "role")  # The default meaning of other keys depends on these.
@@ -133,7 +135,7 @@ class MappedReader:
         self._may_lack_results = not (named or has_result or options.among_others)  # Only all records can tell.
         has_spec = self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
         self._ambiguities = Ambiguities(self.mapping, self._spellings, has_spec=has_spec)
-        self._reading = GuessedReading(self.mapping, self.skipped.unread_text, has_spec=has_spec)
+        self._reading = ReadingSummary(self.mapping)
         self._file = file
         self._groups = tuple(groups)
         self._options = options
@@ -141,10 +143,8 @@ class MappedReader:
         self._has_chatter = has_chatter
         self._is_table = bool(columns)
         self._sample = RecordSample()
-        self._draft = DraftReadings(self.mapping) if self.mapping.draft_line and not options.is_trial else None
         self._builder = EventBuilder()
         self._notes: list[str] = []
-        self._envelope_notes = EnvelopeNotes()
         self._header_record: Mapping[str, Any] | None = None
         self._first_without_node: Place | None = None
         self._carried_among_several: list[Place] = []
@@ -156,11 +156,11 @@ class MappedReader:
         self._claims = LeaderClaims()
         self._pending_claims: list[Claim] = []  # These wait until the key of the node is known.
         self._role_count = 0
+        self._event_count = 0  # of the records that hold an event or a whole operation
         self._writers = NodeWriters(self._spellings)
         node_sources = {rule.lines[0].path for rule in self.mapping.rules if rule.name == "node"}
         self._shared_keys = [key for key in SHARED_KEYS if key in node_sources]
         self._read_keys = self.mapping.source_keys | {"result"}
-        self._stand_ins: dict[str, str] = {}  # a note for each key of the mapping that another one has replaced
         self._unread_times = UnreadTimes()
         self._mentioned: set[str] = set()
         self._message_counts: Counter[tuple[str, str]] = Counter()
@@ -176,8 +176,7 @@ class MappedReader:
         entries = self._with_nodes(self._translated(records))
         compares_times = self.mapping.detect is not None and "term" not in self.mapping.fields  # of its leaders
         if compares_times:
-            entries = with_own_times(entries, self._envelope_notes)
-        entries = noting_collected_times(entries, self.mapping, self._notes)
+            entries = with_own_times(entries)
         if self.mapping.detect is not None:
             if compares_times:
                 entries = with_whole_dates(entries, options.times, self._notes)
@@ -189,18 +188,20 @@ class MappedReader:
         if not events:
             self._report_no_events()
         for problem in mapping_doubts(self.mapping):
-            self.skipped.doubt(0, problem)
+            self.skipped.doubt(0, problem, Cause.SETUP)
         self._assign_claims()
         claims = [(Place(self._file, line), problem) for line, problem in self._claims.unconfirmed()]
         for claim in claims if self._claims.records_elections else ():
             self.skipped.doubt_at(*claim)
         if self.mapping.messages:
-            self._notes.append("Identical messages are paired in order, counting within each file and its rotations.")
+            self.skipped.assume(_PAIRED_IN_ORDER)
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
         for place in self._carried_among_several if format_name not in (JOURNAL, CLOUDWATCH) else ():  # They sort.
             if newest_first(sorted(timing.events, key=lambda event: event.place.line)):
-                self.skipped.doubt(place.line, "has no node, and `carry` cannot choose one if the newest line is first")
+                self.skipped.doubt(
+                    place.line, "has no node, and `carry` cannot choose one if the newest line is first", Cause.ORDER
+                )
         declared = self._header(TraceHeader(order, unit=timing.unit))
         events, builder, order_facts = in_order_of_time(
             timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL
@@ -217,18 +218,13 @@ class MappedReader:
             *self._reading.notes(self._node_key),
             *builder.pairing.notes(),
             *timing.notes,
-            *self._envelope_notes,
             *self._notes,
-            *self._stand_ins.values(),
-            *self._writers.notes(self._reading.name_of),
-            *self._claims.notes(),
-            *self._ambiguities.notes,
+            *self._writers.notes,
             *self._spellings.notes,
             *clock_notes,
             *omitted_node_notes(declared.nodes, header.nodes),
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
             *mapping_notes(self.mapping, (*self._keys(), *self._groups)),
-            *(self._draft.notes() if self._draft else ()),
         )
         advice = "" if self.mapping.rules else self._advice()
         trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
@@ -239,8 +235,7 @@ class MappedReader:
             claims=() if self._claims.records_elections else tuple(claims[:1]),
             time_readings=self._times.readings(),
             unread_time=self._unread_times.first_fall(),
-            edges=replace(self._edges(), numbered=self._builder.numbered_nodes),
-            unread_text=self.skipped.unread_text if self._has_chatter else UnreadText(),
+            edges=self._edges(events),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
         )
         trace = with_facts(trace, *timing.facts, *order_facts)
@@ -249,7 +244,7 @@ class MappedReader:
     def _header(self, known: TraceHeader) -> TraceHeader:
         return self.mapping.header(known, self._header_record, self._options.order)
 
-    def _edges(self) -> FileEdges:
+    def _edges(self, events: Sequence[Event]) -> FileEdges:
         times, given = [], self._options.times
         for text in map(str, self._skipped_times if self._options.among_others else ()):
             with suppress(ValueError):  # an invalid date
@@ -260,6 +255,10 @@ class MappedReader:
         if FILE in (self._node_key, *self.mapping.source_paths) or self._file_node in self._named:
             name = (self._file, self._file_node, FILE in self.mapping.source_paths)
             edges = replace(edges, file_node=self._file_node, file_names=(name,))
+        if self._has_chatter or self.mapping.detect is not None or self.skipped.permitted:
+            lines = self.skipped.line_counts(self._event_count, (event.place.line for event in events))
+            edges = replace(edges, lines=lines)
+        edges = replace(edges, reading=self._reading.phrase(self._node_key), numbered=self._builder.numbered_nodes)
         return replace(edges, is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
@@ -301,11 +300,8 @@ class MappedReader:
         file_node = self._file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
             outcome = logged.pop(OUTCOME) if isinstance(logged.get(OUTCOME), Outcome) else None
-            origin = logged.pop(ORIGIN) if isinstance(logged.get(ORIGIN), Origin) else None
-            if isinstance(logged.get(ASSUMPTIONS), tuple):  # A logged value is never a tuple.
-                self._envelope_notes.add(logged.pop(ASSUMPTIONS), self._file, line)
             if not logged.keys().isdisjoint(JOURNAL_MARKS) and not self._read_keys.isdisjoint(omitted_fields(logged)):
-                self.skipped.doubt(line, IS_OMITTED)
+                self.skipped.doubt(line, IS_OMITTED, Cause.INCOMPLETE)
             logged[FILE] = file_node
             if maps_context:
                 add_mapped_context(logged, mapping.context_of, mapped_keys)
@@ -318,29 +314,23 @@ class MappedReader:
             if mapping.mentions:
                 self._mentioned.update(mapping.mentioned_in(str(logged.get(LINE) or message_text(logged))))
             place = Place(self._file, line)
-            for key, other in logged.stand_ins.items() if isinstance(logged, LogRecord) else ():
-                if key not in self._stand_ins:
-                    self._stand_ins[key] = f"{place}: {shortened(other)} is assumed to be the `{key}` of the mapping."
             if not mapping.keeps(logged, place, str(defaults.get("node", ""))):
                 self._header_record = self._header_record or logged
                 self.skipped.add(line)
                 if mapping.drops_other_kind(logged):
-                    self.skipped.doubt(line, "is dropped by a `keep` for another kind, which applies to all records")
+                    self.skipped.doubt(
+                        line, "is dropped by a `keep` for another kind, which applies to all records", Cause.SETUP
+                    )
                 continue
             native = mapping.record(logged, place, defaults)
             entry = Entry(place, logged, native)
             whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
             if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
-                self.skipped.doubt(line, problem)
-            if not self._has_chatter:
-                if not uses_defaults:
-                    self._describe_reading(entry)
-            elif self._screen(entry):
+                self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
+            if self._has_chatter and self._screen(entry):
                 if problem := self._ambiguities.problem(logged, native, place):
-                    self.skipped.doubt(line, problem)
-            else:
-                self.skipped.add_unread(line, skipped_text(logged, native))
-                self._reading.add_skipped(native.get("other", {}), place)
+                    self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
+            elif self._has_chatter:
                 if time := native.get("ts") or native.get("timestamp"):
                     self._skipped_times[1:] = [time]
                 if mapping.carry and "node" in mapping.fields and "node" in native:
@@ -349,25 +339,19 @@ class MappedReader:
             is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
             for part in compared_parts(native) if is_parsed else ():
                 if problem := self._spellings.record_problem(logged, part, place):
-                    self.skipped.doubt(line, problem)
+                    self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
                     break
             if outcome and is_checked_event(native, has_spec=self.skipped.has_spec, is_mapped=bool(mapping.rules)):
                 outcome.events.append(native)
-            if origin:
-                self._reading.origins[origin] = None
             yield entry
 
     def _screen(self, entry: Entry) -> bool:
-        """Return whether a record of a service log is an event, and account for what it says only in prose."""
+        """Return whether a record of a service log is an event, and report one that only resembles an event."""
         place, logged, native = entry
         text, whole = message_text(logged), uninterpreted_text(logged, (FILE,))
         self._role_count += "role" in native
         if words := leader_claim(whole, native):
             self._pending_claims.append(Claim(place.line, self._role_count, words, logged, native))
-            shown = text if words in text.lower() else words
-            self.skipped.unread_text.about(ANNOUNCEMENTS).add(place.file, place.line, shown)
-        elif "role" not in native:
-            self._claims.add_text(place, text)
         if "role" in native or "hold" in native or "kind" in native:
             if self.mapping.is_partial:
                 other = {key: value for key, value in native.get("other", {}).items() if value is not None}
@@ -401,31 +385,23 @@ class MappedReader:
             entries = self._with_detected_nodes(entries)
         elif self.mapping.carry:
             by_order = self._carried_among_several
-            entries = with_carried_nodes(list(entries), self.skipped, self._notes, by_order, self._named)
+            entries = with_carried_nodes(list(entries), self.skipped, by_order, self._named)
         for entry in entries:
             self._assign_claims()
             if entry.native.get("node") is not None:
                 if self._has_chatter:
                     self._claims.add_event(entry.native)
-                    self.skipped.add_unread(entry.place.line, self._describe_reading(entry))
+                    self._reading.add(entry.logged, entry.native)
                 is_log = self._has_chatter or self.mapping.detect is not None
                 if is_log and ("role" in entry.native or "hold" in entry.native):
                     self._check_writer(entry)
                 yield entry
                 continue
             self._first_without_node = self._first_without_node or entry.place
-            self.skipped.add_unread(entry.place.line, skipped_text(entry.logged, entry.native))
             if not self._needs_node(entry):
-                self._reading.add_skipped(entry.native, entry.place)
                 self.skipped.add(entry.place.line)
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")
-
-    def _describe_reading(self, entry: Entry) -> str:
-        """Collect the notes on how an event was read, and return its text that was not read."""
-        if self._options.is_trial:
-            return ""
-        return self._reading.add(entry.logged, entry.native, self._node_key, entry.place)
 
     def _needs_node(self, entry: Entry) -> bool:
         """Return whether a record is an event. Logs mention terms in passing, but any cell may be a variable."""
@@ -440,7 +416,7 @@ class MappedReader:
     def _check_writer(self, entry: Entry) -> None:
         key = next((key for key in self._shared_keys if entry.logged.get(key) == entry.native["node"]), self._node_key)
         if problem := self._writers.problem(entry.logged, entry.native, key, entry.place):
-            self.skipped.doubt(entry.place.line, problem)
+            self.skipped.doubt(entry.place.line, problem, Cause.AMBIGUOUS)
 
     def _assign_claims(self) -> None:
         for claim in self._pending_claims:
@@ -460,7 +436,9 @@ class MappedReader:
             raise TraceError(decisive[0].place, "the event has no `node`", self._advice())
         self._node_key = key
         if key != "node" and not self._has_chatter:
-            self._notes.append(f"The node is taken from {self._reading.name_of(key)}.")
+            self.skipped.assume(
+                Assumption(AssumptionKind.READING, f"The node is taken from {source_name(key)}.", EVERY_SUBJECT)
+            )
         identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS)} if key == FILE else {}
         for name, value in identity.items():  # Another rotation may have another.
             if value is not None:
@@ -472,7 +450,9 @@ class MappedReader:
                 self._constants = {name: one for name, one in self._constants.items() if entry.logged.get(name) == one}
             for name, value in identity.items():
                 if entry.logged.get(name, value) != value and not _DECISIVE_FIELDS.isdisjoint(entry.native):
-                    self.skipped.doubt(entry.place.line, f"has another `{name}`, so the file may hold several nodes")
+                    self.skipped.doubt(
+                        entry.place.line, f"has another `{name}`, so the file may hold several nodes", Cause.AMBIGUOUS
+                    )
             if key != "node":
                 node, logged = entry.logged.get(key), entry.logged
                 if isinstance(node, str) and isinstance(logged, LogRecord) and not key.startswith("@"):
@@ -492,8 +472,7 @@ class MappedReader:
         operations: list[tuple[Endpoint, Endpoint]] = []
         values = []  # These become the results if no operation has one.
         for place, logged, native in entries:
-            if self._draft:
-                self._draft.add(logged, native, place)
+            self._event_count += 1
             self._parse_times(native, place)
             if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_operation(native):
                 self._unread_times.add(logged, str(native["node"]), place)
@@ -517,7 +496,7 @@ class MappedReader:
         if operations and self._may_lack_results:
             for (_, end), value in zip(operations, values, strict=True):
                 end.record["value"] = value
-            self._notes.append("No operation has a `result`, so its `value` is also read as its result.")
+            self.skipped.assume(_VALUE_IS_RESULT)
         starts = chain((begin.record for begin, _ in operations), (native for native, _ in to_sort))
         times = ((str(one["node"]), one["ts"]) for one in starts if "seq" not in one)
         if has_reversed_ties(times) and not keeps_direction and self._header(TraceHeader()).order == "per-node":

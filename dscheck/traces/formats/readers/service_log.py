@@ -6,6 +6,7 @@ from contextlib import suppress
 from copy import deepcopy
 from typing import Any
 
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.exports.journald import IS_OMITTED, OMITTED
@@ -23,7 +24,6 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     LoggedLine,
     has_own_fields,
     plain_lines,
-    with_syslog_note,
 )
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
@@ -37,9 +37,6 @@ from dscheck.traces.formats.service_logs.log_fields import (
 )
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
-    FILE,
-    INVOCATION,
-    PID,
     LogRecord,
     StackTraces,
     TextRecord,
@@ -67,7 +64,6 @@ _CUT_ENDING = re.compile(
     r"|=\S+ (?:t|te|ter|term)\Z|\bhold=(?:t|tr|tru|f|fa|fal|fals)\Z|\brole=(?i:le|lea|lead|leade)\Z"
 )
 _ENDING_LENGTH = 1000
-_INTERNAL_KEYS = (FILE, PID, INVOCATION)  # Other notes omit these, as they are not expected in the text of a line.
 _STEP_NAME = re.compile(r"\b(?:action|f)=")
 _NODE_MEMBER = re.compile(r"""node["']:""")
 _MEMBER_VALUE = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++|[\[{])"""
@@ -142,7 +138,7 @@ def _watch_for_header(record: dict[str, Any], number: int, reader: MappedReader)
         mapping = reader.mapping
         if states_requirements(record) and not (mapping.names_a_spec if "spec" in record else mapping.header_rules):
             reader.skipped.doubt(
-                number, "is a native header, whose settings only `header.` rules of a mapping can give"
+                number, "is a native header, whose settings only `header.` rules of a mapping can give", Cause.SETUP
             )
     elif reader.mapping.is_partial:
         watch_for_header(record, number, reader.skipped)
@@ -243,11 +239,9 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             prefer_date_to_duration(record)
             if may_have_tags(text) or "{'" in text:
                 _decoded(record, place)
-        for key in filter(record.__contains__, _INTERNAL_KEYS) if "@" in text else ():
-            skipped.add_unread(number, f"{key}={record[key]}")
         if record.conflicts and _has_overwritten_event(record, text, reader.mapping, custom):
-            skipped.doubt(number, f"may be an event, but gives `{min(record.conflicts)}` two values")
-        prefix = with_syslog_note(custom.envelope_of(number, record, envelope), record)
+            skipped.doubt(number, f"may be an event, but gives `{min(record.conflicts)}` two values", Cause.AMBIGUOUS)
+        prefix = custom.envelope_of(number, record, envelope)
         if prefix and has_own_fields(prefix):
             if reader.mapping.is_partial and any(isinstance(value, dict | list) for value in prefix.values()):
                 prefix = _decoded(dict(prefix), place)
@@ -256,7 +250,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         else:
             record.update(prefix)
         if OMITTED in prefix and skipped.has_spec and custom.event_fields(record):  # Any field may be a variable.
-            skipped.doubt(number, IS_OMITTED)
+            skipped.doubt(number, IS_OMITTED, Cause.INCOMPLETE)
         yield number, record
     if damaged is not None and is_truncated(damaged[1]):
         skipped.add_truncated(*damaged)

@@ -15,6 +15,7 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, Fact, FileEdges, OrderKind, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.packed_events import nodes_in
@@ -29,7 +30,6 @@ from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
 from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
-from dscheck.traces.formats.mapping.missed_sources import MissedGroups
 from dscheck.traces.formats.readers.json_lines import (
     FORMAT,
     FORMAT_FAMILY,
@@ -43,7 +43,7 @@ from dscheck.traces.formats.readers.json_lines import (
 )
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE, TextRecord
-from dscheck.traces.formats.skipped_lines import SkippedLines, with_total_count
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import Timing, timing_of
@@ -169,11 +169,11 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
     for problem in mapping_doubts(mapping):
-        between.doubt(0, problem)
+        between.doubt(0, problem, Cause.SETUP)
     traces[0] = between.attach_to(traces[0])
     # ShiViz logs keep every event, and every group without a rule, as with a partial mapping.
     unused = mapping_notes(replace(mapping, keep=(), fields=mapping.fields - {"node"}), list(expression.groupindex))
-    return tuple(replace(trace, notes=with_total_count((*trace.notes, *unused))) for trace in traces)
+    return tuple(replace(trace, notes=(*trace.notes, *unused)) for trace in traces)
 
 
 def _skip(text: str, first_line: int, skipped: SkippedLines, last_line: int, hosts: Container[str] = ()) -> None:
@@ -251,20 +251,16 @@ class _Execution:
 
     def events(self, expression: re.Pattern[str], text: str, line: int) -> Iterator[Event]:
         start = 0
-        missed = MissedGroups(expression, self.mapping.sources)
         for match in expression.finditer(text):
             if match.end() == match.start():
                 continue
             self._between(text, start, match.start(), line)
             line += text.count("\n", start, match.start())
-            if self._has_given_pattern:
-                missed.add(match[0], match.groupdict(), self.file, line)
             yield self._event(match.groupdict(), line)
             start = match.start()
             line += text.count("\n", start, match.end())
             start = match.end()
         self._between(text, start, len(text), line)
-        self._value_notes = (*self._value_notes, *missed.notes())
 
     def _between(self, text: str, start: int, end: int, line: int) -> None:
         left = text[start:end]
@@ -305,7 +301,9 @@ class _Execution:
             whole = decoded(self._object(written, line), place)
             if isinstance(header_fields := whole.pop("format", None), dict):  # events have no field of this name
                 if self.header is not None:
-                    self.skipped.doubt(line, "has a second header, which replaces the settings of the first")
+                    self.skipped.doubt(
+                        line, "has a second header, which replaces the settings of the first", Cause.SETUP
+                    )
                 self.header = header_in(decoded(header_fields, place), place, self.builder.times.defaults.unit)
                 if self.header is None:
                     self.skipped.doubt(line, f'has a header that is not read without "format": "{FORMAT}"')
@@ -323,7 +321,9 @@ class _Execution:
             logged = TextRecord({name: text for name, text in groups.items() if text is not None})
             logged |= {"clock": clock, FILE: self._file_node}
             if not self.mapping.keeps(logged, place, host):
-                self.skipped.doubt(line, "is checked although `keep` excludes it, because the clocks count every event")
+                self.skipped.doubt(
+                    line, "is checked although `keep` excludes it, because the clocks count every event", Cause.SETUP
+                )
             needed = {name: record[name] for name in ("node", "vc", "action")}
             record = needed | self.mapping.record(logged, place, record, host)
         if written is None and (problem := self.spellings.record_problem(groups, record, place)):
@@ -333,7 +333,7 @@ class _Execution:
     def _object(self, text: str, line: int) -> dict[str, Any]:
         members = parse_object(text, self.file, line)
         for key in repeated_keys(text, members):
-            self.skipped.doubt(line, f"gives {shortened(key)} two values")
+            self.skipped.doubt(line, f"gives {shortened(key)} two values", Cause.AMBIGUOUS)
         return members
 
     def timing(self, events: Sequence[Event]) -> Timing:

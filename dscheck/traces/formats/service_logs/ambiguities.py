@@ -1,7 +1,7 @@
 """Finds the events of a service log that have a second reading, in which a violation could be hidden."""
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
@@ -9,12 +9,10 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.mapping.expressions import entered
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, unescaped
 from dscheck.traces.formats.service_logs.leader_claims import may_lead, mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import (
-    LEVEL_KEYS,
     VECTOR_CLOCKS,
     ZONE_KEYS,
     aliases_in,
@@ -27,11 +25,8 @@ from dscheck.traces.formats.service_logs.log_fields import (
 )
 from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord, TextRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
-from dscheck.traces.formats.service_logs.unread_times import beside_time
-from dscheck.traces.formats.skipped_lines import ASSIGNED
 from dscheck.traces.formats.spellings import NAME, Spellings
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.wording import listed
 
 _TERM_KEYS = frozenset({"term", "newterm", "currentterm", "raftterm"})
 _TERM_IN_TEXT = lazy_pattern(
@@ -57,8 +52,6 @@ _NAMES = ("node", "client", "key", "lock")
 _IDS = IDENTIFYING_KEYS | {"msgid", "messageid"}
 _IN_PROSE = ("peer", "action")  # Messages have these words before a colon.
 _SPELLINGS = {"msg": ["msg_id", "message_id", "msgId", "messageId"]}
-_TIMES = ("ts", "call", "return")
-_MAX_LISTED = 10
 
 
 class Ambiguities:
@@ -69,7 +62,6 @@ class Ambiguities:
         self._prefixes = (SPEC_VALUES if has_spec else ("vars.",)) if mapping.is_partial else ()
         self._spellings = spellings
         self._source_paths = mapping.source_paths
-        self._dotted_keys = _dotted_keys(mapping.source_paths)
         self._is_partial = mapping.is_partial
         self._mapped_keys = mapping.source_keys | mapping.source_paths
         self._value_keys = {"value", "result", *_paths_of(mapping, "value", "result")}
@@ -77,7 +69,6 @@ class Ambiguities:
         self._id_keys = _paths_of(mapping, *_NAMES, "msg", "op")
         self._mapped_names = frozenset(_paths_of(mapping, *_NAMES))
         self._kind_keys = _keys_of(mapping, "kind")
-        self._time_keys = _keys_of(mapping, *_TIMES)
         self._keys = {
             field: _keys_of(mapping, field) if mapping.is_partial else _paths_of(mapping, field)
             for field in (*self._step_fields, "msg", "peer", "key", "value", "result")
@@ -86,21 +77,7 @@ class Ambiguities:
         of_results = (rule for rule in (*mapping.rules, *mapping.keep) if rule.kind in (None, "ok"))
         self._maps_result = any({"value", "result"} & {rule.lines[0].path, *rule.paths} for rule in of_results)
         self._reads_terms = mapping.is_partial and "term" not in mapping.fields
-        self._cut_name = ""
-        self._cut_time = ""
-        self._repeated_keys: dict[str, None] = {}
-        self._equal_pairs: set[str] = set()  # the keys that a line has twice, with one value
-        self._word_after_name: dict[tuple[str, str], str] = {}
         self._take_arguments: set[str] = set()  # the functions that are invoked with a value
-
-    @property
-    def notes(self) -> tuple[str, ...]:
-        """Notes on the first name and time that may have been read in part, and on the keys that a line has twice."""
-        keys = listed((f"`{key}`" for key in self._repeated_keys), _MAX_LISTED)
-        repetition = keys and f"A line gives two values to {keys}; one is ignored."
-        keys = listed((f"`{key}`" for key in sorted(self._equal_pairs)), _MAX_LISTED)
-        one_event = keys and f"A line that repeats {keys} is assumed to be one event."
-        return tuple(filter(None, (self._cut_name, self._cut_time, repetition, one_event)))
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> str:
         """Describe the second reading of an event, as the predicate of a sentence; empty if it has none."""
@@ -114,34 +91,19 @@ class Ambiguities:
                     or (is_time and resembles_time(one) and resembles_time(other))
                 ):
                     return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
-                if self._is_partial and key not in LEVEL_KEYS:
-                    self._repeated_keys[key] = None
-            if self._is_partial and ("vc" in logged or "vv" in logged):
-                self._repeated_keys |= dict.fromkeys(_repeated_entries(logged))
-            if self._dotted_keys and _has_dotted_key(logged, self._dotted_keys):
-                self._repeated_keys |= dict.fromkeys(_paths_with_two_values(logged, self._source_paths))
             for key, values in logged.overruled.items():
                 is_compared = not self._typed_keys.isdisjoint((key, key.lower()))
                 if is_compared and None not in values and self._is_read(key) and ("kind" in native or "f" in native):
                     return f"gives `{key}` two values, {' and '.join(shortened(text_of(one)) for one in values)}"
-                hides_null = None in values and (self._is_partial or self._is_read(key))
-                if is_compared or hides_null or key.startswith(SPEC_VALUES):
-                    self._repeated_keys[key] = None
             if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
                 return "may be two events, because it gives their kind twice"
             is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))
             if is_step and any(key in logged.repeated for key in self._action_keys):
                 return "may be two events, because it gives their action twice"
-            for key in (*logged.repeated, *logged.echoed):
-                is_equal = key not in logged.conflicts and key not in logged.overruled
-                if is_equal and (self._is_read(key) or key in logged.lifted):
-                    self._equal_pairs.add(key)
             if problem := self._cut_value(logged, native, place) or self._respelled_name(logged, place):
                 return problem
             if logged.written and (problem := self._joined_escapes(logged, native, place)):
                 return problem
-            if logged.line and not self._cut_time:
-                self._examine_time(logged, native, place)
         if "f" in native and (hidden := _PLACEHOLDER.search(str([*map(native.get, ("key", "value", "result"))]))):
             return f"has {shortened(hidden[0])}, which may stand for any value"
         if native.get("kind") == "invoke" and native.get("value", logged.get("value")) is not None:
@@ -157,14 +119,6 @@ class Ambiguities:
         if self._reads_terms and mentions_leader(role) and (may_lead(role) or is_role(role)):
             return _other_term(logged, native.get("term"))
         return ""
-
-    def _examine_time(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> None:
-        keys = [key for key in self._time_keys if key in logged and not native.keys().isdisjoint(_TIMES)]
-        if not keys and "timestamp" in native:
-            keys = [aliases_in(logged).get("timestamp", "timestamp")]
-        for key in keys:
-            if text := beside_time(logged, key):
-                self._cut_time = f"{shortened(text)} at {place} is assumed to have no bearing on the time of the event."
 
     def _is_read(self, key: str) -> bool:
         return key in self._mapped_keys or (
@@ -218,16 +172,12 @@ class Ambiguities:
         keys = () if logged.following and isinstance(logged, TextRecord) else self._value_keys
         whole = [(key, "") for key in keys if logged.get(key).__class__ is str and key not in logged.following]
         for key, following in (*logged.following.items(), *whole):
-            if key == "key" and not self._cut_name:
-                self._compare_word(key, str(logged[key]), following[:1] if following[:1] in ".,;:" else "", "")
             is_name = following and (key in _NAMES or self._is_id(key, native))
             if key in self._value_keys:
                 words = following
             elif is_name and (number := (_NUMBER.match if key in _NAMES else _NUMBER.fullmatch)(following)):
                 words = number[0]
             else:
-                if is_name and " " not in following and not self._cut_name:
-                    self._compare_word(key, str(logged[key]), following, " ")
                 continue
             value = "null" if logged[key] is None else str(logged[key])
             noun = f"`{key}`" if is_name else "`value`"
@@ -270,13 +220,6 @@ class Ambiguities:
         is_native = key in ("msg", "op") and key in native
         return key in self._id_keys or (self._is_partial and (is_native or normalized(key) in _IDS))
 
-    def _compare_word(self, key: str, name: str, word: str, space: str) -> None:
-        earlier = self._word_after_name.setdefault((key, name + space), word)
-        if earlier != word and self._is_read(key):
-            one, other = (shortened(f"{name}{space}{rest}") for rest in (earlier, word))
-            end = "at a space" if space else "before punctuation"
-            self._cut_name = f"An unquoted `{key}` is assumed to end {end}, so {one} and {other} are the same."
-
 
 def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:
     return [path for rule in mapping.rules if rule.name in fields for path in rule.paths]
@@ -295,47 +238,6 @@ def _name_keys(keys: tuple[str, ...], mapped: frozenset[str], *, is_partial: boo
     """Return the keys that may name a node, a lock or an object."""
     usual = {*_NAMES, *IDENTIFYING_KEYS} if is_partial else ()
     return [key for key in keys if key in mapped or normalized(key) in usual]
-
-
-def _dotted_keys(paths: Iterable[str]) -> dict[tuple[str, ...], set[str]]:
-    """Return, for the path of each object, the keys that could stand for several names of a path that enters it."""
-    keys: dict[tuple[str, ...], set[str]] = {}
-    for names in (path.split(".") for path in paths):
-        for start in range(len(names) - 1):
-            joined = (".".join(names[start:end]) for end in range(start + 2, len(names) + 1))
-            keys.setdefault(tuple(names[:start]), set()).update(joined)
-    return keys
-
-
-def _has_dotted_key(logged: Mapping[str, Any], dotted_keys: Mapping[tuple[str, ...], set[str]]) -> bool:
-    for names, keys in dotted_keys.items():
-        found: Any = logged
-        for name in names:
-            found = entered(found.get(name)) if isinstance(found, dict) else None
-        if isinstance(found, dict) and not keys.isdisjoint(found):
-            return True
-    return False
-
-
-def _paths_with_two_values(logged: Mapping[str, Any], paths: Iterable[str]) -> list[str]:
-    """Return the paths that lead to different values, as `a.b` does in `{"a.b": 1, "a": {"b": 2}}`."""
-    return sorted(path for path in paths if len(set(map(repr, _values_at(logged, path.split("."))))) > 1)
-
-
-def _values_at(of: Any, names: list[str]) -> Iterator[Any]:
-    if not names:
-        yield of
-    elif isinstance(of := entered(of), dict | list):
-        members = of if isinstance(of, dict) else {str(at): element for at, element in enumerate(of)}
-        for at in range(1, len(names) + 1):
-            if (key := ".".join(names[:at])) in members:
-                yield from _values_at(members[key], names[at:])
-
-
-def _repeated_entries(logged: Mapping[str, Any]) -> list[str]:
-    """Return the keys such as `vc.a` whose entry the whole vector has too."""
-    entries = (key for key in logged if key.startswith(("vc.", "vv.")) and key[:2] in logged)
-    return [key for key in entries if re.search(rf"(?<!\w){re.escape(key[3:])}{ASSIGNED}", str(logged[key[:2]]))]
 
 
 def _qualifies(key: str, native: Mapping[str, Any]) -> bool:

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.events.event import Naming, Place
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE
@@ -22,7 +23,7 @@ class Entry(NamedTuple):
 
 
 def with_carried_nodes(
-    entries: Sequence[Entry], skipped: SkippedLines, notes: list[str], by_order: list[Place], in_turn: dict[str, Naming]
+    entries: Sequence[Entry], skipped: SkippedLines, by_order: list[Place], in_turn: dict[str, Naming]
 ) -> Iterator[Entry]:
     """Give an entry without a node the one that its container or file named last, or else names first.
 
@@ -52,9 +53,11 @@ def with_carried_nodes(
     for writer, nodes in named.items():
         in_turn[writer] = Naming(tuple(map(str, nodes)), *unnamed.get(writer, (None, False)))
     if shared := next((writer for writer in current if len(named[writer]) > 1), None):
-        notes.append(f"{shared} names several nodes. A line without one is assumed to come from the one named last.")
+        text = f"{shared} names several nodes. A line without one is assumed to come from the one named last."
+        skipped.assume(Assumption(AssumptionKind.IDENTITY, text, EVERY_SUBJECT))
     if nameless := next((writer for writer in current if not named[writer]), None):
-        notes.append(f"{nameless} names no node, so all its lines are assumed to come from one.")
+        text = f"{nameless} names no node, so all its lines are assumed to come from one."
+        skipped.assume(Assumption(AssumptionKind.IDENTITY, text))
     terms: dict[str, Any] = {}
     announcements: dict[tuple[str, ...], Place] = {}
     pending: dict[str, Place] = {}  # by writer, the first entry without a node since one was named
@@ -68,7 +71,7 @@ def with_carried_nodes(
                 election = (str(current[writer]), str(native.get("group")), str(term), wording)
                 if (first := announcements.setdefault(election, place)) is not place:
                     problem = f"announces a leader of term {term} like {first}, and may come from another node"
-                    skipped.doubt(place.line, problem)
+                    skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
             if "node" not in native:
                 pending.setdefault(writer, place)
             elif (since := pending.pop(writer, None)) and native["node"] != current[writer] and not by_order:

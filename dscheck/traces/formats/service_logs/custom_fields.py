@@ -4,7 +4,7 @@ A message and its custom fields are one event, which is read from the first line
 makes the result unknown if it is empty or contradicted, if the message is damaged or split, or if another line has
 fields too.
 
-Every other member of an export is either metadata that its format documents, or is counted and located in the result.
+Every other member of an export is ignored, unless it may record or change an event.
 """
 
 import json
@@ -13,45 +13,57 @@ from collections.abc import Container, Iterable, Iterator, Mapping
 from functools import lru_cache
 from typing import Any
 
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import REPORTED_LEADER
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import SYNONYMS
-from dscheck.traces.formats.service_logs.assumed_readings import field_named_like
 from dscheck.traces.formats.service_logs.log_envelopes import (
     IS_SPLIT,
     FurtherLine,
     LoggedLine,
-    assuming,
     contradicted_keys,
     has_own_fields,
 )
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     NESTED_FIELDS,
+    field_of_alias,
+    is_interpreted,
     is_role,
     is_time_key,
     native_record,
+    normalized,
     resembles_time,
     uninterpreted_text,
 )
 from dscheck.traces.formats.service_logs.log_lines import LogRecord, TextRecord
+from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
 from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event, resembles_event
 
 CONTRADICTED = "its message gives it another value"
-_UNTYPED = 'Custom fields are read like text, so values such as "1" and 1, or a byte and its escape, are assumed equal.'
-_VALUES = frozenset({"key", "value", "result"})
 _OF_WRITER = frozenset({"", "node", "group", "src", "timestamp", "keep", "header"})  # These hold for every line.
 _OF_SPEC = frozenset({"action", "args", "vars", "vars_before", "observes"})
 _OTHER_KEYS = frozenset({*FIELDS, *NESTED_FIELDS, REPORTED_LEADER, "observes"})
 
 
 @lru_cache(maxsize=1024)
+def _field_named_like(key: str) -> str:
+    """Return the field of which a key, or its last part, is a name or an alias; an empty string if there is none."""
+    for name in (key, key.rpartition(".")[2].strip("@ ")):
+        if normalized(name) in IDENTIFYING_KEYS:
+            return "node"
+        if is_interpreted(name):
+            return field_of_alias(name)
+    return ""
+
+
+@lru_cache(maxsize=1024)
 def field_of_key(key: str) -> str:
     """Return the field of a single event that a key may supply, or an empty string."""
     name = key.lower().lstrip("@_")
-    field = (name if name in _OTHER_KEYS else field_named_like(name)).partition(".")[0]
+    field = (name if name in _OTHER_KEYS else _field_named_like(name)).partition(".")[0]
     return "" if field in _OF_WRITER else field
 
 
@@ -71,7 +83,6 @@ class CustomFields:
         self._mapping = mapping
         self._skipped = skipped
         self._groups = groups
-        self._is_noted = False
         sources = ((key.lower(), field.partition(".")[0]) for key, field in mapping.sources)
         self._mapped = {key: field for key, field in sources if field not in _OF_WRITER}
 
@@ -95,12 +106,7 @@ class CustomFields:
     def report(self, number: int, keys: Iterable[str], problem: str) -> None:
         """Report custom fields that cannot be merged with their message, if a check would read one."""
         if key := next(filter(self.is_checked, keys), None):
-            self._skipped.doubt(number, f"has the custom field {shortened(key)}, but {problem}")
-
-    def _is_untyped_value(self, key: str, record: LogRecord) -> bool:
-        """Return whether a key holds a string that is converted before it is compared. A spec may compare any."""
-        is_value = self._skipped.has_spec or (self._mapped.get(key.lower()) or field_of_key(key)) in _VALUES
-        return is_value and record.is_untyped(key) and not key.startswith("@") and isinstance(record.get(key), str)
+            self._skipped.doubt(number, f"has the custom field {shortened(key)}, but {problem}", Cause.AMBIGUOUS)
 
     def _is_default_time(self, key: str, value: Any) -> bool:
         """Return whether a key may give the time of an event, although no rule of the mapping reads it."""
@@ -111,9 +117,6 @@ class CustomFields:
         """Report an event field that is empty, beside a part of a line, or hidden by another value in the message."""
         if record.pop(IS_SPLIT, False):
             self.report(number, envelope, "its line is split")
-        if not self._is_noted and any(self._is_untyped_value(key, record) for key in envelope):
-            record.update(assuming(record, _UNTYPED))
-            self._is_noted = True
         if record.conflicts or "" in envelope.values():
             fields = self.event_fields(record)
             self.report(number, [key for key in sorted(fields) if envelope.get(key) == ""], "it is empty")
@@ -121,26 +124,26 @@ class CustomFields:
             if self.event_fields(hidden) - fields:
                 self.report(number, hidden, CONTRADICTED)
             elif self._mapping.is_partial and resembles_event(text := uninterpreted_text(hidden)):
-                self._skipped.doubt(number, f"has the custom field {shortened(text)}, but {CONTRADICTED}")
+                self._skipped.doubt(
+                    number, f"has the custom field {shortened(text)}, but {CONTRADICTED}", Cause.AMBIGUOUS
+                )
 
     def pass_over_line(self, number: int, envelope: Mapping[str, Any]) -> None:
         """Report the custom fields of a line that does not become a record."""
         custom = {key: value for key, value in envelope.items() if key not in self._groups and not key.startswith("@")}
         self.report(number, custom, "the pattern does not read the first line of its message")
-        if custom and self._skipped.has_spec:  # Any field may be a variable.
-            self._skipped.add_members(number, uninterpreted_text(custom))
 
     def envelope_of(self, number: int, record: Mapping[str, Any], envelope: dict[str, Any]) -> dict[str, Any]:
         """Return the envelope of a line. A further line gets no custom field that repeats a step or hides its time."""
         if not isinstance(envelope, FurtherLine):
             return envelope
         is_event = has_own_fields(envelope) or bool(self.event_fields(record))
-        if not is_event and not any(self.is_checked(key) or field_named_like(key) == "node" for key in record):
+        if not is_event and not any(self.is_checked(key) or _field_named_like(key) == "node" for key in record):
             return envelope
         custom = {key: value for key, value in envelope.custom.items() if key not in self._groups}
         self.report(number, custom, "a further line of its message has fields too")
         for key in contradicted_keys(custom, envelope):
-            self._skipped.doubt(number, f"gives `{key}` two values")
+            self._skipped.doubt(number, f"gives `{key}` two values", Cause.AMBIGUOUS)
         shared = {"role", "term", "lock"} if is_event else set()  # These states may still show a violation.
         is_dated = envelope.is_dated or any(self._is_default_time(key, value) for key, value in record.items())
         return {
@@ -155,7 +158,7 @@ class CustomFields:
 def pass_over(
     members: Mapping[str, Any], metadata: re.Pattern[str] | None, beside: LoggedLine, skipped: SkippedLines
 ) -> None:
-    """Count the members of an export that were not consumed, and report those that may record or change an event.
+    """Report the members of an export that were not consumed, if they may record or change an event.
 
     Args:
         metadata: matches the dotted path of each value that the format documents.
@@ -169,7 +172,6 @@ def pass_over(
     }
     if not rest:
         return
-    skipped.add_members(line, uninterpreted_text(rest))
     is_event = may_hold_event(skipped.translated(message))
     new = {name: value for name, value in rest.items() if not _repeats(value, message.lower())}
     text = uninterpreted_text(new if is_event else rest)

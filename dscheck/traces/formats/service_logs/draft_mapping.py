@@ -1,7 +1,7 @@
 """Generation of a draft mapping file from a sample of a log's records.
 
 The draft is a heuristic proposal for the user to review. It never takes part in a verdict until it is passed back with
-`--mapping`. Its first line marks it as unreviewed, and `draft_readings` shows what it reads while that line is there.
+`--mapping`. Its first line marks it as unreviewed.
 """
 
 import json

@@ -43,14 +43,12 @@ class DamagedLine(ValueError):
     """A line starts a JSON object or a quoted value, and does not finish it."""
 
 
-def pairs_in(
-    text: str, prose: list[str] | None = None, written: dict[str, str] | None = None
-) -> Iterator[tuple[str, str | None, bool, str]]:
+def pairs_in(text: str, written: dict[str, str] | None = None) -> Iterator[tuple[str, str | None, bool, str]]:
     """Yield the pairs of a text from left to right.
 
     After the key and the value come whether the pair is in a span at the start of the text, and the text after the
-    value that may be the rest of it, such as the words before the next key. All text outside the pairs is
-    appended to `prose`, and `written` gets the text of each value that was trimmed, respelled or has escapes.
+    value that may be the rest of it, such as the words before the next key. `written` gets the text of each value
+    that was trimmed, respelled or has escapes.
 
     >>> [pair[:2] for pair in pairs_in('job{lock=a}: put value=Order(id=7, qty=1) by="b c"')]
     [('lock', 'a'), ('value', 'Order(id=7, qty=1)'), ('by', 'b c')]
@@ -62,13 +60,9 @@ def pairs_in(
     spans_end = spans.end() if spans else 0
     brackets: _Brackets | None = None
     first = pair = _PAIR.search(text)
-    prose = [] if prose is None else prose
     written = {} if written is None else written
-    end = 0
     while pair is not None:
         key_start, is_first = pair.start(), pair is first
-        if (between := text[end:key_start]) != " ":
-            prose.append(between)
         key, quoted, word = pair.groups()
         end = pair.end()
         in_span = end < spans_end
@@ -107,7 +101,6 @@ def pairs_in(
             if (value := _LITERALS.get(word, word)) != whole:
                 written[key] = whole
             yield key, value, in_span, following
-    prose.append(text[end:])
 
 
 def _trimmed(key: str, word: str, following: str, *, is_last: bool) -> tuple[str, str]:

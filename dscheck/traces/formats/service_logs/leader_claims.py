@@ -12,14 +12,12 @@ from itertools import product
 from typing import Any, NamedTuple
 
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import GROUP_SYNONYMS, Place
+from dscheck.traces.events.event import GROUP_SYNONYMS
 from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS, message_text, uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import FILE
 from dscheck.traces.formats.skipped_lines import ASSIGNED
 from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
-
-UNREAD_TEXT = "Text without a role is assumed not to announce a leader"
 
 _LEADER_WORDS = ("leader", "leading", "master", "primary")
 _LEADER = f"(?:{'|'.join(_LEADER_WORDS)})"
@@ -37,9 +35,6 @@ _CLAIM = KeywordPattern(
         | won[ ](?:the[ ])?election | election[ ]won
     )""",
     re.VERBOSE,
-)
-_ABOUT_LEADERS = KeywordPattern(
-    [*_LEADER_WORDS, "elect", "promot"], rf"{_LEADER}|(?<![a-z])(?:elect|promot)", re.IGNORECASE
 )
 _TERM_IN_PROSE = lazy_pattern(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)
 _TERM_AS_FIELD = lazy_pattern(r"""(?<![\w.-])(?:term|epoch)["']? ?[=:] ?(\d{1,9})\b""", re.IGNORECASE)
@@ -107,7 +102,6 @@ class LeaderClaims:
         # For each node and group, the positions of its roles among all roles, and whether each is a leader's.
         self._roles: dict[str | None, dict[str | None, list[tuple[int, bool]]]] = {}
         self.records_elections = False
-        self._remark = ""
 
     def add_claim(self, claim: Claim, node: Any) -> None:
         """Remember the first claim for each node, term and group, and each one without a term."""
@@ -119,15 +113,6 @@ class LeaderClaims:
             self._possible_terms.setdefault(leadership, (claim.line, claim.words))
         position = 0 if "term" in native else claim.position
         self._claims.setdefault((_leadership(node, native), position), (claim.line, claim.words))
-
-    def add_text(self, place: Place, text: str) -> None:
-        """Take note of the message of a record without a role or a claim. No list of phrases has every claim."""
-        if not self._remark and _ABOUT_LEADERS.search(text):
-            self._remark = f"{UNREAD_TEXT}, as at {place}: {shortened(text)}."
-
-    def notes(self) -> tuple[str, ...]:
-        """Return a note on the first text that may be a claim in other words."""
-        return (self._remark,) if self._remark and self.records_elections else ()
 
     def add_event(self, native: Mapping[str, Any]) -> None:
         """Take note of an event that has a node."""

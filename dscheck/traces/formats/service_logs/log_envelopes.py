@@ -1,28 +1,25 @@
 """Separates the text that a service wrote from what a container runtime or a log collector wrapped around it."""
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from functools import lru_cache
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal
 
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Subject
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.service_logs.assumed_readings import IRREGULAR_VALUES
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     INVOCATION,
     LEVEL,
     PID,
     TIME,
-    LogRecord,
     StackTraces,
-    additions_to,
     leading_time,
     split_prefix,
-    syslog_time,
 )
 from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event
 from dscheck.traces.formats.sources import Source, plain_text
@@ -35,20 +32,12 @@ LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 IS_PART = "@is_part"  # marks an envelope whose writer's next message continues its line
 IS_SPLIT = "@is_split"  # marks the custom fields of any part of a line
 CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may be interleaved
-ASSUMPTIONS = "@assumptions"  # the notes on how the time or the order of an envelope was found
-ORIGIN = "@origin"  # in the envelope of an export, its `Origin`
 
-_SHORT_DELAY = "Lines are assumed to have been collected within 14 minutes, as a zone or date is missing or unread."
-_LONG_DELAY = "Lines that seem to be collected early, or 15 minutes late, are assumed not to be in another zone or day."
-_USUAL_READING = "A collector's timestamps that are not plain ISO 8601 are assumed to have their usual reading."
-_END_OF_PERIOD = "A line that was collected late is assumed to be from the last moment that its own timestamp allows."
-_START_OF_PERIOD = "A line dated after its collection is assumed to be from the first moment that its timestamp allows."
-_AHEAD = "Where the timestamp of a line is later than its collector's, the collector's is assumed to be right."
-_REPLACED = "A line's own timestamp is assumed to date its event, and a line without one to be collected at once."
-_WITHIN = "Digits that a collector's timestamp adds to the line's own are assumed not to come from a delay."
-_UNCORRECTED = "Lines are assumed to have been collected without delay, whatever their own timestamps say."
-_MORE_DIGITS = "Digits that a collector's timestamp lacks are taken from the line's own, or else assumed to be 0."
-_INNER_TIME = "the start of the message or its Docker envelope"
+_COLLECTED = Assumption(
+    AssumptionKind.CLOCKS,
+    "A line without a timestamp of its own is assumed to have been collected without delay.",
+    [Subject.TIMES],
+)
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 # The time, host and program that syslog and the `short` formats of journalctl put before a message. Without a process
 # id they resemble the start of any line, so the server's own timestamp must follow.
@@ -57,14 +46,11 @@ _SYSLOG_HEADER = (
     r"([^\s\[]+)(?:\[(\d++)\])?: "
 )
 _SYSLOG_PREFIX = re.compile(rf"{_SYSLOG_HEADER}(?(3)|(?=\d{{4}}-\d\d-\d\d \d|[IWEF]\d{{4}} \d|\d++:X ))")
-_RELAYED = re.compile(rf"{_SYSLOG_HEADER}|<\d{{1,3}}>(?:1 \S++|[A-Z][a-z]{{2}} [ \d]\d \S++)")
 _SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
 NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
 _ERRORS = ("stderr P ", "stderr F ")
 _DOCKER_ERRORS = '"stream":"stderr"'
 _NODE = lazy_pattern(r"""\bnode(?:_id|_name)?(?:=|["']: ?)["']?([^\s"',}]+)""")
-_INVISIBLE = lazy_pattern(r"[^\S \t\r\n]|\0")  # These end a value like a space, but may be a part of it.
-_BEFORE_INVISIBLE = lazy_pattern(rf"(?<!\S)[^\s=]++=[^\s\0]*+(?:{_INVISIBLE.pattern})")
 _WITH_EXPONENT = re.compile(r"1\.(\d{9})(\d{0,9})\d*+e\+09\s")
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
@@ -85,55 +71,6 @@ class FurtherLine(dict[str, Any]):
         self.is_dated = is_dated
 
 
-class Origin(NamedTuple):
-    """How a note names the sources of the writer and the time of an exported line.
-
-    A name is empty if the line itself is the source, and None if there is no source.
-    """
-
-    writer: str | None
-    time: str
-
-
-class Uncompared(str):
-    """The time at which a line was collected, if no timestamp of the line has confirmed or corrected it."""
-
-    __slots__ = ()
-
-
-class Difference(NamedTuple):
-    """Two timestamps of one line, how many nanoseconds lie between them, and the note on which of them is used."""
-
-    size: int
-    note: str
-    collected: str
-    written: str
-
-
-class EnvelopeNotes:
-    """Collects the assumptions of the envelopes of a log. A choice between two timestamps gets its largest example."""
-
-    def __init__(self) -> None:
-        self._notes: dict[str, tuple[Difference, Place] | None] = {}
-
-    def add(self, assumptions: Iterable[str | Difference], file: str, line: int) -> None:
-        """Add the assumptions of one line."""
-        for one in assumptions:
-            if isinstance(one, str):
-                self._notes.setdefault(one)
-            elif (largest := self._notes.get(one.note)) is None or one.size > largest[0].size:
-                self._notes[one.note] = (one, Place(file, line))
-
-    def __iter__(self) -> Iterator[str]:
-        for note, example in self._notes.items():
-            if example is None:
-                yield note
-            else:
-                (_, _, collected, written), place = example
-                times = f"{shortened(written)}, collected at {shortened(collected)}"
-                yield f"{note} The largest difference is at {place}: {times}."
-
-
 def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a log file, each of which may have the prefix of a container runtime."""
     for number, line in source.lines(errors="backslashreplace"):
@@ -149,38 +86,21 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
         if line.startswith("{"):
             members = object_or_none(line) or {}
             if repeated := [*repeated_keys(line, members), *contradicted_keys(envelope, prefix)]:
-                skipped.doubt(number, f"gives `{min(repeated)}` two values")
-            additions = additions_to(members).items()
-            skipped.add_unread(number, " ".join(f"{key}={value}" for key, value in additions if key not in prefix))
+                skipped.doubt(number, f"gives `{min(repeated)}` two values", Cause.AMBIGUOUS)
     if CONTAINER in prefix and ("| " in text or "[pod/" in text) and _has_prefix_like(prefix[CONTAINER], text):
         skipped.doubt(number, "names a second container, as if a line end was lost")
     if "\x1b" in text or _SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
-        skipped.has_colours = True
         text = plain_text(text.replace(_SYSLOG_ESCAPE, "\x1b["))
-    written = f"{text}\0" if line.endswith("\0") else text
-    if not written.isprintable() and not text.startswith("{") and _INVISIBLE.search(written):
-        for pair in _BEFORE_INVISIBLE.findall(written):
-            skipped.add_about(IRREGULAR_VALUES, number, pair)
     if TIME in prefix and prefix[TIME] in (None, ""):  # An envelope without a time must not hide that of its line.
         del prefix[TIME]
         if not text.startswith("{") and TIME in split_prefix(text)[0]:
             return _unwrapped(number, envelope | prefix, text, skipped)
-    elif TIME in prefix and TIME in envelope:
-        envelope = envelope | _replacing(envelope, envelope[TIME], prefix[TIME])
     envelope = envelope | prefix
-    collected = envelope.get(TIME)
-    if collected is not None:
+    if envelope.get(TIME) is not None:
         envelope = without_delay(envelope, own := written_time(text))
-        if own and (syslog := _syslog_prefix(text, _RELAYED)) and own in syslog[0]:  # Syslog is a collector too.
-            envelope = _uncompared(envelope)
-    if origin := envelope.get(ORIGIN):
-        time = "" if envelope.get(TIME) != collected else _INNER_TIME if TIME in prefix else origin.time
-        envelope[ORIGIN] = Origin("" if CONTAINER in prefix else origin.writer, time)
+        if own is None:
+            skipped.assume(_COLLECTED)
     return number, envelope, text
-
-
-def _uncompared(envelope: dict[str, Any]) -> dict[str, Any]:
-    return envelope | {TIME: Uncompared(time)} if isinstance(time := envelope.get(TIME), str) else envelope
 
 
 def contradicted_keys(envelope: dict[str, Any], inner: dict[str, Any]) -> list[str]:
@@ -227,20 +147,14 @@ def has_own_fields(envelope: dict[str, Any]) -> bool:
     return any(not key.startswith("@") for key in envelope)
 
 
-def assuming(envelope: dict[str, Any], note: str | Difference) -> dict[str, tuple[str | Difference, ...]]:
-    """Return the field that adds a note to the assumptions of an envelope."""
-    earlier = envelope.get(ASSUMPTIONS)
-    return {ASSUMPTIONS: (*earlier, note) if isinstance(earlier, tuple) else (note,)}  # A logged value is no tuple.
-
-
 def named_node(message: LoggedLine) -> str:
     """Return the node that a collected message names plainly, or an empty string."""
     _, envelope, text = message
     return str(envelope.get("node") or (named[1] if (named := _NODE.search(plain_text(text))) else ""))
 
 
-def _syslog_prefix(line: str, expression: re.Pattern[str] = _SYSLOG_PREFIX) -> re.Match[str] | None:
-    match = expression.match(line)
+def _syslog_prefix(line: str) -> re.Match[str] | None:
+    match = _SYSLOG_PREFIX.match(line)
     return match if match and (match[3] or not _is_own_preamble(line, match[1] or "")) else None
 
 
@@ -254,11 +168,9 @@ def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: 
     writer = (envelope.get(CONTAINER), envelope.pop(CHANNEL, None))
     is_continued = envelope.pop(IS_PART, False)
     is_split = skipped.watch_for_split(number, envelope, message, is_continued=is_continued, writer=writer)
-    skipped.has_colours |= "\x1b[" in message
     lines = (plain_text(message).rstrip(" \t\r\n") or NO_MESSAGE).split("\n")
     if has_own_fields(envelope):
         coloured = {key: plain_text(text) for key, text in envelope.items() if isinstance(text, str) and "\x1b" in text}
-        skipped.has_colours |= bool(coloured)
         envelope.update(coloured | ({IS_SPLIT: True} if is_split else {}))
         if StackTraces().includes(lines[0]):
             lines.insert(0, NO_MESSAGE)
@@ -286,17 +198,14 @@ def _further_times(envelope: dict[str, Any], lines: list[str]) -> Iterator[dict[
     start = first and _parsed(without_delay({TIME: time}, written)[TIME])
     field: dict[str, Any] = {}
     for line in lines[1:]:
-        own = _parsed(text := written_time(line), year) if first else None
+        own = _parsed(written_time(line), year) if first else None
         if first and start and latest and collected and own and (own.scale, own.period) == (first.scale, first.period):
             moment = start.time - start.time % first.resolution + own.time - first.time
             if 0 < own.period < 2 * (first.time - own.time):  # Midnight or New Year has passed.
                 moment += DAY if own.period == DAY else (365 if year % 4 else 366) * DAY
             if moment > latest.time:
                 with suppress(OverflowError):
-                    noted = assuming(envelope, Difference(moment - collected.time, _REPLACED, time, str(text)))
-                    if own.resolution > collected.resolution:
-                        noted = assuming(noted, _START_OF_PERIOD)
-                    field = noted | {TIME: _date(latest := latest._replace(time=moment))}
+                    field = {TIME: _date(latest := latest._replace(time=moment))}
         yield field
 
 
@@ -324,70 +233,40 @@ def _have_one_scale(one: Timestamp, other: Timestamp) -> bool:
     return one.scale.removesuffix(IN_LEAP_SECOND) == other.scale.removesuffix(IN_LEAP_SECOND)
 
 
-def _replacing(envelope: dict[str, Any], collected: Any, written: Any) -> dict[str, Any]:
-    """Return the field that notes that the inner of two timestamps is used as it is, unless they are equal."""
-    outer, inner = _parsed(str(collected)), _parsed(str(written))
-    if outer and inner and outer.time == inner.time:
-        return {}
-    size = abs(_delay(outer, inner)) if outer and inner else 0
-    return assuming(envelope, Difference(size, _REPLACED, str(collected), str(written)))
-
-
-def with_syslog_note(envelope: dict[str, Any], record: LogRecord) -> dict[str, Any]:
-    """Add to an envelope that the timestamp of its record replaces the time at which syslog received it."""
-    received = syslog_time(record)
-    return envelope | _replacing(envelope, received, record.own_time) if received else envelope
-
-
 def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, Any]:
     """Move the time of an envelope back to the timestamp of its text, which is earlier if the output was buffered.
 
     The envelope still supplies the date and the zone, which the text may omit or leave open, and the digits that it
     lacks. A later timestamp only restores the digits that the collector has dropped.
     """
-    if envelope.get(TIME) is None or not written:
-        return _uncompared(envelope)
-    own, collected = _parsed(written), _correctable(envelope[TIME])
+    own, collected = _parsed(written) if written else None, _correctable(envelope.get(TIME))
     if own is None or collected is None:
-        return _uncompared(envelope) | assuming(envelope, _UNCORRECTED)
+        return envelope
     delay = _delay(collected, own)
     scale = collected.scale.removesuffix(IN_LEAP_SECOND)
-    if not _have_one_scale(collected, own):
-        envelope = envelope | assuming(envelope, _SHORT_DELAY)
-    if own.spelling and not -_MAX_LEAD <= delay < _ZONE_STEP:  # No other note shows how it was read.
-        envelope = envelope | assuming(envelope, _LONG_DELAY)
     is_finer = own.resolution < collected.resolution and -delay < collected.resolution  # Runtimes omit zeros.
-    if collected.spelling and (is_finer or not -collected.resolution < delay < own.resolution):
-        envelope = envelope | assuming(envelope, _USUAL_READING)
-    time, note = str(envelope[TIME]), _WITHIN if delay > 0 else _AHEAD
+    time = envelope[TIME]
     with suppress(OverflowError):
         if own.scale.endswith(IN_LEAP_SECOND) and delay > -SECOND:  # It precedes the second that has its number.
-            time, note = _date(Timestamp(collected.time - delay, own.resolution, scale), is_leap=True), _REPLACED
+            time = _date(Timestamp(collected.time - delay, own.resolution, scale), is_leap=True)
         elif delay >= own.resolution or is_finer:
-            if own.resolution != collected.resolution:
-                envelope = envelope | assuming(envelope, _MORE_DIGITS if is_finer else _END_OF_PERIOD)
             last = collected.time - delay + own.resolution - 1
-            time, note = _date(Timestamp(last, min(own.resolution, collected.resolution), scale)), _REPLACED
+            time = _date(Timestamp(last, min(own.resolution, collected.resolution), scale))
         elif collected.resolution <= -delay < SECOND and collected.time % SECOND == 0:
-            if own.resolution > collected.resolution:
-                envelope = envelope | assuming(envelope, _START_OF_PERIOD)
-            time, note = _date(collected._replace(time=collected.time - delay)), _REPLACED
-    noted = assuming(envelope, Difference(abs(delay), note, envelope[TIME], written)) if delay else {}
-    return envelope | noted | {TIME: time}
+            time = _date(collected._replace(time=collected.time - delay))
+    return envelope | {TIME: time}
 
 
 def runtime_time(envelope: dict[str, Any], written: Any) -> str | None:
     """Return the time of a line that a container runtime has dated too, or None if the two cannot be compared.
 
-    The runtime's time is preferred, unless the collector's only adds digits to it. That is noted in the envelope.
+    The runtime's time is preferred, unless the collector's only adds digits to it.
     """
     collected: str = envelope[TIME]
     outer, inner = _correctable(collected), _correctable(written)
     if outer is None or inner is None or outer.scale != inner.scale:
         return None
     adds_digits = outer.resolution <= inner.resolution and 0 <= outer.time - inner.time < inner.resolution
-    if adds_digits and outer.time > inner.time:
-        envelope.update(assuming(envelope, Difference(outer.time - inner.time, _WITHIN, collected, written)))
     return collected if adds_digits else str(written)
 
 

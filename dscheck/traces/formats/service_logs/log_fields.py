@@ -189,18 +189,15 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
             is_whole = True
             for name, value in nested.items():
                 if not isinstance(record, TextRecord) or name in record or _fits(name, value):
-                    if name in mapped_keys and name not in FIELDS and record.get(name) is None:
-                        record.stand_ins = {**record.stand_ins, name: f"{key}.{name}"}
                     _lift(record, name, value, mapped_keys)
                 else:
-                    is_whole = False  # The object is listed as unread.
+                    is_whole = False
             if is_whole:
                 record.lifted |= {key}
     for outer in objects:  # Objects further inside add no field, but they may contradict one.
         if isinstance(outer, LogRecord):
             record.conflicts = outer.conflicts | record.conflicts
             record.overruled = outer.overruled | record.overruled
-            record.prose = (*record.prose, *outer.prose)
         for key in NESTED_FIELDS:
             if key in outer and (nested := nested_object(outer[key])):
                 objects.append(nested)
@@ -247,8 +244,6 @@ def _as_text(value: Any) -> str | None:
 def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
     """Copy the value of a key such as `Lock` to the native field or mapped key that differs from it only in case."""
     for key, known in other_spellings(tuple(record), mapped_keys):
-        if known in mapped_keys and record.get(known) is None:
-            record.stand_ins = {**record.stand_ins, known: key}
         record.copy_key(key, known)
 
 
@@ -392,14 +387,6 @@ def _add_zone_to_timestamp(native: dict[str, Any], other: Mapping[str, Any]) -> 
         alone, whole = (parse_date(text) or parse_date(text.partition(" ")[2]) for text in (date, completed))
         if alone and alone.scale.startswith(LOCAL) and whole:
             native[field] = completed
-
-
-def read_zones(native: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return the keys such as `tz` whose zone is in the timestamp. They stay fields, as a spec may name them."""
-    if not _has_zone(tuple(other := native.get("other", {}))):
-        return ()
-    words = f"{native.get('call', native.get('ts', native.get('timestamp')))} "  # Only `call` dates a whole operation.
-    return tuple(key for key in other if normalized(key) in ZONE_KEYS and f" {other[key]} " in words)
 
 
 @lru_cache(maxsize=1024)

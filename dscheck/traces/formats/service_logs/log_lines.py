@@ -8,7 +8,7 @@ becomes a record. Parts that have no key in the line get one that starts with `@
 import ast
 import re
 import warnings
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping
 from functools import cache, lru_cache
 from typing import Any
 
@@ -68,7 +68,6 @@ _STACK_LINE = lazy_pattern(
 _NEVER_DATES = frozenset({"node", "lock", "key", "value", "result", "group"})
 _CASELESS_KEY = lazy_pattern(r"(?:new|raft)?[_.-]?(?:role|state)|kind|hold|f|action|level", re.IGNORECASE)
 _STREAMS = ("stdout", "stderr")
-_MAX_DATES = 4  # in one line, to keep the time linear; the rest of further ones counts as prose
 _MAX_PYTHON_LITERAL = 100_000  # characters; Python's parser needs far more memory than its input
 
 
@@ -79,18 +78,13 @@ class LogRecord(dict[str, Any]):
         conflicts: two of the values of each key that has several.
         overruled: two values of a key that are no conflict, as one is null or they differ only in their types.
         lifted: the keys of the objects whose members were all copied to the record.
-        stand_ins: for each key that a mapping reads and the line lacks, the other key whose value it was given.
         following: for each key of a `key=value` pair, the words that may be the rest of its value. Other keys whose
             values were logged without a type are here too.
         with_type: the keys whose strings stay strings, although the other values of the record may have no type.
         written: the text of each value of a pair that may have been changed by reading it.
         repeated: the keys of several pairs, even if their values are equal.
-        echoed: the keys that are both in a pair and in the object that ends the line.
-        line: the text of the record, unless all of it is an object.
-        own_time: the timestamp at the start of that text, which a collector's may have replaced.
         unparsed: the rest of that text from the start of an object that could not be parsed.
         label: the word with `=` or `:` before the object that ends the line, which may be the value of that word.
-        prose: the parts of the message that belong to no pair and no object.
     """
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
@@ -99,14 +93,9 @@ class LogRecord(dict[str, Any]):
     written: Mapping[str, str] = NOTHING
     overruled: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - like `conflicts`
     lifted: frozenset[str] = frozenset()
-    stand_ins: Mapping[str, str] = NOTHING
     repeated: Collection[str] = ()
-    echoed: Collection[str] = ()
-    line = ""
-    own_time = ""
     unparsed = ""
     label = ""
-    prose: Sequence[str] = ()
 
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
@@ -233,12 +222,6 @@ def leading_time(line: str) -> str | None:
     return _split_syslog(line.strip())[0].get(TIME)
 
 
-def syslog_time(record: LogRecord) -> str | None:
-    """Return the time at which syslog received a line, if the timestamp of its message has replaced that."""
-    before = record.line.partition(record.own_time)[0] if record.own_time else ""
-    return _split_preamble(before)[0].get(TIME) if "]: " in before else None
-
-
 def split_prefix(line: str) -> tuple[dict[str, Any], str]:
     """Split a line into the fields that a container runtime added and the text that the service wrote."""
     fields: dict[str, Any] = {}
@@ -288,10 +271,7 @@ def parse_line(line: str) -> LogRecord:
         if _OBJECT_START.match(line):
             raise DamagedLine
     preamble, text = _split_syslog(line)
-    record = _record(preamble, text)
-    record.line = line
-    record.own_time = preamble.get(TIME, "")
-    return record
+    return _record(preamble, text)
 
 
 def _ends_in_data(text: str) -> bool:
@@ -313,8 +293,6 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
             record.label = label[1]
         record.conflicts = {**before.conflicts, **record.conflicts}
         record.overruled = before.overruled | record.overruled
-        record.prose = (*before.prose, *record.prose)
-        record.echoed = before.keys() & record.keys()
         for key, value in before.items():
             record.add_member(key, value, is_text=key in before.following)
         record.following = {key: words for key, words in before.following.items() if record.keeps(key, before[key])}
@@ -331,14 +309,12 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     record = TextRecord(preamble)
     record[TEXT] = text
     if "=" not in text:
-        record.prose = (text,)
         return record
-    record.prose = prose = list[str]()
     record.following = following = {}
     record.written = written = dict[str, str]()
     record.repeated = repeated = set[str]()
-    spans, rests_of_dates = [], []
-    for key, value, in_span, words in pairs_in(text, prose, written):
+    spans = []
+    for key, value, in_span, words in pairs_in(text, written):
         if in_span:
             spans.append((key, value))
         elif key in record:
@@ -354,14 +330,9 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
             date = words and key.lower() not in _NEVER_DATES and _timestamp().match(f"{value} {words} ")
             if date and len(date[1]) > len(str(value)):
                 record[key] = date[1]  # an unquoted date has spaces before its time or its zone
-                rests_of_dates.append(date[1][len(str(value)) :])
-    for rest in rests_of_dates[:_MAX_DATES]:
-        record.prose = [part.removeprefix(rest) for part in record.prose]
     for key, value in reversed(spans):
         record.add_context(key, value, is_text=True)
         following.setdefault(key, "")
-    if spans:  # Values that an inner span or the event has replaced stay unread.
-        record.prose = [*record.prose, *(f"{key}={value}" for key, value in spans if value != record[key])]
     return record
 
 
@@ -455,7 +426,6 @@ def _object(text: str) -> LogRecord | None:
     if not isinstance(tree, ast.Dict) or may_hold_event(comment):
         return None
     record = LogRecord({str(key): encode(item) for key, item in value.items()})
-    record.prose = (comment,) if comment else ()
     if len(value) < len(tree.keys):
         for key, item in zip(tree.keys, tree.values, strict=True):
             record.add_member(str(key and ast.literal_eval(key)), encode(ast.literal_eval(item)))

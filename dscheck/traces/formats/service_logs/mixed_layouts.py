@@ -9,10 +9,11 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from itertools import chain
 
+from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.formats import timestamps
 from dscheck.traces.formats.service_logs.carried_nodes import Entry
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_envelopes import ASSUMPTIONS, EnvelopeNotes, without_delay, written_time
+from dscheck.traces.formats.service_logs.log_envelopes import without_delay, written_time
 from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line, split_prefix
 from dscheck.traces.formats.service_logs.system_logs import LINE
 from dscheck.traces.formats.timestamps import SECOND, Rewritten, TimeDefaults, Timestamp, parse_date, parse_unix_time
@@ -28,30 +29,23 @@ _TIME_KEYS = ("ts", "asctime", "@timestamp", "timestamp", "time", "T", "t")
 _LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "L", "v")
 _LINE_KEYS = ("log", "message", "MESSAGE", "msg")
 _MAX_FORWARDERS = 4
-_ANY_TIME = lazy_pattern(r"\d\d:\d\d:\d\d|(?<![\w.-])1(?:\d{9}|\.\d{9,}e\+09)")
-_OTHER_TIMES = "A timestamp in the middle of a line with a role is assumed to be data, not the time of that role."
 _NOTE = (
     "A log has times in two layouts. Those without a year are assumed to be in that of the others, and those without a "
     "zone in {}."
 )
-_NO_YEARS = "Without --year, years are not read, as klog omits them. The logs are assumed to span under six months."
+_NO_YEARS = Assumption(AssumptionKind.CLOCKS, "klog omits the year, so the logs are assumed to span under six months.")
 _MAX_SUFFIX = 50  # characters after the seconds of a date
 
 
-def with_own_times(entries: Iterator[Entry], notes: EnvelopeNotes) -> Iterator[Entry]:
-    """Correct the time of collection by the timestamps of a line of JSON or logfmt. Note a role with further ones."""
+def with_own_times(entries: Iterator[Entry]) -> Iterator[Entry]:
+    """Correct the time of collection by the timestamps of a line of JSON or logfmt."""
     for entry in entries:
         collected, line = entry.logged.get(TIME), str(entry.logged.get(LINE, ""))
         if collected and entry.native.get("ts") == collected:
             corrected = {TIME: collected}
-            for own in (times := list(_own_times(line))):
+            for own in _own_times(line):
                 corrected = without_delay(corrected, own)
             entry.native["ts"] = corrected[TIME]
-            notes.add(corrected.get(ASSUMPTIONS, ()), entry.place.file, entry.place.line)
-            if "role" in entry.native:
-                used = len(times) or bool(written_time(line))
-                if len(_ANY_TIME.findall(line)) > used:
-                    notes.add((_OTHER_TIMES,), entry.place.file, entry.place.line)
         yield entry
 
 
@@ -121,7 +115,9 @@ def with_one_scale(entries: Iterator[Entry], given: TimeDefaults, notes: list[st
         yield from first
         return
     model, previous = str(entry.native.get("ts", "")), ""
-    note = _NOTE.format(given.zone or "the zone that the others name, or else in UTC")
+    note = Assumption(
+        AssumptionKind.CLOCKS, _NOTE.format(given.zone or "the zone that the others name, or else in UTC")
+    )
     for entry in chain(first, entries):
         text = str(entry.native.get("ts", ""))
         if "role" in entry.native:

@@ -1,34 +1,34 @@
 """Finds nodes whose roles or locks come from several processes. A node cannot conflict with itself, so that matters.
 
-Another process is assumed to be a restart, and a note says so. Where the node is only the name of a host, container,
+Another process is assumed to be a restart. Where the node is only the name of a host, container,
 logger or file, signs that the processes run together prevent acceptance.
 """
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Mapping
 from typing import Any
 
+from dscheck.traces.account import Assumption, AssumptionKind, Subject
 from dscheck.traces.events.event import GROUP_SYNONYMS, Place
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import normalized
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, SYSLOG_TAG, TEXT
-from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, IDENTIFYING_KEYS
-from dscheck.traces.formats.spellings import WRITER, Spellings
+from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
+from dscheck.traces.formats.spellings import Spellings
 
-_WRITER_KEYS = (CONTAINER, *HOST_KEYS, PID, "pid", "process_id", "process")
+_WRITER_KEYS = (PID, "pid")
 
 
 class NodeWriters:
-    """Examines the role and lock events of one log, in order."""
+    """Examines the role and lock events of one log, in order.
+
+    Attributes:
+        notes: an example of a node with several processes, if there is one.
+    """
 
     def __init__(self, spellings: Spellings) -> None:
         self._processes: dict[str, dict[tuple[Any, Any], None]] = {}  # for each node, in order of appearance
         self._spellings = spellings
-        self._shared_key = ""
-
-    def notes(self, name_of: Callable[[str], str]) -> Iterator[str]:
-        """Yield what was assumed to be one node. `name_of` describes a key of the records."""
-        if key := self._shared_key:
-            yield f"Threads or processes that share {name_of(key)} are assumed to be one node."
+        self.notes: tuple[Assumption, ...] = ()
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str, place: Place) -> str:
         """Describe why the node of an event may be several, as the predicate of a sentence; empty if it is not.
@@ -37,19 +37,18 @@ class NodeWriters:
             node_key: the source of the node. One that the log names may well consist of several processes.
         """
         is_named = normalized(node_key) in IDENTIFYING_KEYS
-        if not is_named:
-            self._shared_key = node_key
         node = str(native["node"])
         writer = {key: str(logged[key]) for key in _WRITER_KEYS if logged.get(key) is not None}
         if tag := SYSLOG_TAG.match(str(logged.get(TEXT, ""))):
             writer.setdefault("pid", tag[1] or tag[2])
-        for key, value in writer.items():
-            self._spellings.problem(WRITER, (node, key), value, place)
         pid = writer.get(PID) or (None if is_named else writer.get("pid"))
         other = None if pid is None else self._concurrent_process(node, pid, logged.get(INVOCATION))
         if other is None and pid is not None and not is_named and not logged.get(INVOCATION):
             other = self._other_leader(node, pid, native, place)
         if other is None:
+            if not self.notes and len(processes := self._processes.get(node, ())) > 1:
+                text = f"The processes {next(iter(processes))[0]} and {pid} of {node} are assumed to be one node."
+                self.notes = (Assumption(AssumptionKind.IDENTITY, text, [Subject.ROLES, Subject.LOCKS]),)
             return ""
         remedy = f'map `node = {CONTAINER} + "/" + {PID}`' if PID in writer else "log a `node` for each"
         return (

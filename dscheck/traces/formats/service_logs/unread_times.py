@@ -1,4 +1,4 @@
-"""Finds what looks like a time, or a part of one, and was not read. No list of date formats is complete.
+"""Finds what looks like a time and was not read. No list of date formats is complete.
 
 A history without timestamps is checked in the order of its lines. The logs of clients are often concatenated, which
 only their times reveal. So any clock counts here, whatever its layout and key.
@@ -7,14 +7,11 @@ only their times reveal. So any clock counts here, whatever its layout and key.
 import re
 from collections.abc import Iterator, Mapping
 from decimal import Decimal
-from functools import lru_cache
 from typing import Any
 
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TEXT, TIME, LogRecord
-from dscheck.traces.formats.time_zones import ZONE_PATTERN
-from dscheck.traces.formats.timestamps import with_plain_spaces
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, TEXT
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 _DATA_KEYS = frozenset({"key", "value", "result", "node", FILE, CONTAINER})
@@ -27,49 +24,6 @@ _TIME_KEY = lazy_pattern(
     r"|(?:\A|_)(?:t|ts|at|when|now|[num]?s)\Z",
     re.IGNORECASE,
 )
-_YEAR_OR_HALF_OF_DAY = r"(?:(?:19|20)\d\d|(?i:[ap]\.? ?m|vorm|nachm))\b|[上下]午|午[前後]|오[전후]"
-_OFFSET = r"(?:[+\u2010-\u2014\u2212\uff0b\uff0d]\s?|-|(?:plus|minus) |offset \+?-?)\d[\d:]*+"
-_UNIT = r"(?:(?:[nµ\u03bcum]?s|milli|micro|nano)(?:ec|sec)?(?:ond)?s?|(?:min(?:ute)?|hour|hr)s?|h)"
-_ZONE = rf"DST|Daylight|S[ou]mmer\w*|{ZONE_PATTERN}"
-_CLOCK = r"(?<![^\WT])(?<![.:+-])(?:[+-]?\d\d?:\d\d[\d:.]*+|1\d{9}(?:\d{3})*+\b)"
-_BEFORE_TIME = lazy_pattern(rf"(?:(?<![\w.\[-])({_YEAR_OR_HALF_OF_DAY})|(?<![\w.-])([+-]\d\d:?\d\d))\W*+\Z")
-# Any part of a time as the next word, unless that is the key of an object, or another clock among the next six.
-_AFTER_TIME = lazy_pattern(
-    rf"""(?:(?!\{{\s*["'])\W)*?({_OFFSET}|{_YEAR_OR_HALF_OF_DAY}|(?:{_UNIT}|{_ZONE})\b(?![=.-]))"""
-    rf"|(?:[^\s={{]*+\s++){{0,5}}?[^\s={{]*?({_CLOCK})"
-)
-_LATER_CLOCK = lazy_pattern(r"\s[^\s=\"']*?(?<![\d:])(\d\d:\d\d:\d\d)")  # as after a lost line end
-_DIGIT_GROUP = lazy_pattern(r" (\d{3})\b")
-_HOURS_OF_OFFSET = lazy_pattern(r"[+-]\d\d?\Z")
-_MINUTES_OF_OFFSET = lazy_pattern(r"[ :]+(30|45)\b")
-_NEAR = 120  # characters
-
-
-def beside_time(logged: LogRecord, key: str) -> str:
-    """Return unread text next to the time under a key that may change or replace it, or an empty string."""
-    line = with_plain_spaces(logged.line)
-    if key != TIME:
-        pair = _text_after(key).search(line)
-        before, after = "", pair[1].partition(str(logged[key]))[2] if pair else ""
-    else:
-        before, _, after = line.partition(logged.own_time) if logged.own_time else ("", "", line)
-    words, sign, _ = after[:_NEAR].partition("=")  # The next value has a meaning of its own.
-    match = _part_of_time(before[-_NEAR:], words + sign)
-    if match is None and _HOURS_OF_OFFSET.search(logged.own_time if key == TIME else str(logged[key])):
-        match = _MINUTES_OF_OFFSET.match(after)
-    if match is None and key == TIME and after.count(":") > 1:
-        match = _LATER_CLOCK.search(after.partition(' {"')[0])
-    return match[1] or match[2] if match else ""
-
-
-@lru_cache(maxsize=256)
-def _part_of_time(before: str, after: str) -> re.Match[str] | None:
-    return _AFTER_TIME.match(after) or _DIGIT_GROUP.match(after) or _BEFORE_TIME.search(before)
-
-
-@lru_cache(maxsize=256)
-def _text_after(key: str) -> re.Pattern[str]:
-    return re.compile(rf"(?i)(?<![\w.-]){re.escape(key)} ?=(.*)")
 
 
 class UnreadTimes:

@@ -16,6 +16,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Literal
 
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import EventKind, FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import EventList
@@ -303,7 +304,7 @@ def trace_of_spans(
         spans, states = renamed, SpanStates(renamed)
     invalid = SkippedLines(file, permitted=options.unmatched == "skip")
     for problem in mapping_doubts(mapping):
-        invalid.doubt(0, problem)
+        invalid.doubt(0, problem, Cause.SETUP)
     builder = EventBuilder()
     events = EventList(options.unread)
     messages, late, unanswered = _messages(spans)

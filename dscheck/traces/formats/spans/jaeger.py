@@ -13,6 +13,7 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any
 
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.reading import ReadOptions
@@ -54,7 +55,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     if not isinstance(document, dict):
         raise TraceError(Place(source.name, 1), "expected an object with `data`")
     if document.get("errors"):
-        source.doubt(0, "is a response with `errors`, so spans may be missing")
+        source.doubt(0, "is a response with `errors`, so spans may be missing", Cause.INCOMPLETE)
     lines = span_lines(cursor.text, [document])
     found = list(_spans(document, source.name, lines))
     doubt_other_spans(source, [document], [written for written, _ in found], lines)

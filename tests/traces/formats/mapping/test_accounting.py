@@ -17,7 +17,7 @@ def as_log(records):
     return "".join(f"{json.dumps(record)}\n" for record in records)
 
 
-@pytest.mark.parametrize("name", ["keep", "action", "role", "group", "key", "peer", "vars.x", "args.x", "other.x"])
+@pytest.mark.parametrize("name", ["action", "role", "group", "key", "peer", "vars.x", "args.x", "other.x"])
 def test_every_untranslated_value_is_counted(name):
     generator = random.Random(name)
     for _ in range(3):
@@ -65,19 +65,6 @@ def renewals(*minutes):
 
 
 @pytest.mark.parametrize(
-    "ending",
-    ["failed to renew lease ns/x: t", "leader election lost", "attempting to acquire leader lease ns/x"],
-)
-def test_a_kubernetes_leadership_never_ends_silently(ending, tmp_path):
-    generator = random.Random(ending)
-    parts = ["", "\t", " ", '"', "pod: ", "[x] ", 'msg="', klog(2, ""), "2025-03-14T10:02:00Z\tINFO\t"]
-    for start in ["", *("".join(generator.choices(parts, k=2)) for _ in range(5))]:
-        a = [*renewals(0, 1), start + klog(2, ending), klog(5, "Working")]
-        report = verify(as_files({"a": a, "b": renewals(3, 6)}), tmp_path)
-        assert not report.ok or re.search(r"another program: \S+a.log:3\.", " ".join(report.traces[0].assumptions))
-
-
-@pytest.mark.parametrize(
     "lines",
     [
         [klog(2, '"Pod failed" log=<'), "\t" + klog(2, "failed to renew lease ns/x: t"), " >"],
@@ -88,12 +75,6 @@ def test_a_kubernetes_leadership_never_ends_silently(ending, tmp_path):
 def test_a_quoted_line_does_not_end_a_kubernetes_leadership(lines, tmp_path):
     logs = {"a": [*renewals(0, 1), *lines, klog(5, "Working")], "b": renewals(3, 6)}
     assert verify(as_files(logs), tmp_path).outcome == "rejected"
-
-
-def test_a_sign_of_life_that_a_later_role_cancels_is_located(tmp_path):
-    later = patroni_log((7, "Error communicating with DCS"), (8, "starting as a secondary"))
-    report = verify(as_files({"a": patroni_leads("a", 1, 2) + later, "b": patroni_leads("b", 5, 6)}), tmp_path)
-    assert re.search(r"program: \S+a.log:4\. .*role later: \S+a.log:3\.", " ".join(report.traces[0].assumptions))
 
 
 @pytest.mark.parametrize(("other_leads", "outcome"), [((1, 2), "accepted"), ((8,), "rejected")])

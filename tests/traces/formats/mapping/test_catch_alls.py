@@ -1,7 +1,5 @@
 """A result names the values that no line of a mapping file names, and the other readings that it has chosen."""
 
-import random
-
 import pytest
 
 from tests.support.log_reading import one
@@ -14,28 +12,6 @@ GROUPS = "pattern = (?<n>[^,]*),(?<r>[^,]*),(?<k>.*)\nnode = n\n"
 
 def log_of(values):
     return as_log({"n": "a", "r": value} for value in values)
-
-
-@pytest.mark.second_tier
-@pytest.mark.parametrize("name", ["role", "action", "keep", "group", "vars.x"])
-@pytest.mark.parametrize("last", ["* -> x", "/.*/ -> x", r"/^\w+$/ -> x", ""])
-def test_every_value_without_a_line_of_its_own_is_listed(name, last):
-    words = random.Random(name + last).sample([f"w{number}" for number in range(50)], 8)
-    found = notes(log_of(words * 2), f"node = n\nterm = 1\n{name} = r\n  {words[0]} -> y\n  {last}")
-    assert [word for word in words if repr(word) in found] == words[1:]
-
-
-@pytest.mark.parametrize("last", ["* -> follower", "* -> =", "* -> null", ""])
-@pytest.mark.parametrize("spelling", ["l", " L", "'L'"])
-def test_another_spelling_is_not_lost_among_many_values(spelling, last):
-    found = notes(log_of(["L", *map(str, range(30)), spelling]), f"node = n\nrole = r\n  L -> leader\n  {last}")
-    assert repr(spelling) in found
-    assert ("and 23 more" in found) == (last != "* -> null")
-
-
-def test_long_values_that_begin_alike_are_quoted_once():
-    found = notes(log_of(["L", *(f"{'x' * 50}{end}" for end in "abc")]), "node = n\nrole = r\n  L -> leader")
-    assert (found.count("'x"), "and 2 more match no translation" in found) == (1, True)
 
 
 @pytest.mark.parametrize(
@@ -52,20 +28,10 @@ def test_an_acceptance_names_the_second_leader_that_fell_to_a_catch_all(tmp_path
     assert "'Mstr'" in " ".join(report.traces[0].assumptions)
 
 
-@pytest.mark.parametrize(("flag", "shown"), [("", "an empty value"), ("No", "'No'")])
-def test_a_kept_record_whose_flag_may_mean_false_gets_a_note(flag, shown):
-    assert f"{shown} counts as true" in notes(f"a,x,yes\na,x,{flag}\n", f"{GROUPS}role = r\nkeep = k")
-
-
 def test_nodes_that_the_header_omits_are_named():
     trace = one("a,x,1\nA,x,1\nc,x,1\n", mapping=f"{GROUPS}role = r\nterm = k\nheader.nodes = b, a")
     assert trace.header.nodes == ("b", "a", "A", "c")
     assert "The header does not name A, c" in " ".join(trace.notes)
-
-
-def test_a_translation_below_a_setting_gets_a_note():
-    found = notes(log_of("LF"), "node = n\nrole = r\n  L -> leader\ncarry = node\n  F -> follower")
-    assert ":5 translates `role` (line 2)" in found
 
 
 @pytest.mark.parametrize(

@@ -42,7 +42,7 @@ def test_null_can_be_translated():
     assert [event.role for event in trace.events] == ["leader", "follower"]
 
 
-@pytest.mark.parametrize("rule", ["keep = r\n  * -> true", "role = r\n  * -> leader", "role = n + r"])
+@pytest.mark.parametrize("rule", ["role = r\n  * -> leader", "role = n + r"])
 def test_what_a_null_makes_a_rule_drop_is_counted(rule):
     log = as_log([{"n": "a", "r": None}, {"n": "b", "r": "a"}])
     assert "(1 record, first at log:1)" in notes(log, f"node = n\nterm = 1\n{rule}\n")

@@ -58,8 +58,3 @@ def test_a_quoted_constant_may_hold_an_arrow_or_a_plus():
     rules = 'role = r\n  up -> "candidate->leader"\n  * -> follower\naction = t + " + " + u'
     (event,) = one(log, mapping=start + rules).events
     assert (event.role, event.action) == ("candidate->leader", "1 + 2")
-
-
-def test_a_zone_that_a_rule_does_not_read_is_listed():
-    log = json.dumps({"node": "a", "role": "leader", "time": "2025-01-01 10:00:02", "tz": "CET"}) + "\n"
-    assert "Fields not read: `tz`" in str(one(log, mapping="ts = time").notes)

@@ -50,11 +50,6 @@ def test_a_collection_that_a_path_cannot_enter_is_doubted(text, path, is_doubted
     assert bool(trace.unparsed) == is_doubted
 
 
-def test_only_the_other_keys_of_a_python_dict_are_unread():
-    log = as_log([{"n": "a", "s": "{'r': 'leader', 'x': 1}"}])
-    assert "Fields not read: `s.x`." in notes(log, "node = n\nrole = s.r")
-
-
 @pytest.mark.parametrize("field", ["group", "other.reported_leader"])
 @pytest.mark.parametrize(("text", "name"), [("1.10", "1.10"), ("1.0", 1), ("1", 1)])
 def test_a_translation_keeps_the_name_of_a_group_or_a_leader(field, text, name):
@@ -76,8 +71,3 @@ def test_the_text_of_a_sign_of_life_is_quoted():
     log = "2025-03-14 10:00:01 INFO raft: became leader\n2025-03-14 10:00:02 INFO raft: took over\n"
     mapping = "node = @file\nts = @time\nheader.crashes = true\nrole = @text\n  /became (\\w+)/ -> \\1"
     assert "took over" in notes(log, mapping)
-
-
-def test_a_final_null_hides_no_other_translation_to_null():
-    mapping = "node = n\nvars.x = x\n  nobody -> null\n  * -> null"
-    assert "null is assumed to mean no value" in notes(as_log([{"n": "a", "x": "nobody"}]), mapping)

@@ -264,12 +264,11 @@ def test_a_patroni_leader_whose_log_is_missing_is_unknown(tmp_path):
 )
 def test_an_acceptance_names_the_node_whose_log_is_missing(name, omitted, node, tmp_path):
     logs = logs_in(FAILOVERS / name)
-    assert "Mentioned" not in str(verify(as_files(logs), tmp_path))
+    assert "No log of" not in str(verify(as_files(logs), tmp_path))
     del logs[omitted]
     (result,) = verify(as_files(logs), tmp_path).traces
     assert result.outcome == "accepted"
-    assert result.assumptions.count(f"Mentioned, but no log of that name was found: {node}.") == 1
-    assert any(note.startswith("Read the logs of") and node not in note for note in result.assumptions)
+    assert sum(f"No log of {node} " in text for text in result.assumptions) == 1
 
 
 @pytest.mark.parametrize(
@@ -287,7 +286,7 @@ def test_an_acceptance_names_a_reported_leader_whose_log_is_missing(name, line, 
     logs = logs_in(FAILOVERS / name)
     logs["n3"].append(line)
     (result,) = verify(as_files(logs), tmp_path).traces
-    assert (result.outcome, f"was found: {node}." in " ".join(result.assumptions)) == ("accepted", True)
+    assert (result.outcome, f"No log of {node} " in " ".join(result.assumptions)) == ("accepted", True)
 
 
 def test_interleaved_sentinels_without_a_prefix_do_not_hide_a_second_leader(tmp_path):
@@ -302,7 +301,7 @@ def test_interleaved_sentinels_without_a_prefix_do_not_hide_a_second_leader(tmp_
 def test_two_kubernetes_processes_of_one_host_are_not_silently_one_node(tmp_path):
     logs = logs_in(FAILOVERS / "kubernetes")
     text = as_syslog(logs)["syslog"] + f"Mar 14 10:00:00 n2 server[8]: {logs['n2'][1].replace('10:05', '10:08')}\n"
-    assert "differ in `pid` (7, 8)" in " ".join(verify({"syslog": text}, tmp_path).traces[0].assumptions)
+    assert "processes 7 and 8" in " ".join(verify({"syslog": text}, tmp_path).traces[0].assumptions)
 
 
 def test_a_given_zone_does_not_move_the_utc_dates_of_kubernetes(tmp_path):
@@ -351,11 +350,6 @@ def test_a_kubernetes_leader_ends_by_its_own_message_and_not_by_a_quotation(line
     acquired = "I0314 10:0{}:00.000000 1 a.go:1] successfully acquired lease ns/x"
     logs = {"a": [acquired.format(0), line, "I0314 10:03:00.000000 1 a.go:1] Working"], "b": [acquired.format(2)]}
     assert verify(as_files(logs), tmp_path, year=2025, time_zone="UTC").outcome == outcome
-
-
-def test_an_acceptance_counts_the_lines_that_gave_a_role(tmp_path):
-    (result,) = verify(as_files(logs_in(FAILOVERS / "kubernetes")), tmp_path).traces
-    assert "finds a role in 8 lines" in " ".join(result.assumptions)
 
 
 @pytest.mark.parametrize(

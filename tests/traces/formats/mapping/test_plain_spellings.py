@@ -2,9 +2,7 @@
 
 import pytest
 
-from dscheck.traces.formats.service_logs.guessed_reading import node_notes
 from tests.support.log_reading import one
-from tests.traces.formats.mapping.test_one_meaning import notes
 
 GROUPS = "pattern = (?<n>[^;]*);(?<r>.*)\nnode = n\n"
 
@@ -44,19 +42,9 @@ def test_a_group_takes_no_zero_from_a_whole_number(name, cell, line, read):
     assert getattr(event(cell, f"{name} = r\n  {line}"), name) == read
 
 
-@pytest.mark.parametrize(("line", "is_noted"), [(r"/(\d+)$/ -> \1", True), (r"/(\d+),/ -> \1", False)])
-def test_a_comma_that_may_be_a_decimal_point_gets_a_note(line, is_noted):
-    assert ("'2,0' is translated as written" in notes("a;2,0\n", f"{GROUPS}term = r\n  {line}")) == is_noted
-
-
 @pytest.mark.parametrize("flag", ["0,0", '"false"'])
 def test_keep_skips_other_spellings_of_false(flag):
     assert len(one(f"a;1\na;{flag}\n", mapping=f"{GROUPS}role = n\nkeep = r\n  * -> =").events) == 1
-
-
-@pytest.mark.parametrize("flag", ["NULL", "NA"])
-def test_a_kept_flag_that_may_be_missing_gets_a_note(flag):
-    assert f"'{flag}' counts as true" in notes(f"a;{flag}\n", f"{GROUPS}role = n\nkeep = r")
 
 
 @pytest.mark.parametrize(
@@ -81,16 +69,6 @@ def test_a_concatenated_id_has_no_point(name, read):
     assert (found, type(found)) == (read, str)
 
 
-def test_a_dropped_number_in_quotes_gets_a_note():
-    log = '{"n": "a", "k": 1}\n{"n": "a", "k": "1.0"}\n'
-    assert "'* -> null': '1.0'" in notes(log, "node = n\nrole = n\nkeep = k\n  1 -> true\n  * -> null")
-
-
 @pytest.mark.parametrize("rule", ["group = r", "group = r\n  /(.*)/ -> \\1"])
 def test_a_group_is_trimmed(rule):
     assert event(" x", rule).group == "x"
-
-
-def test_names_that_a_pattern_reads_alike_get_a_note():
-    trace = one('a;x\nb;"x"\n', mapping=f"{GROUPS}group = r")
-    assert "written alike" in " ".join(node_notes(trace))

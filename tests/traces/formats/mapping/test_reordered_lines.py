@@ -5,10 +5,8 @@ import pytest
 from tests.support.log_reading import one
 from tests.traces.formats.mapping.test_accounting import as_log
 from tests.traces.formats.mapping.test_named_mappings import verify
-from tests.traces.formats.mapping.test_one_meaning import notes
 
 MESSAGES = 'node = n\nkind = k\nmsg = "ping"\nts = t\nmessages = in-order\nheader.skew = 1ms\nheader.delay_max = 5s\n'
-OPERATIONS = "node = n\nf = f\ncall = s\nreturn = s\nok.value = r\n"
 
 
 def at(second, **fields):
@@ -44,13 +42,6 @@ def test_a_carried_node_that_depends_on_the_direction_is_doubted(names, is_doubt
     events = [at(second, r="follower", n=None if name == "-" else name) for second, name in enumerate(names)]
     trace = one(as_log(events[::-1]), mapping=f"node = n\nrole = r\nts = t\ncarry = node\n{rule}")
     assert bool(trace.unparsed) == is_doubted
-
-
-@pytest.mark.parametrize(("rule", "argument"), [("value = v", None), ("invoke.value = v", None), ("", 5)])
-def test_a_result_is_no_argument_without_a_note(rule, argument):
-    log = as_log([{"n": "a", "f": "inc", "s": 1, "r": 5}])
-    assert [event.value for event in one(log, mapping=OPERATIONS + rule).events] == [argument, 5]
-    assert ("assumed to repeat" in notes(log, OPERATIONS + rule)) == (argument is not None)
 
 
 def test_an_epoch_is_the_term_of_a_mapped_role():

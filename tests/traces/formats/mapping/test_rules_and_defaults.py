@@ -55,12 +55,6 @@ def test_a_decoded_set_can_be_translated(tmp_path):
     assert verify({"a.log": log}, tmp_path, mapping="lc = value\n  /(\\d)/ -> \\1").outcome == "rejected"
 
 
-def test_a_concatenation_names_the_key_that_replaced_another(tmp_path):
-    log = as_log({"node": "a", **record} for record in ({"g": 1}, {"extra": {"g": 2}}))
-    report = verify({"a.log": log}, tmp_path, mapping='lc = "1" + g')
-    assert "'extra.g' is assumed to be the `g`" in " ".join(report.traces[0].assumptions)
-
-
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("steps", "header", "outcome"),

@@ -31,10 +31,9 @@ def test_the_end_of_a_date_is_read(system, a, b, tmp_path):
     assert verify(files, tmp_path, time_zone="UTC", year=2025).outcome == "rejected"
 
 
-def test_the_year_of_a_kubernetes_date_is_read_or_said_to_be_dropped(tmp_path):
+def test_the_year_of_a_kubernetes_date_is_read_if_a_year_is_given(tmp_path):
     a, b = ["2024-03-14T10:00:00Z", "2025-03-14T10:05:00Z"], ["2024-03-14T10:06:00Z", "2024-03-14T10:07:00Z"]
     assert verify(dated("k8s", a=a, b=b), tmp_path, year=2025).outcome == "rejected"
-    assert "years are not read" in " ".join(verify(dated("k8s", a=a, b=b), tmp_path).traces[0].assumptions)
 
 
 @pytest.mark.parametrize(
@@ -51,11 +50,6 @@ def test_the_year_of_a_kubernetes_date_is_read_or_said_to_be_dropped(tmp_path):
 def test_a_kubernetes_leader_is_alive_in_further_layouts(line, tmp_path):
     files = as_files({"a": [*renewals(0, 1), line], "b": renewals(3, 6)})
     assert verify(files, tmp_path, year=2025, time_zone="UTC").outcome == "rejected"
-
-
-def test_skipped_lines_are_said_to_be_no_signs_of_life(tmp_path):
-    report = verify(as_files({"a": [*renewals(0, 1), "Working at 10:05"], "b": renewals(3, 6)}), tmp_path)
-    assert "no signs of life" in " ".join(report.traces[0].assumptions)
 
 
 def test_an_acceptance_says_that_no_term_was_found(tmp_path):

@@ -90,10 +90,6 @@ def test_pattern_that_matches_two_clocks(verified):
     assert verified("T a 5", "T a 6 T a 3", pattern=r"(?<node>[a-z]) (?<lc>\d)").outcome == "unknown"
 
 
-def test_null_result_beside_a_value_is_noted(verified):
-    assert "such as 'result=null'" in " ".join(verified(*write_and_read("value=5", "value=5 result=None")).notes)
-
-
 @pytest.mark.parametrize(
     "rest",
     [
@@ -111,25 +107,6 @@ def test_second_delivery(verified, rest):
 def test_line_of_two_containers(verified, prefix):
     one, two = prefix.format(1), prefix.format(2)
     assert verified(f"{one}role=leader term=2", f"{one}starting{two}role=leader term=2").outcome == "unknown"
-
-
-@pytest.mark.parametrize(
-    ("first", "later", "words"),
-    [
-        ("04.03.2025 10:00:0{}", "03/04/2025 10:00:0{}", "read as 2025-04-03"),
-        ("Jan 14 10:00:0{} 1987", "Jan 14 10:00:0{} 2003", "read as 2003-01-14"),
-        ("2025-01-14 00:00:0{}", "2025-01-14 24:00:0{}", "read as 2025-01-15"),
-        ("1/14/2025, 00:00:0{}", "1/14/2025, 24:00:0{}", "read as 2025-01-15"),
-        ("2025-01-14 10:00:0{}Z", "2025-01-14 11:00:0{} GMT BST", "read as 2025-01-14 11:00:02 UTC"),
-        ("2025-01-14 10:00:0{}Z", "2025-01-14 12:00:0{} (UTC) +0200", "read as 2025-01-14 12:00:02 UTC"),
-        ("2025-01-14 10:00:0{}Z", "2025-01-14 12:00:0{} UTC plus 2", "no bearing"),
-        ("10:00:0{0}", "10:01:0{0} INFO waiting for the next job in the queue ...10:00:0{0}", "no bearing"),
-    ],
-)
-def test_second_reading_of_a_date_is_noted(verified, first, later, words):
-    times = (first.format(1), first.format(5), later.format(2), later.format(3))
-    steps = zip(times, "aabb", ["true", "false"] * 2, strict=True)
-    assert words in " ".join(verified(*(f"{time} node={node} lock=L hold={hold}" for time, node, hold in steps)).notes)
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,6 @@ import pytest
 
 import dscheck
 from dscheck.traces.formats.json_text import repeated_keys
-from dscheck.traces.formats.service_logs.draft_readings import _quoted
 
 READ = ("node=a kind=invoke f=write key=x value=1", "node=a kind=ok", "node=b kind=invoke f=read key=x")
 PLACES = ("outer", "inner", "pairs", "extra", "attributes", "object", "fields", "span", "envelope")
@@ -52,73 +51,12 @@ def line_with(start, given):
     return f'{{"log":{json.dumps(line)}, "stream": "stdout", {members("envelope")[1:]}' if places["envelope"] else line
 
 
-@pytest.mark.second_tier
-@pytest.mark.parametrize("seed", range(8))
-def test_a_contradicting_pair_is_never_accepted_silently(verified, seed):
-    rng = random.Random(seed)
-    variable = "owner" if seed % 2 else None
-    start, right = ("node=a action=take", "a") if variable else ("node=b kind=ok", 1)
-    keys = (variable, f"vars.{variable}") if variable else ("value", "result", "_result", "Value", "reply.value")
-    for _ in range(60):
-        wrong = rng.choice((None, None, "zz"))
-        places = rng.choices(rng.sample(PLACES, 2), k=2)
-        key = rng.choice(keys)
-        given = [(places[0], rng.choice(keys[:3]), right), (places[1], key, wrong)]
-        outcome, notes = verified(line := line_with(start, rng.sample(given, 2)), variable)
-        names = (f"{key}={wrong}", f"{key!r}: {wrong!r}", f"two values to `{key.lower()}`", f"`{key}`; one", "`span`")
-        names += (f"{key}=null",) if wrong is None else ()
-        assert outcome != "accepted" or any(name in notes for name in names), line
-
-
-@pytest.mark.parametrize(
-    ("line", "variable", "words"),
-    [
-        ("node=b kind=ok result=1 _result=None", None, "is ignored in 1 line, such as '_result=null'"),
-        ("node=b kind=ok _result=None _result=1", None, "two values to `_result`"),
-        ("node=b kind=ok value=1 reply.value=None", None, "is ignored in 1 line, such as 'reply.value=null'"),
-        ("node=b kind=ok value=1 returned=None", None, "Fields not read: `returned`"),
-        ("job{owner=None owner=a}: node=a action=take", "owner", "owner=None"),
-        ('{"level": "info", "node": "a", "action": "take", "peer": null}', "peer", "missing field in 1 line"),
-    ],
-)
-def test_a_null_that_misses_the_event_is_named(verified, line, variable, words):
-    outcome, notes = verified(line, variable)
-    assert outcome == "accepted"
-    assert words in notes
-
-
-def test_a_null_is_named_after_a_line_with_the_same_keys(verified):
-    _, notes = verified("node=b kind=ok value=1\nnode=c vc.c=1 vc.d=0\nnode=d vc.c=None vc.d=1")
-    assert "'vc.c=null'" in notes
-
-
-def test_an_unread_null_is_not_quoted_as_pythons_none(verified):
-    assert "'err=null'" in verified("node=b kind=ok value=1 err=<nil>")[1]
-
-
-@pytest.mark.parametrize("rest", ["\x1f", "\x1f level=info", "\xa0", "\0"])
-def test_an_invisible_end_of_a_value_is_quoted(verified, rest):
-    outcome, notes = verified(f"node=b kind=ok value=1{rest}")
-    assert outcome == "accepted"
-    assert f"read in another way in 1 line, such as {'value=1' + rest[0]!r}" in notes
-
-
 @pytest.mark.parametrize(
     ("variable", "fields"),
     [("tz", "ts=2025-03-14T10:00:00 tz=UTC"), ("timezone", "time=10:00:00 timezone=Z"), ("other", '{"other": {}}')],
 )
 def test_a_field_with_a_second_use_is_compared_with_the_spec(verified, variable, fields):
     assert verified(f"INFO node=a action=take {fields}", variable)[0] != "accepted"
-
-
-@pytest.mark.parametrize("key", ["@file", "@pid", "@invocation"])
-def test_a_logged_key_with_an_internal_name_is_quoted(verified, key):
-    assert f"'{key}=7'" in verified(f'{{"level":"info","node":"b","kind":"ok","value":1,"{key}":7}}')[1]
-
-
-def test_zero_bytes_do_not_complete_the_last_line(tmp_path):
-    (log := tmp_path / "a.log").write_text("node=a role=leader term=21\nnode=b role=leader term=2\0\0")
-    assert "'term=2' is assumed to be complete" in " ".join(dscheck.verify(log).traces[0].notes)
 
 
 def test_an_unread_result_is_no_spelling_of_a_mapped_value(tmp_path):
@@ -145,11 +83,6 @@ def test_no_number_of_a_python_dict_is_rounded(tmp_path, written, read, outcome)
     text = "\n".join(lines).replace("value=1", f"{{'value': {written}}}").replace("value=2", f"{{'value': {read}}}")
     (log := tmp_path / "a.log").write_text(text)
     assert dscheck.verify(log).traces[0].outcome == outcome
-
-
-def test_text_under_a_level_key_is_quoted_after_a_proper_level(verified):
-    _, notes = verified("node=b kind=ok value=1\nnode=c lc=1 Level=info\nnode=c lc=2 Level=stale")
-    assert "'Level=stale'" in notes
 
 
 @pytest.mark.parametrize("more", [{}, {"src": ["app.py", 1]}])
@@ -192,33 +125,6 @@ def test_keys_that_cannot_be_examined_may_be_repeated():
     assert "term" in repeated_keys(text, {"term": 2, "x": []})
 
 
-@pytest.mark.parametrize(
-    ("text", "rules", "options", "words"),
-    [
-        ("a 1\nb 2\na 50 b 3\n", r"pattern = (?<node>\w) (?<ts>\d+).*", {"skew": 0, "order": "total"}, "'b 3'"),
-        ("a 1\na 2 a 1\n", "pattern = (?<n>\\w) (?<x>\\d).*\nnode = n\nvc.a = x", {}, "'a 1'"),
-        (
-            "a leader 1 x\nb follower 1 c leader 1\n",
-            r"pattern = (?<node>\w) (?<role>\w+) (?<term>\d) (?<event>.*)",
-            {},
-            "'c leader 1'",
-        ),
-        ("a 1\na 2,0\n", r"pattern = (?<node>\w) (?<lc>\S+)", {}, "'lc=2,0'"),
-        ("node=a lc=1\nnode=a lc=2,0\n", None, {}, "'lc=2,0'"),
-        (
-            b"a invoke write \xff\na ok write\nb invoke read\nb ok read \\xff\n",
-            r"pattern = (?<node>\w) (?<kind>\w+) (?<f>\w+) ?(?<value>.+)?",
-            {},
-            "a.log:1 has bytes that are not UTF-8",
-        ),
-    ],
-)
-def test_text_that_is_dropped_or_respelled_is_named(verified_text, text, rules, options, words):
-    outcome, notes = verified_text(text, rules, **options)
-    assert outcome == "accepted"
-    assert words in notes
-
-
 def test_a_partial_match_is_found_at_the_end_of_a_long_line(verified_text):
     text = "a leader 1\nb follower 1\n" + "-" * 2500 + " c leader 1\n"
     assert verified_text(text, r"pattern = (?<node>\w) (?<role>\w+) (?<term>\d)", skip_unmatched=True)[0] == "unknown"
@@ -257,26 +163,6 @@ def test_other_text_does_not_hide_a_lost_event(verified_text, end):
 
 
 @pytest.mark.parametrize(
-    ("text", "rules", "words"),
-    [
-        ("node=a x=1\nnode=a x=2,0\n", "lc = x", "'x=2,0'"),
-        ("a 1\na 2,0\n", "pattern = (?<node>\\w) (?<x>\\S+)\nlc = x", "'x=2,0'"),
-        ("a 1 x\na 2 a 1\n", r"pattern = (?<node>\w) (?<lc>\d) (?<event>.*)", "'a 1'"),
-        ("node=a type=send msg_id=1\nnode=a type=send msg_id=2 kind=recv\n", "kind = type", "'kind=recv'"),
-    ],
-)
-def test_text_beside_a_mapped_field_is_quoted(verified_text, text, rules, words):
-    assert words in verified_text(text, rules)[1]
-
-
-def test_a_draft_quotes_a_record_that_is_too_deep_to_print():
-    nested = []
-    for _ in range(20_000):
-        nested = [nested]
-    assert _quoted({"msg": "elected", "x": nested}) == "elected"
-
-
-@pytest.mark.parametrize(
     ("before", "members", "written"),
     [
         ("job{value=1}: put", "", 1),
@@ -292,20 +178,6 @@ def test_the_part_of_a_line_that_gives_a_value_decides_its_type(verified_text, b
     write = f'INFO {before} {{"node":"a","kind":"invoke","f":"write","key":"x"{members}}}'
     lines = (write, *READ[1:], json.dumps({"node": "b", "kind": "ok", "value": read}), "")
     assert verified_text("\n".join(lines))[0] == ("accepted" if read == written else "rejected")
-
-
-@pytest.mark.parametrize(
-    ("text", "rules", "words"),
-    [
-        ('node=a role=follower term=1\nnode="" role=leader term=1\n', None, "'node=' (a.log:2, read as '')"),
-        ("a follower 1\n leader 1\n", r"pattern = (?<node>\w*) (?<role>\w+) (?<term>\d)", "'node=' (a.log:2, read"),
-        ("a send 1 x\nb recv 1 b recv 1\n", r"pattern = (?<node>\w) (?<kind>\w+) (?<msg>\d) (?<message>.*)", "'b recv"),
-    ],
-)
-def test_empty_names_and_free_text_are_quoted(verified_text, tmp_path, text, rules, words):
-    outcome, notes = verified_text(text, rules)
-    assert outcome == "accepted"
-    assert words in notes.replace(f"{tmp_path}/", "")
 
 
 def then_read(write, read):
@@ -331,24 +203,6 @@ WRITE_MEMBERS = '"node":"a","kind":"invoke","f":"write","key":"x"'
 )
 def test_the_rest_of_a_line_does_not_change_the_type_of_a_value(verified_text, write, rules, written, other):
     assert [verified_text(then_read(write, read), rules)[0] for read in (written, other)] == ["accepted", "rejected"]
-
-
-@pytest.mark.parametrize(
-    ("write", "rules", "words"),
-    [
-        (WRITE + ' value="1"', "fail.value = w", "'value=\"1\"'"),
-        (WRITE + " value=1,0", "fail.value = w", "'value=1,0'"),
-        (WRITE + ' value="1"', "invoke.action = value", "'value=\"1\"'"),
-        (WRITE + " v=1 value=2", "invoke.value = v", "Fields not read: `value`"),
-        (WRITE + " v=1", "invoke.value = v\ninvoke.value = w\nfail.value = u", "the value from `v` or `value`."),
-        ("INFO a.b=2 {" + WRITE_MEMBERS + ',"a":{"b":1}}', "invoke.value = a.b", "two values to `a.b`"),
-        ("{" + WRITE_MEMBERS + ',"a":{"b.c":2,"b":{"c":1}}}', "invoke.value = a.b.c", "two values to `a.b.c`"),
-    ],
-)
-def test_a_rule_does_not_hide_how_a_value_was_read(verified_text, write, rules, words):
-    outcome, notes = verified_text(then_read(write, 1), rules)
-    assert outcome == "accepted"
-    assert words in notes
 
 
 @pytest.mark.second_tier
@@ -402,25 +256,6 @@ def test_a_repeated_key_counts_in_any_case_and_anywhere_on_a_path(verified_text,
 
 
 @pytest.mark.parametrize(
-    ("text", "rules", "words"),
-    [
-        (then_read(WRITE + " value=True", True), None, "'value=True' (a.log:1, read as True)"),
-        (then_read(WRITE + " v=False", "xfalse"), 'invoke.value = "x" + v', "'v=False'"),
-        (then_read(WRITE + " v=1", "x1"), 'invoke.value = "x" + v', "the value from `v` or `value`"),
-        (then_read(f"{READ[0]}\n{READ[1]}\n{WRITE} value=nil", None), None, "'value=nil' (a.log:3, read as null)"),
-        *(
-            ("a send 1 x\nb recv 1 b recv 2\n", rf"pattern = (?<node>\w) (?<kind>\w+) (?<msg>\d) (?<{name}>.*)", "'b r")
-            for name in ("group", "shard", "value")
-        ),
-    ],
-)
-def test_respelled_literals_and_unused_groups_are_quoted(verified_text, tmp_path, text, rules, words):
-    outcome, notes = verified_text(text, rules)
-    assert outcome == "accepted"
-    assert words in notes.replace(f"{tmp_path}/", "")
-
-
-@pytest.mark.parametrize(
     ("pair", "rules"),
     [
         ('extra={"value":"x term = 1"}', None),
@@ -436,43 +271,6 @@ def test_padding_inside_a_value_is_kept(verified_text, pair, rules):
 @pytest.mark.parametrize("pairs", ["role= leader term=  1", "role=leader,term = 1", "(role = leader, term= 1)"])
 def test_padding_after_a_key_is_dropped(verified_text, pairs):
     assert verified_text(f"node=a role=leader term=1\nnode=b {pairs}\n")[0] == "rejected"
-
-
-@pytest.mark.parametrize(
-    ("text", "rules", "words"),
-    [
-        ("node=a lc=1\nnode=a lc=2 node=a lc=2\n", None, "repeats `lc`, `node` is assumed to be one event"),
-        ("n=a c=1\nn=a c=2\rn=a c=2\n", "node = n\nlc = c", "repeats `c`, `n` is assumed to be one event"),
-        (then_read(WRITE + r""" extra='{"value":"a\\\\b"}'""", r"a\\b"), None, "read in another way"),
-        ("a send 1 x\nb recv 1 b recv 2\n", r"pattern = (?<node>\w) (?<kind>\w+) (?<msg>\d) (?<op>.*)", "'b recv 2'"),
-    ],
-)
-def test_repeated_pairs_and_escaped_objects_are_noted(verified_text, text, rules, words):
-    outcome, notes = verified_text(text, rules)
-    assert outcome == "accepted"
-    assert words in notes
-
-
-WHOLE = r"pattern = (?<node>\w) (?<f>\w+) (?<value>\d) (?<call>\d) (?<return>\d) (?<%s>.*)"
-DOTS = r"pattern = (?<node>\w) (?<f>\w+) (?<key>\w) (?<dot>\S+) (?<%s>.*)"
-
-
-@pytest.mark.parametrize(
-    ("text", "rules", "words"),
-    [
-        ("node=a role=leader term=1\nnode=b extra={'role':'follower'}#012won\n", None, "'#012won'"),
-        ('node=a lc=1\nnode=a lc=2 extra={"@file":"x"}\n', None, "'@file=x'"),
-        ('node=a lc=1\nnode=a extra={"lc":2} extra={"lc":2}\n', None, "repeats `extra`"),
-        ('node=a lc=1\nnode=a extra={"lc":"0x0"} attributes={"lc":2}\n', None, "'extra.lc=0x0'"),
-        ('node=a kind=send msg_id=1.1\nnode=b kind=recv extra={"msg_id":1.10}\n', None, "read as '1.1'"),
-        *(("a write 1 1 2 x\nb read 1 3 4 b read\n", WHOLE % name, "'b read'") for name in ("event", "op", "ts")),
-        *(('a put k ["a",1] x\na put k ["a",2] a put\n', DOTS % name, "'a put'") for name in ("peer", "value")),
-    ],
-)
-def test_the_rest_of_an_object_or_a_pattern_is_quoted(verified_text, text, rules, words):
-    outcome, notes = verified_text(text, rules)
-    assert outcome == "accepted"
-    assert words in notes
 
 
 @pytest.mark.parametrize("line", ["node=b extra={'role':'follower'}", "INFO {'node':'b','role':'follower'}"])
@@ -492,12 +290,6 @@ def test_an_event_after_an_escaped_line_end_is_no_comment(verified_text, line):
 )
 def test_an_object_that_was_read_is_no_unread_event(verified_text, members, outcome):
     assert verified_text(f'node=a lc=1\nINFO tick extra={{"node":"a",{members}}}\n')[0] == outcome
-
-
-def test_an_object_that_repeats_the_pairs_of_its_line_is_noted(verified_text):
-    outcome, notes = verified_text('node=a lc=1\nnode=a lc=2 {"node":"a","lc":2}\n')
-    assert outcome == "accepted"
-    assert "repeats `lc`, `node` is assumed to be one event" in notes
 
 
 @pytest.mark.parametrize("before", [" ", "\t", ",", ", ", ";", " ["])

@@ -74,27 +74,6 @@ def test_a_message_with_custom_fields_is_one_whole_event_or_unknown():
         assert trace.unparsed or read == [("L", True)], (message, custom)
 
 
-def exports_with(name, value):
-    """Yield exports that have one more member, in each of their objects."""
-    yield journal(**{name.upper(): value})
-    yield lines([event(1), event(2, 1, **{name: value})])
-    yield lines([event(1), event(2, 1, message=json.dumps({"log": "x", "stream": "stdout", name: value}))])
-    yield lines([{"events": [event(1)], name: value}])
-    yield lines([{"events": [event(1)], "statistics": {name: value}}])
-    yield results({"@message": "role=leader"}).replace('{"field"', json.dumps({name: value})[:-1] + ', "field"', 1)
-
-
-@pytest.mark.second_tier
-def test_every_undocumented_leaf_is_quoted():
-    generator = random.Random(1)
-    for _ in range(60):
-        name = generator.choice(["", "@", "_", "__", "container_", "syslog_", "code_", "ecs_"]) + generator.choice("xy")
-        value = generator.choice(["zebra", ["zebra"], {"a": "zebra"}, [{"a": ["zebra"]}]])
-        for text in exports_with(name, value):
-            trace = one(text)
-            assert "zebra" in " ".join([*trace.notes, trace.unread_text.sentence()]), text
-
-
 ANY_TEXT = "(?<text>.*)"
 SPLIT = {"_LINE_BREAK": "line-max"}
 
@@ -144,11 +123,6 @@ def test_a_split_line_is_doubted_if_the_user_reads_it_as_an_event(options, start
     assert ("only a part" in "".join(trace.unparsed)) == ("won" in start + end)
 
 
-def test_a_named_mapping_locates_the_custom_events_that_it_ignores():
-    text = messages(("a699218099cd87ba became leader at term 2", {}), ("up", {"ROLE": "leader"}))
-    assert "role=leader" in " ".join(one(text, "journald", system="etcd").notes)
-
-
 def test_a_wrapper_may_have_a_member_with_an_internal_name():
     wrapper = json.dumps({"log": "10:00:00 x", "stream": "stdout", "term": 2, "@assumptions": 3})
     assert len(one(lines([event(1), event(2, message=wrapper)])).events) == 2
@@ -163,28 +137,9 @@ def test_a_spec_may_need_any_custom_field_of_an_unread_line():
     text = messages(("up", {"EVENT": "inc"}), ("\nup", {"EVENT": "inc", "OWNER": "3"}))
     trace = one(text, "journald", pattern=ANY_TEXT, **WITH_SPEC)
     assert "custom field 'event'" in "".join(trace.unparsed)
-    assert "owner=3" in " ".join(trace.notes)
 
 
 WRITE = {"kind": "invoke", "f": "write"}
-
-
-@pytest.mark.parametrize(
-    ("text", "options", "is_noted"),
-    [
-        (lines([event(1, message="x", **WRITE, value="1")]), {}, True),
-        (lines([event(1, message=json.dumps(WRITE), key="1")]), {}, True),
-        (lines([event(1, message=json.dumps(WRITE), val="1")]), {"mapping": "value = val\n"}, True),
-        (journal(MESSAGE="x", KIND="invoke", F="write", VALUE='"a"'), {}, True),
-        (journal(MESSAGE="x", KIND="invoke", F="write", VALUE='"a"'), {"pattern": ANY_TEXT}, True),
-        (lines([event(1, message="x", **WRITE, value=1)]), {}, False),
-        (journal(MESSAGE="x", ROLE="leader", TERM="2"), {}, False),
-    ],
-    ids=range(7),
-)
-def test_a_note_says_that_custom_values_have_no_type(text, options, is_noted):
-    trace = one(text, "journald" if "__CURSOR" in text else None, **options, **WITHOUT_SPEC)
-    assert ("read like text" in " ".join(trace.notes)) == is_noted
 
 
 def test_tagged_values_are_decoded_in_custom_fields_too():
@@ -294,15 +249,8 @@ def test_a_doubt_follows_what_the_reader_made_of_the_line(text, options, words):
     assert words in "".join(trace.unparsed)
 
 
-def test_waived_doubts_are_counted_and_located():
-    notes = " ".join(one(messages(("role=leader", {}), ("GET /ind", SPLIT), ("ex", {})), **WITHOUT_SPEC).notes)
-    assert "hide no event in 2 lines, such as 'GET /ind' (log:2)" in notes
-    trace = one(unordered("up", "down"), **WITHOUT_SPEC)
-    assert (trace.unparsed, "2 messages that share a millisecond, as at log:1" in " ".join(trace.notes)) == ((), True)
-
-
 @pytest.mark.second_tier
-def test_a_split_line_is_doubted_or_counted_wherever_it_is_cut():
+def test_a_split_line_with_an_event_is_doubted_wherever_it_is_cut():
     generator = random.Random(1)
     events = ["LC=12", "New_Role=Primary", "Term=12", 'extra={"lc":12}', "raft.term=12", "Seq=12", "Lock=ab"]
     for _ in range(300):
@@ -310,7 +258,7 @@ def test_a_split_line_is_doubted_or_counted_wherever_it_is_cut():
         whole = f"node=a {'x=y ' * generator.choice([0, 400])}{pair}"
         cut = generator.randrange(len(whole) - len(pair), len(whole))
         trace = one(messages(("node=a role=follower", {}), (whole[:cut], SPLIT), (whole[cut:], {})), **WITHOUT_SPEC)
-        assert trace.unparsed or (pair not in events and "no event in 2 lines" in " ".join(trace.notes)), (pair, cut)
+        assert trace.unparsed or pair not in events, (pair, cut)
 
 
 @pytest.mark.parametrize(
@@ -327,19 +275,6 @@ def test_a_split_line_is_doubted_or_counted_wherever_it_is_cut():
 def test_a_cut_cloudwatch_event_prevents_acceptance(texts, words):
     text = lines(event(at, at, message=message) for at, message in enumerate(texts))
     assert words in "".join(one(text, "cloudwatch", **WITHOUT_SPEC).unparsed)
-
-
-def test_a_truncated_message_without_an_event_is_counted():
-    texts = ["GET /ind[Truncated...]", "role=leader term=2"]
-    trace = one(lines(event(at, at, message=text) for at, text in enumerate(texts)), **WITHOUT_SPEC)
-    assert (trace.unparsed, "such as '[Truncated...]' (log:1)" in " ".join(trace.notes)) == ((), True)
-
-
-@pytest.mark.parametrize(("ending", "step"), [("eof", 1), ("nul", -1)])
-def test_a_journal_line_without_a_line_end_is_noted(ending, step):
-    entries = [entry("A", 1, 0), entry("A", 2, 1, _LINE_BREAK=ending)]
-    trace = one(lines(entries[::step]), **WITHOUT_SPEC)
-    assert (trace.unparsed, "`_LINE_BREAK`" in " ".join(trace.notes)) == ((), True)
 
 
 def stamped(*messages):
@@ -367,10 +302,6 @@ def test_a_line_is_not_dated_by_an_earlier_line_or_a_rounded_time(messages, gaps
     assert [(each.time - first.time) // 10**6 for each in later] == gaps
 
 
-def test_a_timestamp_ahead_of_the_collector_is_noted():
-    assert "later than its collector's" in " ".join(stamped((0, "lc=1"), (10, "@05.000Z lc=2")).notes)
-
-
 def collected_late(first, second, **options):
     text = f"timestamp,message,logStreamName\n{first},lc=1,a\n{second},2023-11-14 22:14:02.000 lc=2,a\n"
     return one(text, "cloudwatch", **options, **WITHOUT_SPEC)
@@ -382,10 +313,6 @@ def collected_late(first, second, **options):
 def test_a_line_corrects_the_time_of_collection_in_any_layout(form):
     first, second = collected_late(form.format(0), form.format(8), times=TimeDefaults(zone="Europe/Berlin")).events
     assert (second.time - first.time) // 10**9 == 2
-
-
-def test_a_time_of_collection_that_cannot_be_corrected_is_noted():
-    assert "without delay, whatever" in " ".join(collected_late("22:14:00", "22:14:08").notes)
 
 
 def forwarded(time):
@@ -400,30 +327,13 @@ def test_the_time_of_a_container_runtime_replaces_that_of_cloudwatch(time, gap):
     assert (second.time - first.time) // 10**6 == gap
 
 
-@pytest.mark.parametrize("time", ["zebra", "22:14:01", "2023-13-14T22:14:01Z", 17])
-def test_any_other_time_of_a_wrapper_is_quoted(time):
-    assert f"time={time}" in " ".join(stamped((0, "lc=1"), (2000, forwarded(time))).notes)
-
-
 def test_logs_that_lambda_dropped_prevent_acceptance():
     report = '{"type":"platform.logsDropped","record":{"droppedBytes":12345,"droppedRecords":123}}'
     assert "lines were lost" in "".join(stamped((0, "lc=1"), (1, report)).unparsed)
 
 
-@pytest.mark.parametrize("ending", ["", "\n"])
-def test_a_journal_entry_without_its_blank_line_is_noted(ending):
-    trace = one(f"__REALTIME_TIMESTAMP=1700000000000000\n_HOSTNAME=a\nMESSAGE=lc=1\n{ending}", **WITHOUT_SPEC)
-    assert (trace.unparsed, "all its fields" in " ".join(trace.notes)) == ((), not ending)
-
-
 def test_the_message_id_of_a_service_is_a_custom_field():
     assert one(journal(MESSAGE="kind=recv", MESSAGE_ID="m7")).events[1].msg == "m7"
-
-
-@pytest.mark.parametrize(("message", "is_quoted"), [("kind=recv", True), ("role=leader", False), ("up", False)])
-def test_the_id_of_a_message_type_is_quoted_if_it_may_identify_a_message(message, is_quoted):
-    trace = one(journal(MESSAGE=message, MESSAGE_ID="0f" * 16), **WITHOUT_SPEC)
-    assert (trace.unparsed, "MESSAGE_ID=0f" in " ".join(trace.notes)) == ((), is_quoted)
 
 
 @pytest.mark.parametrize("key", ["time", "ts", "t", "asctime"])
@@ -467,7 +377,7 @@ def exported(*messages):
 )
 def test_a_forwarded_line_corrects_the_time_of_collection(record, second):
     trace = one(exported(("a", json.dumps(record))))
-    assert (trace.events[0].time // 10**9 % 60, "to be data" in " ".join(trace.notes)) == (second, second != 2)
+    assert trace.events[0].time // 10**9 % 60 == second
 
 
 @pytest.mark.parametrize("writers", [[("s", "a"), ("s", "b")], [("a", "localhost"), ("b", "localhost")]])
@@ -496,7 +406,7 @@ def test_the_timestamp_after_any_syslog_prefix_corrects_the_time_of_collection(t
 )
 def test_a_unix_time_with_an_exponent_corrects_the_time_of_collection(line, second):
     trace = one(exported(("a", line)))
-    assert (trace.events[0].time // 10**9 % 60, "to be data" in " ".join(trace.notes)) == (second, second != 2)
+    assert trace.events[0].time // 10**9 % 60 == second
 
 
 def collected(collector, messages):
@@ -515,61 +425,6 @@ def collected(collector, messages):
         "timestamps": "".join(f"{time} {text}\n" for time, text in pairs),
         "docker": lines([{"log": f"{text}\n", "stream": "stdout", "time": time} for time, text in pairs]),
     }[collector]
-
-
-COLLECTORS = ["cloudwatch", "journald", "cri", "timestamps", "docker"]
-DATED = ["2023-11-14T22:14:02.000Z TEXT", '{"ts":"2023-11-14T22:14:02.000Z","msg":"TEXT",FIELDS}']
-UNDATED = ["TEXT", "on the 14th at 22h14m02 TEXT", '{"when":"22:14:02","msg":"TEXT",FIELDS}']
-
-
-@pytest.mark.parametrize("collector", COLLECTORS)
-@pytest.mark.parametrize("text", ["node=a role=leader", "successfully acquired lease ns/l"], ids=["guessed", "named"])
-def test_every_event_that_keeps_the_time_of_collection_is_counted(collector, text):
-    forms = random.Random(collector).sample(2 * [*DATED, *UNDATED], 10)
-    is_named = "lease" in text
-    fields = '"v":0' if is_named else '"node":"a","role":"leader"'
-    messages = [form.replace("TEXT", text if is_named or "{" not in form else "x") for form in forms]
-    trace = one(collected(collector, [ACQUIRED] * is_named + [each.replace("FIELDS", fields) for each in messages]))
-    kept = sorted(each.place.line for each in trace.events if each.time // 10**9 % 60 == 8)
-    (note,) = (note for note in trace.notes if "no delay" in note)
-    assert (len(kept), note.startswith("For 6 events"), f":{kept[0]}: " in note) == (6, True, True)
-
-
-@pytest.mark.parametrize("collector", COLLECTORS)
-@pytest.mark.parametrize(
-    ("start", "is_noted"),
-    [("2023-11-14T22:14:08Z", False), ("Nov 14 22:14:07 a db[7]:", True), ("Nov 14 22:14:07 a db[7]: 22:14:02", False)],
-    ids=["confirmed", "syslog", "after syslog"],
-)
-def test_only_a_timestamp_of_the_service_confirms_the_time_of_collection(collector, start, is_noted):
-    assert ("no delay" in " ".join(one(collected(collector, [f"{start} node=a role=leader"])).notes)) == is_noted
-
-
-@pytest.mark.parametrize(
-    ("collector", "start", "node", "time"),
-    [
-        ("journald", "", "`_HOSTNAME`", "`__REALTIME_TIMESTAMP`"),
-        ("journald", "db-1 | 22:14:02 ", "the container prefix", "the start of the line"),
-        ("cloudwatch", "", "the log stream", "CloudWatch's timestamp"),
-        ("cloudwatch", "22:14:02 ", "the log stream", "the start of the line"),
-    ],
-    ids=range(4),
-)
-def test_the_sources_of_the_node_and_the_time_of_an_export_are_named(collector, start, node, time):
-    notes = one(collected(collector, [f"{start}role=leader"])).notes
-    assert f"Read `role`; the node from {node}; the time from {time}." in notes
-    assert f"Threads or processes that share {node} are assumed to be one node." in notes
-
-
-@pytest.mark.parametrize("start", ["Nov 14 22:14:08 a db:", "<14>1 2023-11-14T22:14:08Z a db 7 - -"], ids=range(2))
-def test_the_time_in_any_syslog_header_is_a_collectors(start):
-    assert "no delay" in " ".join(one(exported(("a", f"{start} 2023-11-14T22:14:02Z role=leader"))).notes)
-
-
-@pytest.mark.parametrize(("source", "is_noted"), [("@time", True), ('@time + " "', True), ("at", False)])
-def test_a_time_that_a_mapping_makes_from_the_collectors_is_counted(source, is_noted):
-    trace = one(exported(("a", "at=5 role=leader")), "cloudwatch", mapping=f"role = role\nts = {source}\n")
-    assert ("no delay" in " ".join(trace.notes)) == is_noted
 
 
 @pytest.mark.parametrize("source", ["seconds(@time)", "@time"])

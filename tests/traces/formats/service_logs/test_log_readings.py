@@ -365,20 +365,6 @@ def test_jepsen_histories_keep_their_own_verdicts(logs):
     assert [trace.outcome for trace in report.traces] == ["accepted", "rejected", "accepted"]
 
 
-def test_a_guessed_reading_is_shown_even_when_quiet(logs, capsys):
-    files = logs("10:00:01 state=leader epoch=2 zone=east\n", "10:00:02 state=follower epoch=2\n")
-    assert run(["verify", "-q", *files]) == 0
-    output = " ".join(capsys.readouterr().out.split())
-    for phrase in (
-        "the node from the file name; the role from `state`; the term from `epoch`;",
-        "the time from the start of the line",
-        "Fields not read: `zone`.",
-        "Nodes found: a, b.",
-        "assumed to use the same",
-    ):
-        assert phrase in output
-
-
 def test_a_quiet_report_says_that_clocks_are_trusted(logs, capsys):
     assert run(["verify", "-q", *logs(host("a", "b", 0))]) == 0
     assert "clocks" in capsys.readouterr().out

@@ -87,13 +87,6 @@ def test_roles_and_terms(verified, lines, outcome):
 def test_a_nested_value_that_its_field_cannot_hold_is_unread_in_a_text_line(verified, nested):
     (trace,) = verified([LEADER, f"node=b role=follower term=2 fields={nested}"]).traces
     assert trace.outcome == "accepted"
-    assert "Fields not read: `fields`." in trace.notes
-
-
-def test_a_field_is_listed_as_unread_although_it_was_null_at_first(verified):
-    lines = ["node=a kind=invoke f=write value=1", "node=a kind=ok f=write value=1 error=None"]
-    lines += ["node=a kind=invoke f=read", "node=a kind=ok f=read value=1 error=timeout"]
-    assert "Fields not read: `error`." in verified(lines).traces[0].notes
 
 
 def test_the_name_in_a_span_is_not_taken_for_that_of_its_event(verified):

@@ -114,11 +114,6 @@ def test_second_peer_group_or_zone_is_unknown(verified, log):
     assert "two values" in verified(log).findings[-1].reason
 
 
-def test_other_repeated_key_is_noted(verified):
-    result = verified("msg=sent node=a kind=send msg=m1\nmsg=got node=b kind=recv msg=m1")
-    assert (result.outcome, says(result, "two values to `msg`")) == ("accepted", True)
-
-
 @pytest.mark.parametrize(("key", "mapping"), [("node_id", None), ("svc", "node = svc\nrole = role\nterm = term")])
 def test_number_after_any_node_key_is_unknown(verified, key, mapping):
     roles = ("boss role=follower", "worker 1 role=leader", "worker 2 role=leader")

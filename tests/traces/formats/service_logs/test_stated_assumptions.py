@@ -36,12 +36,7 @@ def test_processes_of_one_host_are_a_restart_unless_they_alternate_or_lead_one_t
 
     assert result((1, "leader", 1), (2, "leader", 1)).outcome == "unknown"
     assert result((1, "leader", 1), (2, "follower", 1), (1, "follower", 1)).outcome == "unknown"
-    assert_assumes(result((1, "leader", 1), (2, "leader", 2)), "differ in `pid` (1, 2)")
-
-
-def test_one_name_in_two_containers_is_a_stated_assumption(verified):
-    lines = ["db-1 | node=a role=leader term=1", "db-2 | node=a role=leader term=1", "db-3 | node=c role=follower"]
-    assert_assumes(verified(lines), "(db-1, db-2)")
+    assert_assumes(result((1, "leader", 1), (2, "leader", 2)), "processes 1 and 2")
 
 
 @pytest.mark.parametrize("state", ["State::Leader", "raft::State::Leader", "RAFT_STATE_LEADER", "Some(Leader)"])
@@ -216,29 +211,6 @@ def test_line_that_may_hide_a_second_leader_prevents_acceptance(verified, line, 
     assert verified([*ELECTION, line]).outcome == outcome
 
 
-@pytest.mark.parametrize(
-    ("line", "words"),
-    [
-        ("INFO node=b role=active term=2", "other roles: active"),
-        ("com.acme.RaftError: node=b role=leader term=2", "part of a stack trace"),
-        ('INFO node=b term=2 msg="took over the leadership"', "assumed not to announce a leader"),
-        ("INFO role=leader term=3 node=db east\nINFO role=leader term=3 node=db west", "assumed to end at a space"),
-        ("INFO node=b role=follower term=3\nINFO node=b role=leader gen=2", "the last term of its node"),
-    ],
-)
-def test_interpretation_of_an_unusual_line_is_a_stated_assumption(verified, line, words):
-    assert_assumes(verified([*ELECTION, line]), words)
-
-
-def test_host_as_a_node_and_a_complete_export_are_stated_assumptions(verified):
-    entries = [
-        {"__CURSOR": "s", "_HOSTNAME": role, "MESSAGE": f"role={role} term=1"} for role in ("leader", "follower")
-    ]
-    result = verified(map(json.dumps, entries))
-    assert_assumes(result, "Threads or processes")
-    assert_assumes(result, "assumed to be complete")
-
-
 @pytest.mark.parametrize(("written", "read"), [("a:", "a"), ("a)", "a]"), ("a;", "a")])
 def test_values_that_differ_in_final_punctuation_are_not_equal(verified, written, read):
     events = [(*event[:4], {1: written, 2: written, 3: "null", 4: read}[event[0]]) for event in in_time(CONCATENATED)]
@@ -262,21 +234,6 @@ def test_unread_time_prevents_acceptance_in_one_file_of_a_run(tmp_path):
     assert dscheck.verify(str(tmp_path), merge=True).outcome == "unknown"
     (tmp_path / "clients.log").write_text("\n".join(history("INFO {1}", CONCATENATED)) + "\n")
     assert_assumes(dscheck.verify(str(tmp_path), merge=True).traces[0], "lines are assumed to be in real-time order")
-
-
-@pytest.mark.parametrize(
-    ("line", "words"),
-    [
-        ('INFO node=b role=candidate term=2 msg="took over"', "not read: `msg`"),
-        ("INFO node=b term=2 event=takeover", "not read: `event`"),
-        ('{"node":"b","term":2,"@mt":"took over"}', "not read: `@mt`"),
-        ("INFO took over node=b role=candidate term=2", "such as 'took over'"),
-        ("INFO node=c role=follower term=3 seq=2\nINFO node=c role=follower term=2 seq=1", "`seq`"),
-    ],
-)
-def test_acceptance_names_what_was_and_was_not_read_in_an_event(verified, line, words):
-    assert words not in " ".join(verified(ELECTION).notes)
-    assert_assumes(verified([*ELECTION, line]), words)
 
 
 def test_message_column_of_a_table_is_named_as_unread(verified):
@@ -323,25 +280,10 @@ def test_time_does_not_give_the_other_fields_of_a_native_history_another_meaning
     assert verified([*lines, read.replace("}", ',"result":"found"}')]).outcome == "accepted"
 
 
-def test_notes_on_skipped_text_do_not_repeat_for_each_file_of_a_run(tmp_path):
-    for node, role in (("a", "leader"), ("b", "follower"), ("c", "follower")):
-        (tmp_path / f"{node}.log").write_text(f"INFO waiting for a leader\nINFO node={node} role={role} term=1\n")
-    notes = " ".join(dscheck.verify(str(tmp_path)).traces[0].notes)
-    assert (notes.count("Text without a role"), notes.count("Skipped"), "Skipped 3 lines" in notes) == (1, 1, True)
-
-
 @pytest.mark.parametrize("layout", ['{{"time":{0}500000000,{2}', '{{"ts":{0}500000000,{2}'])
 def test_nanoseconds_that_begin_like_unix_seconds_are_comparable(verified, layout):
     events = [(time, *event[1:]) for time, event in zip((1, 7, 8, 9), CONCATENATED, strict=True)]
     assert verified(history(layout, events)).outcome == "accepted"
-
-
-@pytest.mark.parametrize(("field", "words"), [("mode", "'LDR' match no translation"), ("to", "not read: `to`.")])
-def test_complete_mapping_names_the_values_and_fields_that_it_leaves_out(verified, field, words):
-    rows = [("a", "mode", "L"), ("c", "mode", "F"), ("b", field, "LDR")]
-    lines = [json.dumps({"svc": node, "port": 1, key: value, "gen": 1}) for node, key, value in rows]
-    mapping = 'node = svc + ":" + port\nterm = gen\nrole = mode\n  L -> leader\n  F -> follower\n'
-    assert_assumes(verified(lines, mapping=mapping), words)
 
 
 @pytest.mark.parametrize(

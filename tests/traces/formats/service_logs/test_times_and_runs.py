@@ -281,21 +281,6 @@ def test_date_that_a_mapping_turns_into_a_number_is_shown(written):
     assert f"is read as {DAY}15:30:01 UTC" in notes_of(dscheck.verify(files, mapping="node = node\nlc = date(t)\n"))
 
 
-def test_long_correction_of_a_collector_is_named(written):
-    collected = "2024-03-05T10:00:0{}.000000000Z stdout F 2024-03-05 {}:0{}.000000000{}".format
-    first = section("a", *(collected(second, "10:00", second, "Z") for second in (1, 5)))
-    other = section("b", *(collected(second, "04:30", second, " UTC -530") for second in (2, 3)))
-    assert "not to be in another zone" in notes_of(dscheck.verify(written(first + other)))
-
-
-@pytest.mark.parametrize("own", ["15:30:0{} UTC +530", "18:00:0{} PST"])
-def test_line_that_seems_to_be_collected_early_is_named(written, own):
-    collected = "2024-03-05T10:00:0{}.000000000Z stdout F".format
-    other = section("b", *(f"{collected(second + 5)} {DAY}{own.format(second)}" for second in (2, 3)))
-    report = dscheck.verify(written(section("a", collected(1), collected(5)) + other), time_zone="Asia/Manila")
-    assert "not to be in another zone" in notes_of(report)
-
-
 @pytest.mark.parametrize(("zone", "given"), [("", "+08:00"), (" CST", "Asia/Shanghai"), ("+08:00", None)])
 def test_corrected_time_keeps_the_zone_of_its_collector(written, zone, given):
     times = [(f"{DAY}10:00:0{second}.0Z", "") for second in (1, 5)]
@@ -305,30 +290,6 @@ def test_corrected_time_keeps_the_zone_of_its_collector(written, zone, given):
         for at, (collected, own) in enumerate(times)
     ]
     assert dscheck.verify(written(records), time_zone=given).outcome == "rejected"
-
-
-@pytest.mark.parametrize(
-    ("layout", "quoted"),
-    [
-        ("{} UTC - +0530", "+0530"),
-        ("{} UTC: +5", "+5"),
-        ("{} UTC <+0530>", "+0530"),
-        ("{} UTC {{+0530}}", "+0530"),
-        ("{} UTC / IST", "IST"),
-        ("{}+05 30", "30"),
-        ("[+05:30] {} UTC", "+05:30"),
-    ],
-)
-def test_part_of_a_time_is_quoted_after_any_punctuation(written, layout, quoted):
-    other = section("b", *(layout.format(f"{DAY}15:30:0{second}") for second in (2, 3)))
-    report = dscheck.verify(written(section("a", f"{DAY}10:00:01Z", f"{DAY}10:00:05Z") + other))
-    assert f"'{quoted}' at a.log:3 is assumed" in notes_of(report)
-
-
-def test_corrected_time_of_a_collector_that_is_not_plain_is_named(written):
-    lines = [f"{DAY}18:00:0{at}.0 node=a lc={at}\n" for at in (1, 2)]
-    records = [{"log": line, "stream": "stdout", "time": f"{DAY}18:00:09.0 PST"} for line in lines]
-    assert "their usual reading" in notes_of(dscheck.verify(written(records), time_zone="Asia/Manila"))
 
 
 def collected_lines(*times):
@@ -350,7 +311,6 @@ def test_corrected_time_keeps_the_digits_that_its_collector_lacks(written, secon
     times = ([f"2024-03-05T10:00:{second}Z" for second in pair] for pair in seconds)
     report = dscheck.verify(written(collected_lines(*times)))
     assert report.outcome == "rejected"
-    assert "or else assumed to be 0" in notes_of(report)
 
 
 def test_corrected_leap_second_keeps_its_missing_zone(written):
@@ -370,49 +330,6 @@ def test_collector_in_a_leap_second_is_corrected_by_any_delay(written):
     times = [(f"2016-12-31T23:40:0{second}.0Z", "") for second in (1, 5)]
     times += [(f"2016-12-31T23:59:60.{second}Z", f"2016-12-31T23:40:0{second}.0Z") for second in (2, 3)]
     assert dscheck.verify(written(collected_lines(*times))).outcome == "rejected"
-
-
-@pytest.mark.parametrize(
-    ("collected", "own", "note"),
-    [
-        ("2024-03-25T10:20:0{}Z", "03/25/2024 10:00:0{}Z", "Lines are assumed to have been collected within 14"),
-        ("2024-03-25T10:20:0{}", "2024-03-25T10:00:0{}Z", "Lines are assumed to have been collected within 14"),
-        ("2024-03-25T10:20:0{}Z", "2024-25-03T10:00:0{}Z", "collected without delay"),
-        (1711360812, "2024-03-25T10:00:0{}Z", "collected without delay"),
-    ],
-)
-def test_delay_that_is_not_corrected_is_named(written, collected, own, note):
-    times = [(f"2024-03-25T10:00:0{second}Z", "") for second in (1, 5)]
-    times += [(collected + at if isinstance(collected, int) else collected.format(at), own.format(at)) for at in (2, 3)]
-    assert note in notes_of(dscheck.verify(written(collected_lines(*times)), time_zone="UTC"))
-
-
-TWO_TIMES = [
-    lambda collected, own, event: f"{collected} stdout F {own} {event}",
-    lambda collected, own, event: f"{collected} stdout F INFO since {own} {event}",
-    lambda collected, own, event: f"{collected[:26]}Z host app[1]: until {own} {event}",
-    lambda collected, own, event: json.dumps({"log": f"{own} {event}\n", "stream": "stdout", "time": collected}),
-    lambda _, own, event: json.dumps({"__REALTIME_TIMESTAMP": "1709632802590001", "MESSAGE": f"{own} {event}"}),
-]
-
-
-@pytest.mark.second_tier
-@pytest.mark.parametrize("layout", TWO_TIMES)
-def test_choice_between_two_timestamps_of_a_line_is_shown(written, layout):
-    generator = random.Random(0)
-    for digits in (0, 1, 3, 9):
-        second = generator.choice(["09:00:02", "10:00:01", "10:00:02", "10:00:03", "11:00:02"])
-        own = f"2024-03-05T{second}" + ".512345678"[: digits + 1].rstrip(".") + "Z"
-        line = layout("2024-03-05T10:00:02.590001001Z", own, "node=a role=leader term=1")
-        shown = f"difference is at a.log:1: '{own}', collected at '2024-03-05T10:00:02.590001"
-        assert shown in notes_of(dscheck.verify(written(f"{line}\n")))
-
-
-def test_largest_correction_is_shown(written):
-    times = [(f"2024-03-05T10:00:1{at}.0Z", f"2024-03-05T10:00:0{own}.0Z") for at, own in enumerate((1, 2, 2, 6))]
-    assert re.findall(r"difference is at (\S+):", notes_of(dscheck.verify(written(collected_lines(*times))))) == [
-        "a.log:3"
-    ]
 
 
 @pytest.mark.parametrize("missing", [None, ""])
@@ -446,13 +363,6 @@ def test_further_line_keeps_its_distance_over_midnight(written, collected, first
     entry = {"__REALTIME_TIMESTAMP": f"{start}000000", "MESSAGE": section("a", first, second)}
     trace = dscheck.read_trace(*written([entry]))
     assert [event.time // 10**9 - start for event in trace.events] == [0, 10]
-    assert f"'{second}', collected at" in " ".join(trace.notes)
-
-
-def test_digits_that_cloudwatch_adds_to_a_runtime_are_shown(written):
-    line = {"log": "node=a role=leader term=1\n", "stream": "stdout", "time": "2024-03-05T10:00:02.5Z"}
-    export = {"events": [{"timestamp": 1709632802590, "logStreamName": "a", "message": json.dumps(line)}]}
-    assert "02.5Z', collected at '2024-03-05T10:00:02.590" in notes_of(dscheck.verify(written([export])))
 
 
 @pytest.mark.parametrize(
@@ -500,18 +410,6 @@ def test_period_of_integers_that_are_merged_with_finer_ones_is_named(written):
     assert "of b.log stands for a whole ms" in notes_of(dscheck.verify(files, format="csv", skew=0))
 
 
-@pytest.mark.parametrize(
-    ("collected", "message"),
-    [
-        (1_900_000, section("a", DAY + "10:00:01Z", DAY + "10:00:05Z")),
-        (1_000_000, DAY + "10:00:01.5Z INFO node=a role=leader term=1"),
-    ],
-)
-def test_zeros_added_to_a_later_timestamp_are_named(written, collected, message):
-    entry = {"__REALTIME_TIMESTAMP": str(1709632800_000_000 + collected), "MESSAGE": message}
-    assert "the first moment that" in notes_of(dscheck.verify(written([entry])))
-
-
 @pytest.mark.parametrize("reader", ["c", "d"])
 def test_thread_keeps_the_period_of_dates_among_unix_times(written, reader):
     times = [1709632800 * 10**9 + tenths * 10**8 for tenths in (1, 2, 11, 35)]
@@ -536,12 +434,6 @@ def test_abbreviation_settles_the_repeated_hour(written, acquired, expected):
     assert dscheck.verify(written(log), time_zone="America/Chicago").outcome == expected
 
 
-@pytest.mark.parametrize("text", ["\u03bcs", "min", "hours", "\u20110530", "\uff0b0530"])
-def test_unread_unit_or_offset_is_quoted(written, text):
-    log = f"node=a kind=send msg=m ts=5\nnode=b kind=recv msg=m ts=7 {text}\n"
-    assert f"'{text}' at a.log:2 is assumed to have no bearing" in notes_of(dscheck.verify(written(log), skew=0))
-
-
 @pytest.mark.parametrize(
     ("key", "expected"),
     [("timeout", "accepted"), ("candidate", "accepted"), ("ticket", "accepted"), ("uptime", "unknown")],
@@ -550,9 +442,3 @@ def test_word_that_only_contains_a_name_of_time_is_no_clock(written, key, expect
     steps = zip("aabb", ("invoke", "ok") * 2, ["write"] * 2 + ["read"] * 2, (5, 9, 5, 5), strict=True)
     log = "".join(f"node={node} kind={kind} f={f} value=1 {key}={number}\n" for node, kind, f, number in steps)
     assert dscheck.verify(written(log), model="register").outcome == expected
-
-
-def test_zone_that_call_and_return_do_not_use_is_unread(written):
-    line = "{0}10:00:0{1} INFO node=a f={2} value=1 call={0}10:00:0{1} return={0}10:00:0{1}.5 tz=CET\n"
-    log = line.format(DAY, 1, "write") + line.format(DAY, 2, "read")
-    assert re.search("not read: [^.]*`tz`", notes_of(dscheck.verify(written(log), model="register")))
