@@ -225,7 +225,8 @@ def verify(
         initial: the initial value of every object of a history.
         strict_null: in Jepsen histories, never let a read of nil match any value.
         ignore_results: updates whose results are left unchecked, such as a `put` that returns a revision.
-        delivery: guarantees to require (`fifo`, `causal`, `lossless`), or `duplicates` to allow those.
+        delivery: guarantees to require (`fifo`, `causal`, `lossless`, `single-consumer`), or `duplicates` to allow
+            those.
         skew: the maximum offset of a clock from real time. Like the delays and the lease, it is a `timedelta`, a string
             such as `"50ms"`, or an integer in the unit of the trace.
         drift_ppm: the maximum drift of a clock, in parts per million.

@@ -99,7 +99,7 @@ _CHECK_OPTIONS = (
         "--delivery",
         multiple=True,
         type=click.Choice(DELIVERY_WORDS),
-        help="Require FIFO, causal or lossless delivery, or allow duplicates.",
+        help="Require FIFO, causal or lossless delivery or a single consumer, or allow duplicates.",
     ),
     _duration_option("--skew", "Maximum offset of a clock from real time."),
     click.option(

@@ -8,7 +8,7 @@ from dscheck.record import record
 from dscheck.traces.durations import Duration
 from dscheck.traces.formats.reading import ReadOptions
 
-DeliveryWord = Literal["fifo", "causal", "lossless", "duplicates"]
+DeliveryWord = Literal["fifo", "causal", "lossless", "single-consumer", "duplicates"]
 DELIVERY_WORDS: tuple[DeliveryWord, ...] = get_args(DeliveryWord)
 IsolationLevel = Literal[
     "read-committed", "read-atomic", "causal", "snapshot-isolation", "serializable", "strict-serializable"
@@ -43,7 +43,8 @@ class VerifyOptions:
         initial: the initial value of every object of a history.
         strict_null: in Jepsen histories, never let a read of null match any value.
         ignored_results: the updates whose results are left unchecked.
-        delivery: guarantees to require (`fifo`, `causal`, `lossless`), or `duplicates` to allow those.
+        delivery: guarantees to require (`fifo`, `causal`, `lossless`, `single-consumer`), or `duplicates` to allow
+            those.
         skew: the maximum offset of a clock from real time.
         drift_ppm: the maximum rate error of a clock, in parts per million.
         delay_min: the minimum message delay.

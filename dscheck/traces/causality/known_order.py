@@ -16,17 +16,27 @@ from dataclasses import replace
 from functools import cached_property
 
 from dscheck.record import record
+from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.columns import Columns, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
-from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_declared_error, recorded_intervals
+from dscheck.traces.causality.time_intervals import (
+    FOREVER,
+    Intervals,
+    has_declared_error,
+    has_known_unit,
+    recorded_intervals,
+)
+from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.event_descriptions import placed
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of, times_of
 from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.time_formatting import format_duration
 
 IF_CLOCKS_AGREE = "if the clocks of the nodes agree"
 DECLARE_SKEW = "Pass --skew with the largest error of a clock, or --skew 0 if all timestamps come from one clock."
+_MAX_ORDINARY_SKEW = 100 * NANOSECONDS["ms"]  # NTP keeps the clocks of hosts closer than this.
 
 
 @record
@@ -203,6 +213,37 @@ def timestamp_orders(trace: Trace, *, assumed: bool) -> Iterator[TimestampOrder]
     causal = happens_before(trace)
     if isinstance(causal, HappensBefore) and (causal.greatest_in_past(recorded.earliest) > recorded.latest).any():
         yield TimestampOrder(columns, recorded.narrowed(causal), "the timestamps of their causes and effects")
+
+
+@once_per_trace
+def ordinary_skew(trace: Trace) -> int:
+    """Return by how much effects are timestamped before their causes, if undeclared offsets of clocks explain that.
+
+    The result is 0 if no effect is, if the amount is too large for synchronized clocks, or if messages in the other
+    direction rule the offset out.
+    """
+    order = next(timestamp_orders(trace, assumed=True), None)
+    if order is None or not has_known_unit(trace) or isinstance(causal := happens_before(trace), NoOrder):
+        return 0
+    times, node = order.times.narrowed(HappensBefore(order.columns, None, "program order")), order.columns.node
+    effects, causes = causal.edges_between_nodes()
+    if not len(late := effects[times.latest[effects] < causal.greatest_in_past(times.earliest)[causes]]):
+        return 0
+    fastest: dict[tuple[int, int], int] = {}  # the least apparent delay from one node to another
+    for effect, cause in zip(effects.tolist(), causes.tolist(), strict=True):
+        way, delay = (int(node[cause]), int(node[effect])), int(times.latest[effect]) - int(times.earliest[cause])
+        fastest[way] = min(fastest.get(way, delay), delay)
+    skew: int = max((causal.greatest_in_past(times.earliest)[late] - times.latest[late]).tolist())
+    has_offsets = all(delay + fastest.get((to, origin), FOREVER) >= 0 for (origin, to), delay in fastest.items())
+    return skew if has_offsets and skew * NANOSECONDS[trace.header.unit] <= _MAX_ORDINARY_SKEW else 0
+
+
+def skew_assumptions(trace: Trace) -> Iterator[Assumption]:
+    """Yield the assumption that `ordinary_skew` makes, if any."""
+    if skew := ordinary_skew(trace):
+        amount = format_duration(skew, trace.header.unit)
+        text = f"Clock skew explains deliveries dated up to {amount} before their send; --skew bounds it."
+        yield Assumption(AssumptionKind.CLOCKS, text)
 
 
 def in_causal_order(trace: Trace) -> Trace:

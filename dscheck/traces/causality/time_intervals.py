@@ -6,11 +6,13 @@ K. Marzullo, S. Owicki: Maintaining the time in a distributed system. PODC 1983.
 from collections.abc import Mapping
 
 from dscheck.record import record
-from dscheck.traces.causality.columns import Columns, int64_array
+from dscheck.traces.causality.columns import Columns, int64_array, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore
+from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import TimeBase, Trace
 from dscheck.traces.events.packed_events import marks_of, nodes_in, times_of
+from dscheck.traces.time_formatting import EPOCH_SECONDS
 
 FOREVER = (1 << 63) - 1  # the end of an unbounded interval; its negation is the start
 _MAX_ERROR = 1 << 61  # A larger error makes the interval unbounded, so that sums of errors fit in 64 bits.
@@ -39,6 +41,14 @@ def has_declared_error(trace: Trace) -> Marks:
     """Return a mask of the events whose timestamp has a bounded error, by the skew or by `ts_err`."""
     timed = marks_of(trace.events, "time")
     return timed if trace.header.skew is not None else timed & marks_of(trace.events, "time_error")
+
+
+@once_per_trace
+def has_known_unit(trace: Trace) -> bool:
+    """Return whether the timestamps are dates or have a declared unit. Plain integers only default to nanoseconds."""
+    if trace.header.unit != "ns" or any(base.scale for base in trace.time_bases.values()):
+        return not trace.unit_doubt
+    return int(times_of(trace.events).max(initial=0)) // NANOSECONDS["s"] in EPOCH_SECONDS
 
 
 def truncated_clocks(trace: Trace) -> Mapping[str, TimeBase]:

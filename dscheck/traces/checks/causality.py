@@ -30,6 +30,8 @@ from dscheck.traces.causality.known_order import (
     certain_order,
     is_declared_total,
     known_order,
+    ordinary_skew,
+    skew_assumptions,
     timestamp_orders,
 )
 from dscheck.traces.causality.messages import Matching, SendOf
@@ -49,7 +51,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, assuming, rejected
 from dscheck.wording import counted
 
 CHECK = "causality"
@@ -95,11 +97,11 @@ def _against_timestamps(trace: Trace, finding: TraceFinding) -> TraceFinding:
         if not sends.allow_together(sends.earliest(matching_of(trace).edges(), assumed=False), assumed=True):
             reason = "The copies that vector clocks prove do not fit other clocks. Give each send its own id."
             return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind=_AMBIGUOUS, counts=finding.counts)
-    return finding
+    return assuming(finding, *skew_assumptions(trace)) if finding.outcome is TraceOutcome.ACCEPTED else finding
 
 
 def _timestamp_fault(trace: Trace, *, assumed: bool) -> Fault | None:
-    for order in timestamp_orders(trace, assumed=assumed):
+    for order in () if assumed and ordinary_skew(trace) else timestamp_orders(trace, assumed=assumed):
         causal = happens_before(trace)
         if isinstance(causal, NoOrder):  # It does not fit in memory.
             effects, causes = (matching_of(trace).edges().deliveries, matching_of(trace).edges().sends)

@@ -17,11 +17,11 @@ from dscheck.traces.checks.elections import (
     elections_in,
     group_of,
     has_several_groups,
-    is_resignation,
+    is_common_role,
     may_lead,
-    meaning_of,
     roles_in,
     statuses_in,
+    statuses_of_elections,
 )
 from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.arrays import np
@@ -103,12 +103,6 @@ def may_conflict(name: str, value: Any, words: Mapping[str, str]) -> bool:
     if name == "hold":
         return bool(value) and field_value(name, value) is not False
     return may_lead(str(field_value(name, value) or value), words)
-
-
-def is_common_role(role: str, words: Mapping[str, str]) -> bool:
-    """Return whether a role is well known. An unknown one, such as `active`, is only assumed not to be a leader's."""
-    meaning = meaning_of(role, words)
-    return is_role(meaning) or is_resignation(meaning)
 
 
 def field_value(name: str, value: Any) -> str | int | None:
@@ -295,12 +289,12 @@ class _Coverage:
 
     @cached_property
     def _by_group(self) -> bool:
-        return has_several_groups(statuses_in(self._trace))
+        return has_several_groups(statuses_of_elections(self._trace, self._words))
 
     @cached_property
     def _leaderships(self) -> dict[tuple[str, str | None], list[Leadership]]:
         """The leaderships of each node and group, in order. The check itself reports the unclear roles among them."""
-        statuses = statuses_in(self._trace)
+        statuses = statuses_of_elections(self._trace, self._words)
         roles = roles_in(statuses, self._words)
         roles = replace(roles, leading={*roles.leading, *roles.unclear})
         found: dict[tuple[str, str | None], list[Leadership]] = {}

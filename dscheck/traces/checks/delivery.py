@@ -9,7 +9,7 @@ from itertools import chain
 
 from dscheck.record import record
 from dscheck.spelling import hint
-from dscheck.traces.account import Subject
+from dscheck.traces.account import Assumption, AssumptionKind, Subject
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.delivery_order import (
     NOT_CAUSAL,
@@ -28,7 +28,14 @@ from dscheck.traces.causality.happens_before import (
     message_cycle,
     with_messages,
 )
-from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, declares_causes_first, timestamp_orders
+from dscheck.traces.causality.known_order import (
+    DECLARE_SKEW,
+    IF_CLOCKS_AGREE,
+    declares_causes_first,
+    ordinary_skew,
+    skew_assumptions,
+    timestamp_orders,
+)
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, addressed_to_all, incomplete_broadcasts
 from dscheck.traces.causality.possible_sends import has_partial_vectors, possible_sends
 from dscheck.traces.causality.unknown_senders import (
@@ -40,9 +47,9 @@ from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.event_descriptions import counted_with, described, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
-from dscheck.traces.finding import Evidence, Fault, Omission, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.finding import Evidence, Fault, Omission, TraceFinding, TraceOutcome, assuming, rejected
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
@@ -58,6 +65,9 @@ RECEIVED_TWICE = "received twice"
 EARLY = "received before sent"
 NOT_ORDERED = "not ordered"
 UNIDENTIFIED = "unidentified messages"
+_MULTICAST = Assumption(
+    AssumptionKind.IDENTITY, "An id that several nodes receive is a multicast; --delivery single-consumer forbids it."
+)
 _RECORD_IDS = "Record `msg` at both ends of every message."
 _WHICH_COPY = "it depends on which copy of a retransmitted message arrived, so give each its own id"
 
@@ -100,7 +110,13 @@ class _Orders:
 
 
 def check(
-    trace: Trace, *, once: bool = True, lossless: bool = False, fifo: bool = False, causal: bool = False
+    trace: Trace,
+    *,
+    once: bool = True,
+    lossless: bool = False,
+    fifo: bool = False,
+    causal: bool = False,
+    single_consumer: bool = False,
 ) -> TraceFinding:
     """Check the `send` and `recv` events.
 
@@ -110,11 +126,14 @@ def check(
         lossless: require that every message is received.
         fifo: require FIFO order. The result always reports whether it holds.
         causal: require causal order. The result always reports whether it holds.
+        single_consumer: require that a send without a peer reaches at most one node.
     """
 
     def confirmed(given: Trace) -> TraceFinding:
         def run(chosen: Trace) -> TraceFinding:
-            finding = _check(chosen, once=once, lossless=lossless, fifo=fifo, causal=causal)
+            finding = _check(
+                chosen, once=once, lossless=lossless, fifo=fifo, causal=causal, single_consumer=single_consumer
+            )
             if chosen is given or _fits_bounds(chosen, {}, assumed=True) or not _fits_bounds(given, {}, assumed=True):
                 return finding
             return replace(finding, outcome=TraceOutcome.UNKNOWN, reason="the timestamps contradict their bounds")
@@ -126,7 +145,9 @@ def check(
     return unless_a_copy_is_unrecorded(trace, confirmed) if finding.kind in (EARLY, NOT_FIFO, NOT_CAUSAL) else finding
 
 
-def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool) -> TraceFinding:
+def _check(
+    trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool, single_consumer: bool
+) -> TraceFinding:
     matching = matching_of(trace)
     identified = marks_of(trace.events, "msg")
     is_send = kinds_of(trace.events, ("send",))
@@ -147,7 +168,8 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
     order = happens_before(trace)
     columns = order.columns if isinstance(order, HappensBefore) else columns_of(trace)
     orders = _orders(trace, once=once, assumed=False)
-    unsent = () if trace.header.gaps else matching.unsent
+    unsent = () if trace.header.gaps or not is_send.any() else matching.unsent
+    multicast = _second_consumer(trace, matching)
     lost = (matching.unreceived or (_surplus_sends(trace) if once else ())) if lossless else ()
     too_early = _early_by_timestamps(trace, matching, assumed=False)
     fault = (
@@ -155,6 +177,7 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
         or too_early
         or _unsent(trace, _without_partner(trace, unsent, messages.anonymous_sends))
         or (_repeated(trace, matching) if once else None)
+        or (multicast if single_consumer else None)
         or _lost(trace, () if trace.header.gaps else _without_partner(trace, lost, messages.anonymous_deliveries))
         or (orders.fifo if fifo else None)
         or (orders.causal if causal else None)
@@ -169,7 +192,13 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
     omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if fifo or causal else ())]
     if lossless and once and matching.candidates and not omissions and not messages.without_sender:
         omissions += _unexplained_copies(trace, matching, fifo=fifo or causal, causal=causal)
-    if early := _early_by_timestamps(trace, matching, assumed=True):
+    if not (is_send.any() or trace.header.gaps):
+        reason = "The trace records deliveries but no send, so it cannot show that they were sent."
+        remedy = "Include the logs of the senders, or set `header.gaps = true` in a mapping file to check the rest."
+        omissions.insert(0, Omission("no sends", reason, remedy))
+    if single_consumer and (messages.without_sender or len(messages.anonymous_deliveries)):
+        omissions += unordered
+    if not ordinary_skew(trace) and (early := _early_by_timestamps(trace, matching, assumed=True)):
         omissions.append(Omission("clocks", f"{early.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW))
     if (fifo or causal) and matching.candidates:
         assumed = _orders(trace, once=once, assumed=True)
@@ -189,7 +218,7 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
     plain = list(_summary(messages, orders, sends, deliveries))
     summary = "; ".join((*plain, *_caveats(messages, orders)))
     reason = "\n".join((summary, *(f"note: {note}" for note in _tolerated(matching, orders))))
-    return TraceFinding(
+    finding = TraceFinding(
         CHECK,
         TraceOutcome.ACCEPTED,
         reason,
@@ -198,6 +227,7 @@ def _check(trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool
         evidence=evidence,
         unconditional="; ".join(plain) if deliveries else "",  # Without a delivery, nothing was compared.
     )
+    return assuming(finding, *skew_assumptions(trace), *([_MULTICAST] if multicast else ()))
 
 
 def _orders(trace: Trace, *, once: bool, assumed: bool) -> _Orders:
@@ -453,6 +483,24 @@ def _repeated(trace: Trace, matching: Matching) -> Fault | None:
     return None
 
 
+def _second_consumer(trace: Trace, matching: Matching) -> Fault | None:
+    """Find a message that two nodes receive, although its send names no peer or is not recorded."""
+    msg, _, _ = packed(trace.events).messages()
+    deliveries = np.flatnonzero(kinds_of(trace.events, ("recv",)) & (msg >= 0))
+    shared = deliveries[np.bincount(msg[deliveries])[msg[deliveries]] > 1].tolist()
+    edges = matching.edges()
+    first: dict[tuple[str | None, str | None], Event] = {}  # by id and sender
+    for at in shared:
+        got, sent = trace.events[at], trace.events[edges[at]] if at in edges else None
+        if (sent and sent.peer) or (sent is None and at in matching.candidates):
+            continue
+        other = first.setdefault((got.msg, sent.node if sent else got.peer), got)
+        if other.node != got.node:
+            reason = f"{placed(got)}, which {other.node} receives too ({other.place})"
+            return Fault(RECEIVED_TWICE, reason, (witness(got, "second consumer"), witness(other, "first consumer")))
+    return None
+
+
 def _early(trace: Trace, columns: Columns, order: HappensBefore | NoOrder, matching: Matching) -> Fault | None:
     """Find a delivery that precedes its send by the file or by happens-before."""
     events = trace.events
@@ -504,6 +552,7 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
         lossless="lossless" in words,
         fifo="fifo" in words,
         causal="causal" in words,
+        single_consumer="single-consumer" in words,
     )
 
 

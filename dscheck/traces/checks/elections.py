@@ -9,6 +9,7 @@ from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.events.event import (
     GROUP_NAMES,
     GROUP_SYNONYMS,
+    PEER_SYNONYMS,
     REPORTED_LEADER,
     RESIGNED,
     Event,
@@ -16,8 +17,9 @@ from dscheck.traces.events.event import (
     names_group,
 )
 from dscheck.traces.events.packed_events import marks_of
-from dscheck.traces.events.role_names import ARROW, is_leader
+from dscheck.traces.events.role_names import ARROW, is_idle_role, is_leader, is_member_role
 from dscheck.traces.formats.mapping.expressions import as_text
+from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.formats.tagged_values import encode
 
 _NOBODY = frozenset({"none", "None", "null", "nil", "false", "False"})
@@ -39,6 +41,12 @@ def is_resignation(role: str) -> bool:
     return role.strip().lower() == RESIGNED
 
 
+def is_common_role(role: str, words: Mapping[str, str]) -> bool:
+    """Return whether a role is well known. An unknown one, such as `active`, is only assumed not to be a leader's."""
+    meaning = meaning_of(role, words)
+    return is_role(meaning) or is_resignation(meaning)
+
+
 class Status(NamedTuple):
     """An event with a role or a term.
 
@@ -46,6 +54,7 @@ class Status(NamedTuple):
         at: the index of the event.
         synonym: the field that the group was taken from; empty for `group` itself.
         reported: the node that the event names as the leader.
+        is_heard: the term is that of a message, because the event has no role and names another node.
     """
 
     at: int
@@ -55,6 +64,7 @@ class Status(NamedTuple):
     group: str | None
     synonym: str
     reported: str | None
+    is_heard: bool
 
 
 @record
@@ -121,7 +131,45 @@ def statuses_in(trace: Trace) -> list[Status]:
     order = columns_of(trace).index
     events = ((at, trace.events[at]) for at in order[relevant[order]].tolist())
     nobody = _NOBODY.difference(trace.header.nodes, columns_of(trace).nodes)
-    return [Status(at, one.node, one.role, one.term, *group_of(one), _reported(one, nobody)) for at, one in events]
+    return [
+        Status(at, one.node, one.role, one.term, *group_of(one), _reported(one, nobody), _is_heard(one))
+        for at, one in events
+    ]
+
+
+def _is_heard(event: Event) -> bool:
+    if event.role is not None:
+        return False
+    peers = (event.peer, *map(event.other.get, PEER_SYNONYMS if event.other else ()))
+    # `from` may also be the previous term or role.
+    return any(
+        peer not in (None, "") and not isinstance(peer, bool) and str(peer) != event.node and not is_role(peer)
+        for peer in peers
+    )
+
+
+def unrelated_roles(trace: Trace, words: Mapping[str, str]) -> set[str]:
+    """Return the roles in a service log that belong to no election, such as that of a user.
+
+    A role is evidence of an election if it is well known, has a term or is renamed by `words`. Given such evidence,
+    the states of a node count too. In other formats, the field `role` is meant for this check.
+    """
+    statuses = statuses_in(trace) if trace.is_guessed else ()
+    roles = {status.role for status in statuses if status.role is not None}
+    evident = {status.role for status in statuses if status.term is not None}
+    others = {
+        role
+        for role in roles - evident
+        if not (is_common_role(role, words) or is_member_role(role) or role.strip().lstrip(":").lower() in words)
+        and not ARROW.search(role)
+    }
+    return others if others == roles else {role for role in others if not is_idle_role(role)}
+
+
+def statuses_of_elections(trace: Trace, words: Mapping[str, str]) -> list[Status]:
+    """Return `statuses_in`, without the events that have an unrelated role."""
+    unrelated = unrelated_roles(trace, words)
+    return [status for status in statuses_in(trace) if status.role not in unrelated]
 
 
 def roles_in(statuses: Sequence[Status], words: Mapping[str, str]) -> Roles:
@@ -212,6 +260,7 @@ class _Node:
         self._terms: dict[str | None, Status] = {}
         self._leaderships: dict[str | None, Leadership] = {}
         self._shared_terms: dict[str | None, Status | None] = {}  # the last one with which it led each group
+        self._heard: dict[str | None, Status] = {}  # the last message of each group since the node's own term
 
     def record(self, status: Status, election: Election) -> None:
         """Add the node's next event to the election that it belongs to."""
@@ -223,8 +272,15 @@ class _Node:
             election.resigning.add(self.name)
         if status.reported is not None:
             election.reports.setdefault((status.reported, status.term), status)
+        if status.is_heard:
+            self._heard[group] = status
+            return
         if status.term is not None:
             self._record_term(status, status.term, election)
+            self._heard.pop(group, None)
+        elif leads and group not in self._leaderships and (heard := self._heard.pop(group, None)):
+            # The votes may be the only lines that have the term of a new leader.
+            self._terms[group] = max(self._terms.get(group, heard), heard, key=lambda one: one.term or 0)
         # A node may keep one counter for all its groups, as Redis Sentinel does.
         last = self._terms.get(group) or self._terms.get(None)
         term = None if last is None else last.term

@@ -18,7 +18,7 @@ from dscheck.traces.causality.history_order import (
     why_files_overlap,
     why_numbers_are_ambiguous,
 )
-from dscheck.traces.causality.known_order import is_declared_total
+from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total, ordinary_skew
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.checks import (
     CHECKS,
@@ -61,6 +61,7 @@ from dscheck.traces.formats.time_bases import MIXED_AT, scale_name, time_bases_o
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.time_formatting import format_duration
 from dscheck.wording import counted, listed
 
 INPUT = "input"  # the name of findings about the input as a whole
@@ -200,6 +201,14 @@ def require_evidence(
     """
     scales = _scales(trace)
     reviewed = [_review(trace, _review_overlap(trace, _review_times(trace, finding, scales))) for finding in findings]
+    if any(_compares_times(trace, one) for one in reviewed) and (skew := ordinary_skew(trace)):
+        reason = f"Messages show that the clocks differ by {format_duration(skew, trace.header.unit)}. {DECLARE_SKEW}"
+        reviewed = [
+            replace(one, outcome=TraceOutcome.UNKNOWN, kind="clocks", reason=reason, order=())
+            if one.outcome is TraceOutcome.ACCEPTED and _compares_times(trace, one)
+            else one
+            for one in reviewed
+        ]
     for position, finding in enumerate(reviewed):
         if finding.check not in required and _is_covered_by_linearizability(trace, finding, reviewed):
             reason = "there is only one client, and linearizability has checked its lock operations"
@@ -351,6 +360,11 @@ def _scales(trace: Trace) -> dict[str, str]:
     return {base.scale: node for node, base in reversed(list(bases.items()))}
 
 
+def _compares_times(trace: Trace, finding: TraceFinding) -> bool:
+    orders_events = finding.check in (*_REAL_TIME_CHECKS, CONFORMANCE) and not is_declared_total(trace)
+    return finding.outcome is not TraceOutcome.NOT_ASKED and bool(finding.data.get("by_timestamps", orders_events))
+
+
 def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]) -> TraceFinding:
     """Make a finding unknown if it compares timestamps whose zone, date or unit may differ."""
     # A bound on drift relates the timestamps of one node. So do one on skew, by their order, and sorting.
@@ -484,6 +498,8 @@ def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iter
     if subject is None:
         return
     selected = subject.select(trace.events)
+    if finding.check == single_leader.CHECK:  # It skips the roles that belong to no election.
+        selected &= packed(trace.events).map_rows(lambda row: row.role in evidence.values, bool)
     present = int(selected.sum())
     if evidence.events < present:
         reason = f"The check examined {evidence.events:,} of {counted(present, subject.noun)}."

@@ -194,6 +194,7 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     plain = ""
     if reported.outcome is TraceOutcome.ACCEPTED:
         plain = "" if by_timestamps else reason
+        reason += "".join({f"\nnote: {text}" for one in results.values() for text in one.assumptions})
         reason += describe_unpaired(sections) + describe_assumed_messages(trace)
         reason += "" if lease is None else "; the lease is not checked, because no acquire or release has a timestamp"
         reason += f"\nnote: {counted(unfinished, 'section')} not released in the trace" if unfinished else ""

@@ -26,12 +26,13 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
     """Return a note for each option or header field that has nothing to apply to."""
     header = trace.header
     events = trace.events
+    has_leaders = header_value(header, "crashes") and marks_of(events, "role").any()
     bounds = (
         ("clock skew", header.skew, "time", "a timestamp, `ts`"),
         ("clock drift", header.drift_ppm, "time", "a timestamp, `ts`"),
         ("minimum delay", header.delay_min, "time", "a timestamp, `ts`"),
         ("maximum delay", header.delay_max is not None, "time", "a timestamp, `ts`"),
-        ("lease", header_value(header, "lease") is not None, "lock", "a `lock`"),
+        ("lease", header_value(header, "lease") is not None and not has_leaders, "lock", "a `lock`"),
     )
     notes = [
         f"The {name} is not used, because no event has {field}."
@@ -65,7 +66,7 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         given = {
             "delivery": options.delivery or header_value(header, "delivery"),
             "model": options.model or options.object,
-            "lease": header_value(header, "lease") is not None,
+            "lease": header_value(header, "lease") is not None and not has_leaders,
             "delay_min": header.delay_min,
             "delay_max": header.delay_max is not None,
         }

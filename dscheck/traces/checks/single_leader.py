@@ -1,17 +1,18 @@
 """The single-leader check: in each group, at most one leader per term or, if no terms are recorded, at a time."""
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-from itertools import pairwise
+from itertools import pairwise, starmap
 
 from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Subject
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.known_order import KnownOrder, known_order
+from dscheck.traces.causality.known_order import IF_CLOCKS_AGREE, KnownOrder, known_order
+from dscheck.traces.causality.time_intervals import Intervals, recorded_intervals
 from dscheck.traces.causality.unknown_senders import describe_assumed_messages
-from dscheck.traces.checks.claims import claims_of, group_in, is_common_role, may_conflict
+from dscheck.traces.checks.claims import claims_of, group_in, may_conflict
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.elections import (
     Election,
@@ -20,8 +21,11 @@ from dscheck.traces.checks.elections import (
     elections_in,
     group_labels,
     has_several_groups,
+    is_common_role,
     roles_in,
     statuses_in,
+    statuses_of_elections,
+    unrelated_roles,
 )
 from dscheck.traces.event_descriptions import listed_values, placed, shortened, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -31,6 +35,7 @@ from dscheck.traces.exclusion.checker import EXCLUDED, UNFINISHED, Exclusion, ex
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.time_formatting import format_duration
 from dscheck.wording import counted
 
 CHECK = "single-leader"
@@ -53,13 +58,16 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         trace: the trace to check.
         words: replacement names for roles, by their recorded names in lower case.
     """
-    statuses = statuses_in(trace)
+    statuses = statuses_of_elections(trace, words)
+    unrelated = sorted(unrelated_roles(trace, words))
     roles = Counter(status.role for status in statuses if status.role is not None)
     checker = _Checker(trace, statuses, words)
     result = checker.result()
     if not roles and result.outcome is not TraceOutcome.REJECTED:
-        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no roles")
-    omissions = (*_role_omissions(sorted(roles), checker), *checker.omissions())
+        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no roles of an election")
+    omissions = (*_role_omissions([*sorted(roles), *unrelated], checker), *checker.omissions())
+    if unrelated and result.kind.startswith("overlap"):
+        result = _unless_ended_by(unrelated[0], result, _Checker(trace, statuses_in(trace), words), roles)
     others = [role for role in sorted(roles) if role not in checker.roles.leading]
     if result.outcome is TraceOutcome.ACCEPTED and others:
         shown = listed_values([role.strip() or "(empty)" for role in others])
@@ -90,6 +98,15 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         evidence=Evidence(roles.total(), tuple(sorted(roles)), omissions),
         unconditional=result.reason if is_plain else "",
     )
+
+
+def _unless_ended_by(role: str, overlap: Exclusion, with_all_roles: "_Checker", roles: Iterable[str]) -> Exclusion:
+    """Name the option that lets an unrelated role end a leadership. Doubt an overlap if no other role ever ends one."""
+    if with_all_roles.result().outcome is not TraceOutcome.ACCEPTED:
+        return overlap
+    remedy = f"If the role `{role}` ends a leadership, pass --word {shell_command([role.strip()])}=follower."
+    outcome = TraceOutcome.UNKNOWN if set(roles) <= set(with_all_roles.roles.leading) else overlap.outcome
+    return replace(overlap, outcome=outcome, reason=f"{overlap.reason}\n{remedy}")
 
 
 def _role_omissions(roles: Sequence[str], checker: "_Checker") -> Iterator[Omission]:
@@ -223,7 +240,11 @@ class _Checker:
 
     def _result_of(self, election: Election) -> Exclusion | None:
         """Return a violation, or the comparison of the leaders without a term; None if there is neither."""
-        return self._falling_term(election) or self._two_leaders(election) or self._overlap(election)
+        fall, shared = self._falling_term(election), self._two_leaders(election)
+        if fall and shared and shared.outcome is TraceOutcome.REJECTED:
+            core = {member.place: member for member in (*fall.core, *shared.core)}
+            return replace(fall, reason=f"{fall.reason}\nAlso, {shared.reason}", core=tuple(core.values()))
+        return fall or shared or self._overlap(election)
 
     def _falling_term(self, election: Election) -> Exclusion | None:
         if not election.falls:
@@ -288,8 +309,11 @@ class _Checker:
         result = exclusion(self._trace, [self._section(leadership, election.group) for leadership in leaderships])
         if result.outcome is not TraceOutcome.ACCEPTED or not self._crashes:
             return result
+        changes = list(pairwise(self._in_succession(leaderships)))
+        if early := next(filter(None, starmap(self._within_lease, changes)), None):
+            return early
         # Silence is evidence of a crash only if leaders repeat their role while they run.
-        for leadership, successor in pairwise(self._in_succession(leaderships)):
+        for leadership, successor in changes:
             are_repeated = all(tenure.start != tenure.confirmed for tenure in (leadership, successor))
             if not are_repeated and not leadership.resigns and leadership.node != successor.node:
                 one = self._trace.events[leadership.confirmed]
@@ -301,6 +325,31 @@ class _Checker:
                 core = (witness(two, "next leader"), witness(one, "may still lead"))
                 return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, core, successor.start)
         return result
+
+    def _within_lease(self, leadership: Leadership, successor: Leadership) -> Exclusion | None:
+        """Reject a successor that begins before the lease of a silent leader can have expired."""
+        header, order = self._trace.header, known_order(self._trace)
+        lease = header_value(header, "lease")
+        is_silent = leadership.end is None or (
+            isinstance(order, KnownOrder) and order.before(successor.start, leadership.end) and not leadership.resigns
+        )
+        if lease is None or header.gaps or not is_silent or leadership.node == successor.node:
+            return None
+        renewed, begins = columns_of(self._trace).row[[leadership.confirmed, successor.start]]
+        if int(self._times.latest[begins]) >= int(self._times.earliest[renewed]) + lease:
+            return None
+        one, two = (self._trace.events[at] for at in (leadership.confirmed, successor.start))
+        reason = (
+            f"{placed(one)} and does not resign; {placed(two)} before its lease of "
+            f"{format_duration(lease, header.unit)} has expired, {IF_CLOCKS_AGREE}"
+        )
+        core = (witness(two, "next leader"), witness(one, "still has the lease"))
+        return Exclusion(TraceOutcome.REJECTED, "overlap seen", reason, core, successor.start, by_timestamps=True)
+
+    @cached_property
+    def _times(self) -> Intervals:
+        trace = self._trace
+        return recorded_intervals(trace, columns_of(trace), marks_of(trace.events, "time"), trace.header.skew or 0)
 
     def _section(self, leadership: Leadership, group: str | None) -> Section:
         """Return the period in which a node is known to lead."""

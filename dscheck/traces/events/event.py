@@ -29,6 +29,11 @@ GROUP_SYNONYMS = (
     "group_id", "groupId", "raft_group", "shard", "shard_id", "shardId", "shardID", "partition", "partition_id",
     "partitionId", "range", "range_id", "rangeId", "rangeID", "region_id", "tablet", "tablet_id",
 )  # fmt: skip
+# Fields of `Event.other` that name the other end of a message, as `peer` does.
+PEER_SYNONYMS = (
+    "from", "sender", "sender_id", "senderId", "from_node", "from_id", "peer_id", "peerId", "remote", "remote_peer",
+    "candidate", "candidate_id", "candidateId",
+)  # fmt: skip
 GROUP_NAMES = ("group", *GROUP_SYNONYMS)
 
 

@@ -5,12 +5,15 @@ them apart. Without communication, a declared total order or the timestamps deci
 """
 
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import cached_property
+from itertools import pairwise
 from math import inf
 from operator import itemgetter
 from typing import Literal
 
 from dscheck.record import record
+from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, has_unrecorded_causes
 from dscheck.traces.causality.known_order import (
@@ -21,10 +24,11 @@ from dscheck.traces.causality.known_order import (
     is_declared_total,
     known_order,
 )
-from dscheck.traces.causality.time_intervals import FOREVER, Intervals, unclear_at_ties
+from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_known_unit, unclear_at_ties
+from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.event_descriptions import placed
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.events.event import Fact, Trace
+from dscheck.traces.events.event import Fact, TimeBase, Trace
 from dscheck.traces.exclusion.sections import (
     Overlap,
     Period,
@@ -46,6 +50,8 @@ TOO_CLOSE = "The timestamps are too close to determine which came first"
 RECORD_CAUSES = "Record the id of every message, or the vector clock of every event"
 _ORDER_TOTAL = "pass --order total if the lines of the file are in real-time order"
 
+BY_LINES = Assumption(AssumptionKind.ORDER, "The lines order a release and an acquire with equal timestamps.")
+
 Basis = Literal["the order of the file", "vector clocks", "messages", "recorded times", "any order of the events"]
 
 
@@ -59,6 +65,7 @@ class Exclusion:
         core: the events at which the two sections begin and end.
         at: the index of the offending event, or -1.
         by_timestamps: the outcome rests on comparing the timestamps of different nodes.
+        assumptions: what an acceptance rests on.
     """
 
     outcome: TraceOutcome
@@ -67,6 +74,7 @@ class Exclusion:
     core: tuple[Witness, ...] = ()
     at: int = -1
     by_timestamps: bool = False
+    assumptions: tuple[Assumption, ...] = ()
 
 
 def exclusion(trace: Trace, sections: Sequence[Section]) -> Exclusion:
@@ -182,6 +190,8 @@ class _Checker:
         pair = crossing(periods) or self._unclear_touch(trace, periods)
         if pair is None:
             return _excluded(trace, sections, "recorded times")
+        if self._are_handed_over(trace, periods):
+            return replace(_excluded(trace, sections, "recorded times"), assumptions=(BY_LINES,))
         overlap = Overlap("overlap possible", *pair)
         if _lacks_timestamp(trace, overlap):
             reason = "nothing orders the events of different nodes. Record timestamps (`ts`) or messages, or "
@@ -194,6 +204,26 @@ class _Checker:
         if unsteady is not None:
             doubt = f"The timestamps of {unsteady} run backwards, so they do not determine which came first"
         return _describe_overlap(trace, overlap, "recorded times", doubt)
+
+    def _are_handed_over(self, trace: Trace, periods: Sequence[Period]) -> bool:
+        """Whether the sections form a chain, in which the lines order the neighbours that the timestamps do not."""
+        direction = -1 if Fact.NEWEST_FIRST in trace.edges.facts else 1
+
+        def rank(period: Period) -> tuple[float, float, int]:
+            start = period.section.start
+            return period.begins, period.ends, 0 if start is None else direction * trace.events[start].place.line
+
+        def follows(first: Period, second: Period) -> bool:
+            one, two = first.section, second.section
+            if one.end is None or two.start is None:
+                return False
+            if one.node == two.node:
+                return bool(self._row[one.end] < self._row[two.start])
+            if first.ends - self._is_unclear[self._row[one.end]].item() < second.begins:
+                return True
+            return self._steps_back.keys().isdisjoint((one.node, two.node)) and hands_over(trace, one, two)
+
+        return all(follows(*pair) for pair in pairwise(sorted(periods, key=rank)))
 
     def _seen(self, sections: Sequence[Section], times: Intervals) -> Overlap | None:
         """Return two sections that overlap wherever in their intervals the events happened."""
@@ -227,12 +257,31 @@ class _Checker:
         return None
 
 
+def hands_over(trace: Trace, first: Section, second: Section) -> bool:
+    """Whether a lock is released and then acquired in one log, with one timestamp of a millisecond or finer.
+
+    A contended lock passes on faster than that. Within a second, the lines may be those of concatenated logs.
+    """
+    header = trace.header
+    if first.end is None or second.start is None or header.skew or header.drift_ppm is not None:
+        return False
+    release, acquire = trace.events[first.end], trace.events[second.start]
+    if (release.holds, acquire.holds) != (False, True) or release.time is None or release.time != acquire.time:
+        return False
+    step = max(trace.time_bases.get(one.node, TimeBase()).resolution for one in (first, second))
+    is_fine = step * NANOSECONDS[header.unit] <= NANOSECONDS["ms"] and not (release.time_error or acquire.time_error)
+    return is_fine and has_known_unit(trace) and _lines_ascend(trace, first, second, [(first.end, second.start)])
+
+
 def lines_overlap(trace: Trace, first: Section, second: Section) -> bool:
     """Whether one log has the start of each section before the end of the other, as far as they are recorded."""
+    return _lines_ascend(trace, first, second, [(first.start, second.end), (second.start, first.end)])
+
+
+def _lines_ascend(trace: Trace, first: Section, second: Section, ends: Sequence[tuple[int | None, int | None]]) -> bool:
+    """Whether one log has these pairs of ends of two sections in order. Pairs with a missing end do not count."""
     pairs = [
-        (trace.events[start].place, trace.events[end].place)
-        for start, end in ((first.start, second.end), (second.start, first.end))
-        if start is not None and end is not None
+        (trace.events[one].place, trace.events[two].place) for one, two in ends if one is not None and two is not None
     ]
     files = {place.file for pair in pairs for place in pair}
     if len(files) != 1 and not (files and trace.edges.is_one_log and files.issubset(trace.files)):

@@ -16,11 +16,13 @@ from dscheck.traces.causality.time_intervals import has_declared_error, recorded
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.checker import (
+    BY_LINES,
     NOT_ORDERED,
     RECORD_CAUSES,
     TOO_CLOSE,
     UNFINISHED,
     Exclusion,
+    hands_over,
     lines_overlap,
     unusable_order,
 )
@@ -100,7 +102,15 @@ def describe_limits(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> str
     for article, kind in (("a", "fail"), ("an", "info"), ("an", "invoke")):
         if kinds_of(trace.events, (kind,))[renewals].any():
             clauses += f"; it is assumed that {article} `{kind}` event with `hold: true` renews a lease"
+    if any(_has_handover(trace, of_lock) for of_lock in locks.values()):
+        clauses += f"; {BY_LINES}"
     return clauses + ("; it is assumed that the gaps hide no renewal" if trace.header.gaps else "")
+
+
+def _has_handover(trace: Trace, sections: Sequence[Section]) -> bool:
+    ending = {(trace.events[one.end].time): one for one in sections if one.end is not None}
+    pairs = ((ending.get(trace.events[two.start].time), two) for two in sections if two.start is not None)
+    return any(one and one.node != two.node and hands_over(trace, one, two) for one, two in pairs)
 
 
 def find_lease_overlap(
@@ -209,7 +219,7 @@ class _Leases:
         row = self._system.columns.row
         if first.node == second.node:
             return first.start is None or bool(row[first.start] < row[second.start])
-        if self._precedes(first.end, second.start):
+        if self._precedes(first.end, second.start) or hands_over(self._trace, first, second):
             return True
         if self._are_one_instant(first, second):
             return False

@@ -66,7 +66,7 @@ def message(kind: str, node: str, seq: int, msg: str = "m", peer: str | None = N
 
 
 def test_messages_that_do_not_match_are_named() -> None:
-    unsent = delivery.check(trace_of([message("recv", "b", 1)]))
+    unsent = delivery.check(trace_of([message("recv", "b", 1), message("send", "a", 1, "other")]))
     assert (unsent.kind, unsent.core[0].place.line) == ("received but not sent", 1)
     assert delivery.check(trace_of([message("recv", "b", 1)], gaps=True)).outcome is ACCEPTED
     twice = [message("send", "a", 1), message("recv", "b", 1), message("recv", "b", 2)]

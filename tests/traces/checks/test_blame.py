@@ -63,7 +63,8 @@ WRONG = {
         '{"node":"b","role":"follower","term":4,"ts":30}',
     ]),
     "the first of two receipts of nothing": ("delivery", 3, [
-        '{"node":"a","ts":1}', '{"node":"a","kind":"recv","msg":1,"ts":9}', '{"node":"b","kind":"recv","msg":2,"ts":4}',
+        '{"node":"a","kind":"send","msg":3,"ts":1}', '{"node":"a","kind":"recv","msg":1,"ts":9}',
+        '{"node":"b","kind":"recv","msg":2,"ts":4}',
     ]),
     "the first lock that is taken twice": ("mutual-exclusion", 5, [
         '{"node":"a","lock":"K","hold":true,"ts":1}', '{"node":"a","lock":"K","hold":true,"ts":9}',

@@ -231,21 +231,21 @@ def timed_operation(node, function, value, invoked, returned, **fields):
     return [invocation | {"ts": invoked}, completion | {"ts": returned} | fields]
 
 
-EARLY_DELIVERY = [send("a", "m", 100), receive("b", "m", 5)]
-EARLY_BY_NEIGHBOURS = [event("a", 100), send("a", "m"), receive("b", "m"), event("b", 5)]
+EARLY_DELIVERY = [send("a", "m", 200), receive("b", "m", 5)]
+EARLY_BY_NEIGHBOURS = [event("a", 200), send("a", "m"), receive("b", "m"), event("b", 5)]
 
 
 @pytest.mark.parametrize("check", ["causality", "delivery"])
 @pytest.mark.parametrize("events", [EARLY_DELIVERY, EARLY_BY_NEIGHBOURS], ids=["own timestamps", "neighbours"])
 @pytest.mark.parametrize(
     ("options", "outcome"),
-    [({}, "unknown"), ({"skew": 47}, "rejected"), ({"skew": 48}, "accepted"), ({"drift_ppm": 100}, "accepted")],
+    [({}, "unknown"), ({"skew": 97}, "rejected"), ({"skew": 98}, "accepted"), ({"drift_ppm": 100}, "accepted")],
 )
 def test_delivery_timestamped_before_its_send_needs_a_clock_bound(verify, check, events, options, outcome):
     assert verify(check, MS, events, **options).outcome == outcome
 
 
-EARLY_EFFECT = [event("a", 100, vc={"a": 1}), event("b", 5, vc={"a": 1, "b": 1})]
+EARLY_EFFECT = [event("a", 200, vc={"a": 1}), event("b", 5, vc={"a": 1, "b": 1})]
 SLOW_MESSAGE = [send("a", "m", 0), receive("b", "m", 50)]
 BROADCAST = [send("a", "m", peer="*"), receive("b", "m")]
 TIED_READ = [*timed_operation("b", "read", None, 5, 6), *timed_operation("a", "write", 1, 1, 5)]

@@ -305,8 +305,8 @@ def election(leader, follower, second):
         ((election("a", "b", 0), election("b", "a", 5)), "accepted", "unknown", "rejected"),
         (
             (
-                "23:59:59 node=a role=leader term=2\n23:59:59 node=b role=x\n",
-                "00:00:01 node=c role=leader term=2\n00:00:01 node=d role=x\n",
+                "23:59:59 node=a role=leader term=2\n23:59:59 node=b role=idle\n",
+                "00:00:01 node=c role=leader term=2\n00:00:01 node=d role=idle\n",
             ),
             "accepted",
             "unknown",

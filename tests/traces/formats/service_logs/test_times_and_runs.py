@@ -402,7 +402,7 @@ def test_plain_integers_are_exact_in_every_format(written, layout, times, bounds
 
 def test_equal_integers_of_a_log_do_not_show_that_sections_touch(written):
     lines = (f"node={'aabb'[at]} lock=L hold={at % 2 == 0} ts={time}\n" for at, time in enumerate((1, 5, 5, 8)))
-    assert dscheck.verify(written("".join(lines)), time_unit="ms", skew=0).outcome == "unknown"
+    assert dscheck.verify(written("".join(lines)), time_unit="s", skew=0).outcome == "unknown"
 
 
 def test_period_of_integers_that_are_merged_with_finer_ones_is_named(written):
