@@ -13,7 +13,8 @@ StoreKind = Literal["auto", "plain", "compact", "tree", "fingerprint"]
 STORES: tuple[StoreKind, ...] = get_args(StoreKind)
 _CLUSTER = r"auto|local:[1-9][0-9]?|(?!local:)([\w.-]+|\[[0-9a-fA-F:]+\]):[0-9]{1,5}"
 SEARCHES = ("auto", "bfs", "guided")
-REDUCTIONS = ("values", "order", "dead", "symmetry")  # in the order in which they are applied
+ZONE_REDUCTIONS = ("hull", "inclusion")
+REDUCTIONS = ("values", "order", "dead", *ZONE_REDUCTIONS, "symmetry")  # in the order in which they are applied
 
 
 def reductions_in(choice: str) -> tuple[str, ...]:
@@ -147,7 +148,8 @@ class CheckOptions:
         counterexamples: the number of distinct counterexamples to look for per violated property.
         at_random: use random simulation instead of a search.
         certify: save the certificates of parameterized proofs next to the spec.
-        reduce: `auto`, `none`, `all`, or a comma-separated list of `values`, `dead`, `symmetry` and `order`.
+        reduce: `auto`, `none`, `all`, or a comma-separated list of `values`, `dead`, `symmetry`, `order`,
+            `inclusion` and `hull`.
         explain: add the decisions of `auto` to the notes.
         strict: a check or block that has a vacuity warning is not met.
         cross_check: the checker that must confirm the results, or None. The caller of the pipeline runs it.

@@ -444,7 +444,7 @@ class _RunningCheck:
             return replace(self, options=replace(self.options, reduce=reduce), limits=limits).follow_up(variant, goal)
 
         result = search("none")  # Most probes end too early to repay the analyses.
-        return search("values,symmetry") if result.end is SearchEnd.MAX_STATES else result
+        return search("values,inclusion,symmetry") if result.end is SearchEnd.MAX_STATES else result
 
 
 def _check(

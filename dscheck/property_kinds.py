@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from enum import Enum, auto
 from typing import Literal, NamedTuple
 
-from dscheck.options import REDUCTIONS
+from dscheck.options import REDUCTIONS, ZONE_REDUCTIONS
 
 PropertyKind = Literal[
     "invariant",
@@ -91,9 +91,17 @@ class Kind(NamedTuple):
     is_monitored: bool = False
 
 
+# A state with a larger zone can take every step of one with a smaller zone, and no formula reads the zone. So inclusion
+# reaches the same variables and steps at the same depths, and the hull reaches at least those. That covers formulas
+# on states and steps, and failures. A deadline that can be missed in a zone can be missed in a larger one. A state is
+# final only if it has no deadline, whatever the bounds are. The hull proves that a goal is unreachable, and leaves its
+# witness to exact zones.
 _ALL = frozenset(REDUCTIONS)
+# An assumption must also delay and release its timeout in some run, which the hull cannot show.
+_NOT_HULL = _ALL - {"hull"}
 # Partial-order reduction keeps only some interleavings, which may differ from the others in count and probability.
-_NOT_ORDER = _ALL - {"order"}
+# Merging zones redirects an edge to a larger zone, and so creates paths and cycles that no run follows.
+_WHOLE_GRAPH = _ALL - {"order", *ZONE_REDUCTIONS}
 # Resetting dead variables is a bisimulation that keeps every fairness obligation. Omitting deliveries or interleavings
 # does not keep them.
 _VALUES = frozenset({"values"})
@@ -102,22 +110,24 @@ _VALUES_AND_SYMMETRY = _VALUES | {"symmetry"}
 
 _TEMPORAL = Kind(Method.FAIR_CYCLES, Claim.LIVENESS, Depth.DEPTH_LIMIT, _VALUES_AND_SYMMETRY, is_exported=True)
 _DEADLOCK = Kind(Method.FINAL_STATES, Claim.SAFETY, Depth.EXPANDED, _ALL, is_exported=True)
-_QUANTITY = Kind(Method.PROBABILITIES, Claim.QUANTITY, Depth.NONE, _NOT_ORDER)
+_QUANTITY = Kind(Method.PROBABILITIES, Claim.QUANTITY, Depth.NONE, _WHOLE_GRAPH)
 
 # The formulas of one method are numbered in the order of these rows, and saved checkpoints depend on those numbers.
 KINDS: Mapping[str, Kind] = {
     "invariant": Kind(
         Method.STATES, Claim.SAFETY, Depth.STORED, _ALL, is_exported=True, is_proved=True, is_monitored=True
     ),
-    "assumption": Kind(Method.STATES, Claim.SAFETY, Depth.STORED, _ALL, is_exported=True),
+    "assumption": Kind(Method.STATES, Claim.SAFETY, Depth.STORED, _NOT_HULL, is_exported=True),
     "step": Kind(Method.STEPS, Claim.SAFETY, Depth.STORED, _ALL, is_exported=True, is_monitored=True),
     # That a timeout which an assumption has delayed is never released.
-    "release": Kind(Method.STEPS, Claim.EXPECTED_VIOLATION, Depth.STORED, _ALL),
+    "release": Kind(Method.STEPS, Claim.EXPECTED_VIOLATION, Depth.STORED, _NOT_HULL),
     # `P ~> Q within D`. An observer in the system makes it an invariant.
-    "within": Kind(Method.STATES, Claim.SAFETY, Depth.STORED, frozenset({"symmetry"}), is_exported=True),
+    "within": Kind(
+        Method.STATES, Claim.SAFETY, Depth.STORED, frozenset({"symmetry", *ZONE_REDUCTIONS}), is_exported=True
+    ),
     "reachable": Kind(Method.GOAL, Claim.WITNESS, Depth.NONE, _ALL, is_exported=True),
-    "bound": Kind(Method.COUNTERS, Claim.SAFETY, Depth.DEPTH_LIMIT, _NOT_ORDER),
-    "tight": Kind(Method.COUNTERS, Claim.WITNESS, Depth.NONE, _NOT_ORDER),
+    "bound": Kind(Method.COUNTERS, Claim.SAFETY, Depth.DEPTH_LIMIT, _WHOLE_GRAPH),
+    "tight": Kind(Method.COUNTERS, Claim.WITNESS, Depth.NONE, _WHOLE_GRAPH),
     "progress": _TEMPORAL,
     "eventually": _TEMPORAL,
     "always eventually": _TEMPORAL,

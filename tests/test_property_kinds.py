@@ -4,7 +4,7 @@ from typing import get_args
 
 import pytest
 
-from dscheck.options import REDUCTIONS, CheckOptions
+from dscheck.options import REDUCTIONS, ZONE_REDUCTIONS, CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.property_kinds import KINDS, PropertyKind
 
@@ -17,7 +17,7 @@ final: true
 check small: {clauses}
 """
 LOW, TOP = "(forall n in Node: n.x <= 3)", "(forall n in Node: n.x == 3)"
-EVERY_REDUCTION, NOT_ORDER = set(REDUCTIONS), {"values", "dead", "symmetry"}
+EVERY_REDUCTION, NOT_ORDER = set(REDUCTIONS) - set(ZONE_REDUCTIONS), {"values", "dead", "symmetry"}
 # The declaration of a true property, the reductions that preserve it, and its outcome within one step.
 CASES = {
     "invariant": (f"invariant it: {LOW}", EVERY_REDUCTION, "holds_within"),
@@ -55,3 +55,12 @@ def test_a_reduction_that_does_not_preserve_a_property_names_it(kind):
 def test_a_depth_limit_leaves_only_the_outcome_that_it_supports(kind):
     (result,) = (prop for prop in checked(kind, "expect holds within 1 steps").properties if prop.name == "it")
     assert (result.kind, result.outcome) == (kind, CASES[kind][2])
+
+
+@pytest.mark.parametrize("kind", [kind for kind in CASES if kind not in {"chance", "mean", "always reachable"}])
+def test_zones_are_merged_only_for_properties_of_states_and_steps(kind):
+    text = SPEC.replace("    fair", "    timer t = 1\n    on start: start t\n    on timeout t: pass\n    fair")
+    text = text.format(declaration=CASES[kind][0], clauses="expect holds")
+    (check,) = check_text(text, CheckOptions(reduce="hull,inclusion")).checks
+    refused = {note.split("`")[1] for note in check.notes if "not applied" in note}
+    assert refused == (set() if kind in {"invariant", "step", "reachable"} else set(ZONE_REDUCTIONS))

@@ -1,5 +1,6 @@
 """The engines, and running one search on one of them. Choosing an engine imports no other."""
 
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
@@ -12,7 +13,7 @@ from dscheck.engines.request import Request
 from dscheck.limits import end_of, guarded
 from dscheck.model.layout import State
 from dscheck.model.system import System
-from dscheck.search.exploration import Exploration
+from dscheck.search.exploration import Coverage, Exploration
 from dscheck.search.queries import queries_of
 from dscheck.search.stepper import Formulas, Stepper, StepperFactory
 
@@ -80,6 +81,13 @@ def local_stepper(system: System, blank: State, engine: str = "auto") -> "LocalS
         with suppress(Refused, MemoryError):
             return NativeLocalStepper(system, blank)
     return LocalStepper(system, blank)
+
+
+def coverage_of_walks(system: System, depth: int, memory: int) -> Iterator[Coverage]:
+    """See `native.walks`."""
+    from dscheck.engines.native import walks
+
+    return walks.coverage_of_walks(system, depth, memory)
 
 
 def generated_text(engine: EngineEntry, system: System) -> str:

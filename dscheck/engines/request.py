@@ -2,9 +2,11 @@
 
 import time
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from dscheck.engines.precedence import Precedence
+from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.options import Limits, NativeOptions, SearchMode
@@ -114,6 +116,8 @@ class Request:
         pacer: used by the native engine only.
         guide: likewise; None if there is no guided search.
         recorder: likewise; None if nobody needs the state graph afterwards.
+        merging: likewise. Other engines merge only equal zones, which is exact.
+        confirmation: likewise.
     """
 
     system: System
@@ -128,6 +132,29 @@ class Request:
     pacer: Pacer | None = None
     guide: Guide | None = None
     recorder: GraphRecorder | None = None
+    merging: ZoneMerging = ZoneMerging.EQUAL
+    confirmation: Confirmation | None = None
+
+    @property
+    def has_plain_store(self) -> bool:
+        """Whether the options select the native engine and let it begin in its plain store."""
+        options = self.options
+        return self.engine in {"auto", "native"} and options.store in {"auto", "plain"} and options.cluster is None
+
+    def saved_states(self) -> int:
+        """Return about how many states the checkpoint of this search holds, or 0 if it has none."""
+        if self.options.checkpoint is None:
+            return 0
+        from dscheck.engines.checkpoints import saved_states
+
+        return saved_states(self.options.checkpoint)
+
+    def limited_to(self, states: int | None) -> "Request":
+        """Return the request with a further limit on states, if one is given. A checkpoint may already exceed it."""
+        if states is None:
+            return self
+        states = max(states, self.saved_states())
+        return replace(self, limits=replace(self.limits, max_states=min(states, self.limits.max_states or states)))
 
     def elapsed(self) -> float:
         """Return the seconds since the check began."""

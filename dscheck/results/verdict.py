@@ -95,14 +95,14 @@ class Caution:
     """A warning attached to a result, for example that an action never ran.
 
     Attributes:
-        kind: `vacuity` fails the check under `--strict`; `remark` never does.
+        kind: `vacuity` fails the check under `--strict`; `unconfirmed` makes it unknown; `remark` does neither.
         text: the message.
         line: the 1-based source line; 0 if there is none.
         detail: for a step or branch that never runs, the false condition with its values in the closest state found.
             For a spec without `final`, the kinds of state in which runs end, one on each line.
     """
 
-    kind: Literal["vacuity", "remark"]
+    kind: Literal["vacuity", "remark", "unconfirmed"]
     text: str
     line: int = 0
     detail: str = ""
@@ -373,9 +373,14 @@ _Result = TypeVar("_Result", bound=CheckResult | BlockResult)
 def strictly(result: _Result) -> _Result:
     """Apply `--strict`: a result that is met but has a vacuity warning becomes not met.
 
+    One that may be vacuous becomes unknown.
+
     The verdict is stored in the result, so no output format or saved report needs to know the option.
     """
-    vacuity = next((warning for warning in result.warnings if warning.kind == "vacuity"), None)
-    if not result.met or vacuity is None:
-        return result
-    return replace(result, met=False, reason=f"{vacuity.text} (a failure under --strict)")
+    first = {warning.kind: warning.text for warning in reversed(result.warnings)} if result.met else {}
+    if "vacuity" in first:
+        return replace(result, met=False, reason=f"{first['vacuity']} (a failure under --strict)")
+    if "unconfirmed" in first:
+        reason = f"{first['unconfirmed']} (unknown under --strict)"
+        return replace(result, met=None, outcome=Outcome.UNKNOWN, reason=reason)
+    return result

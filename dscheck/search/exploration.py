@@ -60,6 +60,32 @@ class Violation:
 
 
 @record
+class Coverage:
+    """Some of what a search can exercise.
+
+    Attributes:
+        rules: The indices of rules that fire.
+        branches: The branch outcomes that are taken, as indices into `Exploration.branches`.
+        premises: The (property, left side) pairs of implications whose left side is true in some state.
+        goals: The `reachable` properties that are true in some state.
+    """
+
+    rules: frozenset[int] = frozenset()
+    branches: frozenset[int] = frozenset()
+    premises: frozenset[tuple[str, str]] = frozenset()
+    goals: frozenset[str] = frozenset()
+
+    def without(self, other: "Coverage") -> "Coverage":
+        """Return what `other` lacks."""
+        return Coverage(
+            self.rules - other.rules,
+            self.branches - other.branches,
+            self.premises - other.premises,
+            self.goals - other.goals,
+        )
+
+
+@record
 class Exploration:
     """The results of one search.
 
@@ -83,6 +109,7 @@ class Exploration:
         max_channel_length: The limit that `SearchEnd.LONG_CHANNEL` refers to.
         unconfirmed: The properties that are unknown because their runs fail in real time, each with the reason.
         unseen_faults: The faults that `verdicts.fault_probes` has not found, each with whether it has ruled them out.
+        only_in_hull: What has been seen in the convex hulls of zones but not in a run; None if no hull was searched.
     """
 
     end: SearchEnd
@@ -102,6 +129,7 @@ class Exploration:
     max_channel_length: int = MAX_CHANNEL_LENGTH
     unconfirmed: Mapping[str, str] = field(default_factory=dict)
     unseen_faults: Mapping[str, bool] = field(default_factory=dict)
+    only_in_hull: Coverage | None = None
 
     def lower_bound(self, name: str) -> int | None:
         """Return the proven minimum length of a property's counterexamples, if its own may not be a shortest one.

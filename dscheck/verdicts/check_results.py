@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from dscheck.verdicts.near_misses import NearMisses
 
 VACUITY = "vacuity and unused faults"
+_CONFIRM = "no exact run showed it within the budget; `--reduce inclusion,symmetry` searches them all"
 _MIN_BREAKDOWN_STATES = 1_000
 
 
@@ -76,6 +77,7 @@ def result_of(
     steering = [f"runs start at the end of scenario {starts_from}"] if starts_from else []
     steering += [f"constraint {checked.source.words(formula.span)}" for formula in plan.configuration.constraints]
     warnings, closest = _what_never_happens(checked, plan, system, options, exploration, verdict)
+    warnings += tuple(unused_faults(checked, plan, system, exploration))
     counterexamples: tuple[Counterexample, ...] = ()
     witnesses: tuple[Counterexample, ...] = ()
     reached = exploration.witnesses.items() if options.witnesses else ()
@@ -108,7 +110,7 @@ def result_of(
         starts_from=starts_from,
         closest=closest,
         advice="" if growth is None else growth.remedy,
-        warnings=(*warnings, *unused_faults(checked, plan, system, exploration)),
+        warnings=(*warnings, *_unconfirmed(checked, plan, system, exploration, warnings)),
         interrupted=exploration.end is SearchEnd.INTERRUPTED,
         line=plan.line,
         replay=replay_command(checked, plan, options),
@@ -156,6 +158,25 @@ def _what_never_happens(
 
     opener = NextCommands(checked, plan, options, replay_command(checked, plan, options))
     return warnings, tuple(run for goal in goals for run in near_misses().closest_run(goal, opener))
+
+
+def _unconfirmed(
+    checked: CheckedSpec, plan: Plan, system: System, exploration: Exploration, certain: Sequence[Caution]
+) -> Iterator[Caution]:
+    """Yield the vacuity warnings that would be added if no run did what only the convex hull has done."""
+    missing = exploration.only_in_hull
+    if missing is None:
+        return
+    confirmed = replace(
+        exploration,
+        fired=tuple(0 if rule in missing.rules else count for rule, count in enumerate(exploration.fired)),
+        branches=bytes(0 if at in missing.branches else taken for at, taken in enumerate(exploration.branches)),
+        unexercised=(*exploration.unexercised, *sorted(missing.premises)),
+    )
+    known = {(warning.text, warning.line) for warning in certain}
+    for warning in (*cautions(system, confirmed, plan.expectation), *unused_faults(checked, plan, system, confirmed)):
+        if warning.kind == "vacuity" and (warning.text, warning.line) not in known:
+            yield Caution("unconfirmed", f"unconfirmed: possibly {warning.text}", warning.line, _CONFIRM)
 
 
 def _with_declared_kind(checked: CheckedSpec, result: PropertyResult) -> PropertyResult:

@@ -24,14 +24,17 @@ from dscheck.verdicts.follow_up_searches import MAPPING_CHANGES
 if TYPE_CHECKING:
     from dscheck.verdicts.near_misses import NearMisses
 
+_Details = Callable[[], "NearMisses"] | None
+
 
 def cautions(
-    system: System, exploration: Exploration, expectation: syntax.Expectation, near_misses: Callable[[], "NearMisses"]
+    system: System, exploration: Exploration, expectation: syntax.Expectation, near_misses: _Details = None
 ) -> tuple[Caution, ...]:
     """Return the vacuity warnings of one check, in source order.
 
     They require a complete search and `expect holds`, because a check that expects a violation need not exercise
     the whole spec. `near_misses` is called only if a step or branch never runs, because it starts another search.
+    Without it, the warnings have no details.
     """
     if not isinstance(expectation, syntax.ExpectHolds):
         return ()
@@ -109,7 +112,7 @@ def _not_reached(exploration: Exploration) -> list[Caution]:
     return [Caution("remark", f"{name} was not reached in the part explored") for name in reachable]
 
 
-def _unused_rules(system: System, exploration: Exploration, near_misses: Callable[[], "NearMisses"]) -> list[Caution]:
+def _unused_rules(system: System, exploration: Exploration, near_misses: _Details) -> list[Caution]:
     # One declaration can produce several rules: a handler has one for each process set that sends its message.
     fired: dict[tuple[int, str], int] = {}
     first: dict[tuple[int, str], Rule] = {}
@@ -136,7 +139,7 @@ def _unused_rules(system: System, exploration: Exploration, near_misses: Callabl
             return Caution("remark", f"{_never(rule)} without a Byzantine message", line)
         if rule.kind == "timeout" and (rule.process, rule.about) in postponed:
             return Caution("remark", f"{_never(rule)}: the timer is always restarted or stopped in time", line)
-        return Caution("vacuity", _never(rule), line, near_misses().of_rule(rule))
+        return Caution("vacuity", _never(rule), line, near_misses().of_rule(rule) if near_misses else "")
 
     return [warning(first[key], key[0], count) for key, count in fired.items() if key not in honestly]
 
@@ -223,9 +226,7 @@ def _never(rule: Rule) -> str:
             return f"action {rule.name} of {rule.process} never runs"
 
 
-def _unused_branches(
-    system: System, exploration: Exploration, near_misses: Callable[[], "NearMisses"]
-) -> list[Caution]:
+def _unused_branches(system: System, exploration: Exploration, near_misses: _Details) -> list[Caution]:
     """Warn about branches that are never taken although their step runs."""
     warnings = []
     for number, places in enumerate(system.branches):
@@ -235,9 +236,9 @@ def _unused_branches(
         taken = exploration.branches[2 * number]
         passed = exploration.branches[2 * number + 1]
         if not taken and passed:
-            detail = near_misses().of_branch(number)
+            detail = near_misses().of_branch(number) if near_misses else ""
             warnings.append(Caution("vacuity", "this branch never runs", system.source.line_of(then), detail))
         if not passed and taken and otherwise is not None:
-            detail = near_misses().of_branch(number)
+            detail = near_misses().of_branch(number) if near_misses else ""
             warnings.append(Caution("vacuity", "this else branch never runs", system.source.line_of(otherwise), detail))
     return warnings

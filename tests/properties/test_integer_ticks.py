@@ -15,6 +15,7 @@ from tests.support import oracle
 from tests.support.agreement import oracle_valuation, system_of, valuation
 from tests.support.generator.timed import random_drifting_spec, random_timed_spec
 from tests.support.manual import ROOT
+from tests.support.merged_zones import compare_merged
 
 pytestmark = pytest.mark.second_tier
 
@@ -110,9 +111,11 @@ def compare_safety(text):
     assert_same(set(classes), set(map(part, ticks.states)), text)
     assert_same(steps, {(part(source), part(target)) for source, target in ticks.steps}, text)
     assert unreduced.statistics.states == len(classes), text
-    for result in (unreduced, search(system, "symmetry")) if "A[2]" in text else (unreduced,):
+    reductions = ["inclusion", "hull", *(["symmetry", "all"] if "A[2]" in text else [])]
+    for result in (unreduced, *(search(system, reduce) for reduce in reductions)):
         assert {name: violation.length for name, violation in result.violations.items()} == ticks.violated, text
         assert {name: len(run.steps) for name, run in result.witnesses.items()} == ticks.reached, text
+    compare_merged(system, unreduced, text)
     return True
 
 

@@ -63,6 +63,8 @@ class ModelStruct(ctypes.Structure):
         ("all_valid", ctypes.c_void_p),
         ("all_truths", ctypes.c_void_p),
         ("memory", ctypes.c_void_p),
+        ("split", ctypes.c_void_p),
+        ("join", ctypes.c_void_p),
     )
 
 
@@ -143,6 +145,7 @@ class OptionsStruct(ctypes.Structure):
         ("max_states", ctypes.c_uint64),
         ("max_depth", ctypes.c_uint64),
         ("max_bytes", ctypes.c_uint64),
+        ("merging", ctypes.c_uint32),
     )
 
 
@@ -373,6 +376,7 @@ class SearchOptions:
         keep_edges: Record the state graph even if no query needs it.
         solo_states: The number of states that one worker expands before the others join.
         max_bytes: The limit on the memory that the search itself maps.
+        merging: A `ZoneMerging`.
     """
 
     _: KW_ONLY
@@ -384,6 +388,7 @@ class SearchOptions:
     max_states: int | None = None
     max_depth: int | None = None
     max_bytes: int | None = None
+    merging: int = 0
 
 
 def queries_struct(queries: NativeQueries) -> QueriesStruct:
@@ -421,6 +426,7 @@ def options_struct(options: SearchOptions) -> OptionsStruct:
         limit(options.max_states),
         limit(options.max_depth),
         limit(options.max_bytes),
+        options.merging,
     )
 
 
@@ -526,4 +532,6 @@ FUNCTIONS: dict[str, tuple[Any, tuple[Any, ...]]] = {
     "program_parts": (None, (_PROGRAM, ctypes.POINTER(PartStruct))),
     "program_restore": (ctypes.c_bool, (_PROGRAM, ctypes.POINTER(PartStruct))),
     "program_walk": (ctypes.c_int32, (_PROGRAM, _VALUES, _COUNT, _COUNT, _WORDS, ctypes.POINTER(ctypes.c_int64))),
+    "program_fired": (ctypes.POINTER(ctypes.c_uint64), (_PROGRAM,)),
+    "program_branches": (ctypes.POINTER(ctypes.c_uint8), (_PROGRAM,)),
 }

@@ -12,7 +12,7 @@ from dscheck.model.expressions import FAILURES, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.property_kinds import PropertyKind
-from dscheck.search.exploration import PartialResults
+from dscheck.search.exploration import Coverage, PartialResults
 from dscheck.search.queries import DEADLOCK, BoundQuery, LivenessQuery, Queries
 from dscheck.search.stepper import Edge
 from dscheck.semantics.evaluate import Failed, StepFailed, evaluate, scope_of
@@ -43,6 +43,23 @@ def results_of(
     reader.read()
     sort_violations(reader.results, queries.kinds)
     return reader.results
+
+
+def coverage_of(queries: Queries, search: NativeSearch) -> Coverage:
+    """Return what a paused or finished search has exercised."""
+    is_true = search.findings()[FindingNumbers(queries).queried_true :]
+    return Coverage(
+        frozenset(rule for rule, count in enumerate(search.fired()) if count),
+        frozenset(branch for branch, is_taken in enumerate(search.branches()) if is_taken),
+        frozenset(key for key, number in queries.antecedents.items() if is_true[number]),
+        frozenset(name for name, number in queries.reachable.items() if is_true[number]),
+    )
+
+
+def has_only_goals(queries: Queries, search: NativeSearch) -> bool:
+    """Return whether a search has found no violation and no failure."""
+    at, findings = FindingNumbers(queries), search.findings()
+    return not any(findings[: at.queried_true] + findings[at.queried_failed :])
 
 
 def sort_violations(results: PartialResults, kinds: Mapping[str, PropertyKind]) -> None:

@@ -8,17 +8,18 @@ from typing import TYPE_CHECKING, cast
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled
 from dscheck.engines.native.ffi import Overflow, ReportStruct, SearchOptions, Store
-from dscheck.engines.native.findings import results_of, sort_violations
+from dscheck.engines.native.findings import coverage_of, has_only_goals, results_of, sort_violations
 from dscheck.engines.native.library import NativeSearch, Runtime
 from dscheck.engines.native.model import ModelStepper, NativeModel
 from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import MIN_PACED_LEVEL, Request
+from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
-from dscheck.limits import SearchEnd
+from dscheck.limits import LimitReached, SearchEnd
 from dscheck.record import record
-from dscheck.results.verdict import Statistics
+from dscheck.results.verdict import Outcome, Statistics
 from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.semantics.evaluate import Failed
 
@@ -74,8 +75,10 @@ class SearchJob:
             owner.enter_context(search)
             schedules = self.schedules(model, search)
             watch = self._cycle_watch(model, search, schedules, supervisor)
-            end = _run_search(model, search, supervisor, checkpoints, watch)
+            end = _run_search(model, search, supervisor, checkpoints, watch, self.request.confirmation)
             model.program.lift_limit()
+            if self.request.merging is ZoneMerging.HULL:
+                return self._result_of_hull(end, search, supervisor)
             results = results_of(model.system, model.queries, search, schedules, self.failures)
             if watch is not None:
                 end = watch.finish(end, results)
@@ -87,6 +90,22 @@ class SearchJob:
                 self.request.recorder.keep(model, search)
                 owner.pop_all()
             return self.finish(result, schedules, search.report())
+
+    def _result_of_hull(self, end: SearchEnd, search: NativeSearch, supervisor: Supervisor) -> Exploration:
+        """Return the result of a search of convex hulls. It has no runs, so it is a proof or decides nothing."""
+        queries = self.compiled.queries
+        if end is SearchEnd.EXHAUSTED and (self.failures or not has_only_goals(queries, search)):
+            end = SearchEnd.FOUND
+        seen = coverage_of(queries, search)
+        result = self.exploration(end, search.report(), PartialResults(), supervisor)
+        return replace(
+            result,
+            outcomes={**result.outcomes, **dict.fromkeys(seen.goals, Outcome.UNKNOWN)},
+            fired=tuple(search.fired()),
+            branches=bytes(search.branches()),
+            unexercised=tuple(key for key in queries.antecedents if key not in seen.premises),
+            only_in_hull=seen,
+        )
 
     def _cycle_watch(
         self, model: NativeModel, search: NativeSearch, schedules: ScheduleBuilder, supervisor: Supervisor
@@ -104,11 +123,12 @@ class SearchJob:
         return SearchOptions(
             workers=workers,
             store=Store.FINGERPRINT if request.options.store == "fingerprint" else Store.PLAIN,
-            pause_from=1 if request.options.checkpoint else paced_level,
+            pause_from=1 if request.options.checkpoint or request.confirmation else paced_level,
             solo_states=_SOLO_STATES if request.engine == "auto" else 0,
             max_states=request.limits.max_states,
             max_depth=request.limits.max_depth,
             max_bytes=max_bytes,
+            merging=request.merging,
         )
 
     def schedules(self, model: NativeModel, search: NativeSearch | PartitionedFindings) -> ScheduleBuilder:
@@ -167,6 +187,7 @@ def _run_search(
     supervisor: Supervisor,
     checkpoints: Checkpoints | None,
     watch: "CycleWatch | None",
+    confirmation: Confirmation | None,
 ) -> SearchEnd:
     if checkpoints is not None and checkpoints.restore_search(search):
         supervisor.seconds_before = checkpoints.seconds_before
@@ -181,6 +202,10 @@ def _run_search(
             checkpoints.save(model.program, search, supervisor.seconds)
         if watch is not None:
             watch.at_level()
+        if confirmation is not None and confirmation.is_over(
+            coverage_of(model.queries, search), search.report().states
+        ):
+            raise LimitReached(SearchEnd.FOUND)
 
     return supervisor.run(search, at_pause)
 

@@ -11,6 +11,7 @@ from dscheck.engines.merging import merge, with_notes
 from dscheck.engines.native.job import SearchJob
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import Request
+from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.limits import SearchEnd, end_of
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
@@ -36,7 +37,7 @@ def search_with_store_fallback(job: SearchJob, supervisor: Supervisor, checkpoin
     if not starts_compact and any(map(job.request.stop_at, result.violations)):
         return result
     result, is_abandoned = _ask_pacer(result, supervisor)
-    if is_abandoned or options.store in {"plain", "fingerprint"}:
+    if is_abandoned or options.store in {"plain", "fingerprint"} or job.request.merging is not ZoneMerging.EQUAL:
         return result
     if not starts_compact and (reason := _why_not_compact(result, job.request)):
         return with_notes(result, f"the compact store was not tried, as {reason}; pass `--max-states N` to try it")

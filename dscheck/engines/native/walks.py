@@ -1,9 +1,11 @@
-"""Random walks in the C interpreter that look for safety violations."""
+"""Random walks in the C interpreter that look for safety violations, or for steps that can happen."""
 
 import ctypes
 from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
 
 from dscheck.diagnostics import Refused
+from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.native.bytecode.compiler import compile_system
 from dscheck.engines.native.library import runtime_library
 from dscheck.engines.native.model import NativeModel
@@ -11,7 +13,9 @@ from dscheck.engines.native.queries import separate_formulas
 from dscheck.model.expressions import FAILURES
 from dscheck.model.layout import State
 from dscheck.model.system import System
+from dscheck.search.exploration import Coverage
 from dscheck.search.queries import queries_of
+from dscheck.search.stepper import Formulas
 
 _BATCH_STATES = 5_000  # States visited between checks for a timeout or Ctrl-C.
 
@@ -45,3 +49,24 @@ def walks(
         if length < 0:
             raise Refused("a value exceeded the limits of the interpreter or the memory")
         yield _BATCH_STATES - left.value, [model.state_of(path[at * slots : (at + 1) * slots]) for at in range(length)]
+
+
+def coverage_of_walks(system: System, depth: int, memory: int) -> Iterator[Coverage]:
+    """Yield the rules and branches that walks have taken so far, after each batch, until a limit of the interpreter.
+
+    No step of the system may fail. The arguments are those of `walks`, and the seed is fixed.
+    """
+    runtime = runtime_library(None)
+    system = replace(system, properties=())
+    initial, _ = InterpreterStepper(system, Formulas()).initial()
+    compiled = compile_system(system, queries_of(system), initial)
+    model = NativeModel(runtime, compiled, 1, memory)
+    functions, handle = runtime.functions, model.program.handle
+    path = (ctypes.c_uint32 * (compiled.image.parts.slots * (depth + 1)))()
+    random_state = ctypes.c_uint64(0)
+    while functions.program_walk(handle, path, depth, 0, random_state, ctypes.c_int64(_BATCH_STATES)) == 0:
+        fired, taken = functions.program_fired(handle), functions.program_branches(handle)
+        yield Coverage(
+            frozenset(rule for rule in range(len(system.rules)) if fired[rule]),
+            frozenset(branch for branch in range(2 * len(system.branches)) if taken[branch]),
+        )

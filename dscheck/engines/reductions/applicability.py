@@ -3,7 +3,7 @@
 from dscheck.diagnostics import Refused
 from dscheck.model.domains import holds_stamps
 from dscheck.model.system import Property, System
-from dscheck.options import Limits
+from dscheck.options import ZONE_REDUCTIONS, Limits
 from dscheck.property_kinds import KINDS, Claim, Method
 
 
@@ -24,7 +24,8 @@ def require_preserved(system: System, reduction: str) -> None:
         raise Refused(f"{unpreserved[0].name} is a property of whole executions")
     # The steps of all processes interact through the zone and through what waits for a pause to end. Symmetry
     # permutes both like any other value.
-    if reduction != "symmetry" and any(variable.role in {"time", "paused"} for variable in system.variables):
+    has_time = any(variable.role in {"time", "paused"} for variable in system.variables)
+    if has_time and reduction not in {"symmetry", *ZONE_REDUCTIONS}:
         raise Refused("the check has durations, delays, deadlines or pauses")
 
 
@@ -50,3 +51,12 @@ def require_local_analysis(system: System, reduction: str) -> None:
         if variable.role == "knowledge":
             raise Refused("messages carry happens-before information")
     require_preserved(system, reduction)
+
+
+def require_mergeable_zones(system: System, reduction: str, *, has_plain_store: bool) -> None:
+    """Like `require_preserved`, and the system must have zones, in the only store that merges them."""
+    if system.timing is None:
+        raise Refused("the check has no durations, delays or deadlines")
+    require_preserved(system, reduction)
+    if not has_plain_store:
+        raise Refused("only the plain store of the native engine merges zones")

@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterator
 from dscheck.diagnostics import Refused
 from dscheck.engines.local_steps import LocalStepper, LocalStepperFactory
 from dscheck.engines.reductions import dead_messages, dead_variables, partial_order, symmetry
+from dscheck.engines.reductions.applicability import require_preserved
 from dscheck.model.system import System
 
 
@@ -42,7 +43,13 @@ def describe_reductions(
     def orders() -> Iterator[str]:
         yield from partial_order.order_of(smaller, 0, new_stepper).sentences
 
+    def zones(name: str) -> Iterator[str]:
+        require_preserved(system, name)
+        yield "applies to all selected properties"
+
     sections = {"dead variables": values, "dead messages": messages, "symmetry": sets, "partial order": orders}
+    if system.timing is not None:
+        sections |= {"zone inclusion": lambda: zones("inclusion"), "convex hull": lambda: zones("hull")}
     for heading, sentences in sections.items():
         yield heading
         try:

@@ -12,13 +12,14 @@ from typing import TYPE_CHECKING, Any, Protocol, Self, TypeVar
 from dscheck.diagnostics import Refused
 from dscheck.engines.errors import TakesLong
 from dscheck.engines.precedence import Precedence
+from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.internal_errors import NotConfirmed
 from dscheck.limits import guarded
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.options import Limits
 from dscheck.record import record
-from dscheck.search.exploration import Exploration, Violation
+from dscheck.search.exploration import Coverage, Exploration, Violation
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import Schedule, ScheduledStep, replay, replay_from
 from dscheck.semantics.step import Transition, rule_transitions
@@ -38,12 +39,16 @@ class SearchProblem:
         stop_at: whether a violation of the named property ends the search after its level.
         symmetric_sets: the process sets that the engine permutes.
         precedences: the moves that the engine prioritises.
+        max_states: a limit beside that of the user, or None.
     """
 
     system: System
     stop_at: Callable[[str], bool]
     symmetric_sets: Sequence[str] = ()
     precedences: Sequence[Precedence] = ()
+    merging: ZoneMerging = ZoneMerging.EQUAL
+    confirmation: Confirmation | None = None
+    max_states: int | None = None
 
 
 Explore = Callable[[SearchProblem], Exploration]  # searches with the reductions that come after the caller
@@ -89,6 +94,7 @@ class ReductionContext:
         max_tries: the budget of the dead-message analysis (see `effort`); None for no limit.
         min_permutations: with fewer, symmetry only fixes which processes are Byzantine. None if the user has named
             the reductions: then symmetry is applied in full or not at all.
+        walks: `native.walks.coverage_of_walks`, or None unless the search uses the plain store of the native engine.
     """
 
     wanted: Collection[str]
@@ -97,6 +103,7 @@ class ReductionContext:
     new_stepper: "LocalStepperFactory"
     max_tries: int | None = None
     min_permutations: int | None = None
+    walks: Callable[[System, int, int], Iterator[Coverage]] | None = None
 
 
 class Reduction(Protocol):

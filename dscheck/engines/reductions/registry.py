@@ -20,6 +20,14 @@ def reductions_for(context: ReductionContext) -> Iterator[type[Reduction]]:
         from dscheck.engines.reductions.dead_messages import DeadMessageElimination
 
         yield DeadMessageElimination
+    if "hull" in context.wanted:  # Before inclusion, which its exact searches use.
+        from dscheck.engines.reductions.merged_zones import ConvexHull
+
+        yield ConvexHull
+    if "inclusion" in context.wanted:
+        from dscheck.engines.reductions.merged_zones import ZoneInclusion
+
+        yield ZoneInclusion
     if "symmetry" in context.wanted:  # Last, because the engine permutes the states of the system that it searches.
         yield symmetry.SymmetryReduction
     if context.min_permutations is not None:

@@ -13,7 +13,7 @@ from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.engines.strategy.reduced import ReducedSearch, search_with_requested
 from dscheck.engines.strategy.restarts import MIN_PERMUTATIONS, search_breadth_first
 from dscheck.limits import SearchEnd, end_of
-from dscheck.options import reductions_in
+from dscheck.options import ZONE_REDUCTIONS, reductions_in
 from dscheck.search.exploration import Exploration
 
 
@@ -49,11 +49,16 @@ def search_with_guide(
 
 
 def search_guided(request: Request, guide: Guide, reduce: str, auto: AutoReductions) -> Exploration:
-    """Run guided search alone. Partial-order reduction is omitted, because it searches again after a violation."""
+    """Run guided search alone. Partial-order reduction is omitted, because it searches again after a violation.
+
+    Only breadth-first search merges zones.
+    """
     guide.is_alone = True
+    wanted = auto.chosen if reduce == "auto" else reductions_in(reduce)
+    names = [name for name in wanted if name not in ZONE_REDUCTIONS]
     if reduce == "auto":
-        result = ReducedSearch(request, auto.chosen, auto.cache, MIN_PERMUTATIONS).run()
+        result = ReducedSearch(request, names, auto.cache, MIN_PERMUTATIONS).run()
     else:
-        result = search_with_requested(request, [name for name in reductions_in(reduce) if name != "order"], auto.cache)
+        result = search_with_requested(request, [name for name in names if name != "order"], auto.cache)
     guide.is_alone = False
     return result

@@ -7,14 +7,17 @@ and transitions.
 
 import sys
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import replace
 
+from dscheck.diagnostics import Refused
 from dscheck.engines.effort import listening
+from dscheck.engines.reductions.applicability import require_mergeable_zones
 from dscheck.engines.reductions.interface import AnalysisCache
 from dscheck.engines.request import MIN_PACED_LEVEL, Level, Request
 from dscheck.engines.strategy.reduced import context_of, refusals_of, showing_progress
 from dscheck.limits import OutOfMemory
-from dscheck.options import Limits
+from dscheck.options import ZONE_REDUCTIONS, Limits
 
 # The reductions that need an analysis, each with the tries after which that is given up.
 # With a budget, the dead-message analysis begins only if random walks meet a delivery without effect.
@@ -28,7 +31,7 @@ class AutoReductions:
     """The choice of reductions for one check, which survives its restarts. It is the `Pacer` of its searches.
 
     Attributes:
-        chosen: the reductions for the next search. They only grow, and none of them has a pending analysis.
+        chosen: the reductions for the next search. None of them has a pending analysis.
         needs_restart: whether one was added since the current search began.
         cache: the results of the analyses, so that a search does not repeat the one that caused its restart.
         decisions: sentences for `--verbose`.
@@ -36,6 +39,10 @@ class AutoReductions:
 
     def __init__(self, request: Request) -> None:
         self.chosen = ["values", "symmetry"]
+        for name in ZONE_REDUCTIONS:
+            with suppress(Refused):
+                require_mergeable_zones(request.system, name, has_plain_store=request.has_plain_store)
+                self.chosen.append(name)
         self.needs_restart = False
         self.cache = AnalysisCache()
         self.decisions: list[str] = []

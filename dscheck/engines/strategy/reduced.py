@@ -10,10 +10,12 @@ from dscheck.diagnostics import Refused
 from dscheck.engines.effort import listening
 from dscheck.engines.merging import FINISHED, not_searched, with_notes
 from dscheck.engines.reductions.interface import AnalysisCache, Reduction, ReductionContext, SearchProblem
-from dscheck.engines.registry import local_stepper, run_search
+from dscheck.engines.registry import coverage_of_walks, local_stepper, run_search
 from dscheck.engines.request import Request
+from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.host.memory import resident_bytes
 from dscheck.limits import SearchEnd, end_of, guarded
+from dscheck.options import REDUCTIONS, ZONE_REDUCTIONS
 from dscheck.progress import Progress
 from dscheck.search.exploration import Exploration
 
@@ -22,6 +24,8 @@ _REPORT_INTERVAL = 0.2  # seconds
 
 def search_with_requested(request: Request, names: Sequence[str], cache: AnalysisCache) -> Exploration:
     """Search with the reductions that the user has named. A note says why one of them does not apply."""
+    if request.system.timing is None and names == REDUCTIONS:
+        names = [name for name in names if name not in ZONE_REDUCTIONS]
     if not names:
         return run_search(request)
     search = ReducedSearch(request, names, cache)
@@ -97,8 +101,17 @@ class ReducedSearch:
         from dscheck.engines.reductions.permutations import Symmetry
 
         request = replace(
-            self._request, system=problem.system, stop_at=problem.stop_at, precedences=problem.precedences
+            self._request,
+            system=problem.system,
+            stop_at=problem.stop_at,
+            precedences=problem.precedences,
+            merging=problem.merging,
+            confirmation=problem.confirmation,
         )
+        if problem.merging is ZoneMerging.HULL or problem.confirmation:  # Neither looks for a counterexample.
+            request = replace(request, guide=None, pacer=None)
+        if problem.confirmation:
+            request = replace(request, options=replace(request.options, checkpoint=None))
         if problem.symmetric_sets or problem.precedences:  # Engines read precedences only together with a symmetry.
             with guarded(request.remaining_limits()):
                 request = replace(request, symmetry=Symmetry(problem.system, problem.symmetric_sets))
@@ -106,7 +119,7 @@ class ReducedSearch:
             # A resumed check asks for the same passes in the same order, so each finds its own folder again.
             folder = request.options.checkpoint / f"search-{len(self._passes) + 1}"
             request = replace(request, options=replace(request.options, checkpoint=folder))
-        result = run_search(request)
+        result = run_search(request.limited_to(problem.max_states))
         if problem.precedences:  # The omitted interleavings may reach a violation in fewer steps.
             result = replace(result, depths={})
         self._passes.append(result)
@@ -119,7 +132,15 @@ class ReducedSearch:
 
 def context_of(request: Request, wanted: Collection[str], cache: AnalysisCache) -> ReductionContext:
     """Return the context for analyses within the limits of a request, and on its engine."""
-    return ReductionContext(wanted, request.remaining_limits, cache, partial(local_stepper, engine=request.engine))
+    walks = coverage_of_walks if request.has_plain_store else None
+    new_stepper = partial(local_stepper, engine=request.engine)
+    return ReductionContext(
+        wanted,
+        request.remaining_limits,
+        cache,
+        new_stepper,
+        walks=walks,
+    )
 
 
 def refusals_of(request: Request, context: ReductionContext) -> dict[str, str]:

@@ -1,7 +1,7 @@
 """Breadth-first search, and the loop by which `--reduce auto` adds reductions.
 
 1. Search up to `SMALL` states without reductions. Most checks end here.
-2. Restart with the reductions that need no long analysis: dead variables and symmetry.
+2. Restart with the reductions that need no long analysis: dead variables, symmetry and merged zones.
 3. While its levels grow, the search earns the other analyses about as much time as it has taken itself (`pacing`).
 4. Restart whenever an analysis succeeds.
 5. When the memory is full, finish the analyses. Only then restart in the compact store.
@@ -32,6 +32,7 @@ from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
 
 SMALL = 300_000  # states
+SMALL_IF_TIMED = 10_000  # states; merging zones often saves more than 99% of them
 SMALL_IF_RECORDED = 5_000_000  # states; probabilities need the graph without reductions anyway
 STATES_BEFORE_SAFETY = 1_000_000  # of a liveness check, before its safety properties are checked alone
 MAX_SAFETY_STATES = 30_000_000  # of that search, after which liveness has its turn again
@@ -61,11 +62,11 @@ def _search_safety_early(
     request: Request, safety: System, auto: AutoReductions, result: Exploration | None
 ) -> Exploration:
     """Interrupt a large liveness check once, to search `safety` with the reductions that only it allows."""
-    result = _search_with_restarts(_limited(request, STATES_BEFORE_SAFETY), auto, result)
+    result = _search_with_restarts(request.limited_to(STATES_BEFORE_SAFETY), auto, result)
     if result.end is not SearchEnd.MAX_STATES:
         return result
     auto.decisions.append("checking the safety properties alone, which allows more reductions")
-    alone = _limited(replace(request, system=safety), MAX_SAFETY_STATES)
+    alone = replace(request, system=safety).limited_to(MAX_SAFETY_STATES)
     own = AutoReductions(alone)
     own.decisions = auto.decisions
     try:
@@ -106,10 +107,6 @@ def _without_claims_about_liveness(system: System, checked: Exploration) -> Expl
     )
 
 
-def _limited(request: Request, states: int) -> Request:
-    return replace(request, limits=replace(request.limits, max_states=min(states, request.limits.max_states or states)))
-
-
 def _reducible_safety_part(request: Request) -> System | None:
     """Return the system without its liveness properties, if that may have reductions which they rule out."""
     system, limits = request.system, request.limits
@@ -136,6 +133,7 @@ def _search_with_restarts(request: Request, auto: AutoReductions, result: Explor
             if result is not None:
                 if _has_counterexample(request, result):
                     auto.rule_out("order")  # The shortest counterexample needs all interleavings anyway.
+                    auto.chosen = [name for name in auto.chosen if name != "hull"]  # It can only prove.
                 if result.engine != "native":
                     auto.analyse_next()  # A search in Python is slower than an analysis, and has no pacer.
                 auto.save()
@@ -167,10 +165,13 @@ def _search_small(
     if recorder is not None and has_default_options and not (is_byzantine or has_bounds):
         request = replace(request, options=NativeOptions(workers=1), recorder=recorder)
         small = SMALL_IF_RECORDED if max_states is None else min(SMALL_IF_RECORDED, max_states)
-    is_only_search = (max_states is not None and max_states <= SMALL) or _continues_large_search(request)
-    is_only_search = is_only_search or (not may_restart and _is_irreducible(request, auto))
+    if "inclusion" in auto.chosen:
+        small, is_only_search = SMALL_IF_TIMED, False
+    else:
+        is_only_search = (max_states is not None and max_states <= SMALL) or _continues_large_search(request)
+        is_only_search = is_only_search or (not may_restart and _is_irreducible(request, auto))
     if not is_only_search:
-        request = replace(request, limits=replace(request.limits, max_states=small))
+        request = request.limited_to(small)
     if is_byzantine:
         result = ReducedSearch(request, ["symmetry"], auto.cache, MIN_BYZANTINE_PERMUTATIONS).run()
     else:
@@ -181,12 +182,7 @@ def _search_small(
 
 def _continues_large_search(request: Request) -> bool:
     """Return whether the checkpoint holds an unreduced liveness search that has already outgrown step 1."""
-    folder = request.options.checkpoint
-    if folder is None or not any(prop.instances for prop in request.system.properties):
-        return False
-    from dscheck.engines.checkpoints import saved_states
-
-    return saved_states(folder) > SMALL
+    return any(prop.instances for prop in request.system.properties) and request.saved_states() > SMALL
 
 
 def _is_irreducible(request: Request, auto: AutoReductions) -> bool:

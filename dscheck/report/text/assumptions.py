@@ -39,9 +39,7 @@ def qualifiers(result: CheckResult | BlockResult, *, with_routine: bool = False)
     if isinstance(result, CheckResult):
         yield from (Qualifier("assumes", text) for text in result.assumptions)
     for warning in result.warnings:
-        yield Qualifier(
-            "warning" if warning.kind == "vacuity" else "remark", warning.text, warning.line, warning.detail
-        )
+        yield Qualifier("remark" if warning.kind == "remark" else "warning", warning.text, warning.line, warning.detail)
     routine = result.routine_notes if isinstance(result, CheckResult) and not with_routine else ()
     yield from (Qualifier("note", note) for note in result.notes if note not in routine)
 

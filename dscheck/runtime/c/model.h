@@ -86,6 +86,14 @@ static inline void clear_labels(struct labels *labels)
 /* The result of evaluating a formula. */
 enum answer { ANSWER_FAILED = -2, ANSWER_OVERFLOW = -1, ANSWER_FALSE = 0, ANSWER_TRUE = 1 };
 
+/* A timed state in two parts. States of one group differ only in their zones, whose matrices have the same variables. Of two
+ * such states, the one whose bounds are all at least as great can take every step of the other. */
+struct split_state {
+    const uint32_t *group;
+    const number *bounds;
+    uint32_t length, entries; /* of these two */
+};
+
 /* A transition system. Formulas use `labels` only to report `overflow` and, with ANSWER_FAILED, to set the failure's bit
  * in `labels->failures`.
  *
@@ -113,6 +121,9 @@ struct model {
      * never change. Returns 0 if one is undefined or overflowed: evaluate them singly. */
     int (*all_truths)(uint32_t first, uint32_t count, const word *state, uint8_t *truths, struct labels *labels);
     struct memory *memory;    /* the model's own tables, which count towards the limit of the search; may be NULL */
+    /* For a search that merges zones. Both return 0 after an overflow. The parts are valid until the caller's next `split`. */
+    int (*split)(const word *state, struct split_state *, struct labels *labels);
+    int (*join)(const struct split_state *, word *state, struct labels *labels);
 };
 
 #endif

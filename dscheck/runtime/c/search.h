@@ -12,6 +12,10 @@
 /* With STORE_NONE a search only expands and checks states, and its caller stores them: see partition.h. */
 enum store_kind { STORE_PLAIN, STORE_FINGERPRINT, STORE_NONE };
 
+/* Which zones of a timed model become one state: see search/merging.c. All but MERGE_EQUAL need the plain store, and record
+ * no graph. With MERGE_HULL, the parent of a state is not its predecessor. */
+enum merging_kind { MERGE_EQUAL, MERGE_INCLUDED, MERGE_HULL };
+
 enum search_status {
     SEARCH_RUNNING,
     SEARCH_AT_LEVEL,      /* paused between two levels because of `pause_from`; see search_continue */
@@ -73,6 +77,7 @@ struct search_options {
     uint64_t max_states;              /* UINT64_MAX: no limit; likewise below */
     uint64_t max_depth;
     uint64_t max_bytes;               /* the memory that the search itself may map */
+    uint32_t merging;                 /* enum merging_kind */
 };
 
 struct finding {

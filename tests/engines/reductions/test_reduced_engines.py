@@ -5,7 +5,7 @@ from itertools import combinations
 import pytest
 
 from dscheck.engines.strategy import explore_system, restarts
-from dscheck.options import REDUCTIONS, STORES, Limits, NativeOptions
+from dscheck.options import REDUCTIONS, STORES, ZONE_REDUCTIONS, Limits, NativeOptions
 from dscheck.property_kinds import Claim
 from tests.engines.reductions.test_partial_order import ROOT, ricart_agrawala
 from tests.engines.reductions.test_symmetry import PEERS, TWO_SETS
@@ -18,7 +18,8 @@ WAYS = [
     *({"engine": "native", "native": NativeOptions(workers=2, store=store)} for store in STORES),
     {"engine": "definition"},
 ]
-COMBINATIONS = [",".join(member) for many in range(len(REDUCTIONS)) for member in combinations(REDUCTIONS, many + 1)]
+UNTIMED = [name for name in REDUCTIONS if name not in ZONE_REDUCTIONS]
+COMBINATIONS = [",".join(member) for many in range(len(UNTIMED)) for member in combinations(UNTIMED, many + 1)]
 POINTING = """protocol Pointing
 process Node[5] KIND:
     var target: Node? = none

@@ -59,6 +59,7 @@ struct context {
     value *normal_row;
     word *normal_forms;           /* a direct-mapped cache; see `normalise` */
     uint32_t normal_form_words;
+    struct array group, bounds;   /* the result of `split_state` */
 };
 
 static inline struct context *context_of(struct vm *vm)
@@ -90,6 +91,10 @@ void prepare_successors(struct context *, const word *states, uint32_t count);
 void append_successors(struct context *, const word *state);
 /* Whether a rule instance leads from one row to another. */
 bool instance_leads_to(struct context *, uint32_t instance, const value *row, const value *successor);
+
+/* split_states.c; see `split` and `join` in model.h */
+void split_state(struct context *, uint32_t zone_slot, const word *state, struct split_state *);
+void join_state(struct context *, uint32_t zone_slot, const struct split_state *, word *state);
 
 /* partial_order.c */
 /* The list of rule instances that form an ample set in this state, or NULL if all instances must be expanded. */

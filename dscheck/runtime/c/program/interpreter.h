@@ -165,6 +165,10 @@ bool is_due(const struct vm *, value zone, value key, value ignored);
 value advanced_zone(struct vm *, value zone, value changes);
 /* The zone in which the keys are replaced, one by one, by those of a list. */
 value zone_with_keys(struct vm *, value zone, value keys);
+/* Write the keys of a zone, sorted by their numbers, and its matrix in that order. INT64_MAX stands for no bound. */
+void unpack_zone(const struct vm *, value zone, value *keys, number *bounds);
+/* The inverse of `unpack_zone`. */
+value zone_of(struct vm *, const value *keys, uint32_t deadlines, const number *bounds);
 
 /* The value of an integer beyond GREATEST. */
 value boxed(struct vm *, __int128 integer);

@@ -37,7 +37,7 @@ void context_free(struct context *context)
     void *arrays[] = {vm->reads,     vm->read_in,         vm->result,           vm->continuations, vm->branches,
                       vm->state,     vm->counts,          vm->floors,           vm->other,         vm->renamed,
                       context->rows, context->normal_row, context->normal_forms, context->normal.buffer.data,
-                      context->normal.ids.data};
+                      context->normal.ids.data, context->group.data, context->bounds.data};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         free(arrays[i]);
     free(context);
@@ -217,6 +217,24 @@ static int answer(uint32_t k, const word *state, number *result, struct labels *
     return formula(labels->model->always + k, state, result, labels);
 }
 
+static int split(const word *state, struct split_state *parts, struct labels *labels)
+{
+    jmp_buf exit;
+    if (os_setjmp(exit))
+        return false;
+    split_state(begin_call(labels, &exit), program_of(labels->model)->zone_slot, state, parts);
+    return true;
+}
+
+static int join(const struct split_state *parts, word *state, struct labels *labels)
+{
+    jmp_buf exit;
+    if (os_setjmp(exit))
+        return false;
+    join_state(begin_call(labels, &exit), program_of(labels->model)->zone_slot, parts, state);
+    return true;
+}
+
 static void widen(const struct model *model)
 {
     struct program *program = program_of(model);
@@ -244,6 +262,8 @@ void init_model(struct program *program)
         .all_valid = all_valid,
         .all_truths = all_truths,
         .memory = &program->memory,
+        .split = split,
+        .join = join,
     };
 }
 

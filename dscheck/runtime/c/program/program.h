@@ -12,7 +12,7 @@ struct image {
     uint32_t code_length, constants_length;
     const uint32_t *code;
     const value *constants; /* the initial contents of the pool: per collection its length, then its items */
-    uint32_t zone_slot;     /* or 0 if there is no zone; this affects only what is memoized */
+    uint32_t zone_slot;     /* or 0 if there is no zone */
 };
 
 struct program;
@@ -55,6 +55,9 @@ bool program_restore(struct program *, const struct part parts[PROGRAM_PARTS]);
  * `path` holds the rows of the walk, and their number is returned. The failures in the bit set `known` are ignored, and the
  * first asked formula is the condition on final states. Returns 0 if nothing was found, and -1 on an overflow. */
 int32_t program_walk(struct program *, value *path, uint32_t depth, uint32_t known, uint64_t *seed, int64_t *left);
+/* What the states of these walks have enabled, like `search_fired` and `search_branches`. */
+const uint64_t *program_fired(const struct program *);
+const uint8_t *program_branches(const struct program *);
 
 #pragma GCC visibility pop
 

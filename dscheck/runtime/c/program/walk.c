@@ -67,3 +67,13 @@ int32_t program_walk(struct program *program, value *path, uint32_t depth, uint3
     }
     return 0;
 }
+
+const uint64_t *program_fired(const struct program *program)
+{
+    return program->own_labels.fired;
+}
+
+const uint8_t *program_branches(const struct program *program)
+{
+    return program->own_labels.branches;
+}

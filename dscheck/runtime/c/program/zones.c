@@ -284,3 +284,36 @@ value zone_with_keys(struct vm *vm, value zone, value keys)
 {
     return changed(vm, keys, items_of(&vm->pool, zone)[1], NULL, 0);
 }
+
+void unpack_zone(const struct vm *vm, value zone, value *keys, number *bounds)
+{
+    const value *parts = items_of(&vm->pool, zone), *given = items_of(&vm->pool, parts[0]);
+    const value *matrix = items_of(&vm->pool, parts[1]);
+    const uint32_t size = length_of(&vm->pool, parts[0]) + 1;
+    uint32_t order[size];
+    order[0] = 0;
+    for (uint32_t i = 1; i < size; i++) { /* a stable sort, since equal keys form a queue */
+        uint32_t to = i;
+        for (; to > 1 && given[order[to - 1] - 1] > given[i - 1]; to--)
+            order[to] = order[to - 1];
+        order[to] = i;
+    }
+    for (uint32_t i = 1; i < size; i++)
+        keys[i - 1] = given[order[i] - 1];
+    for (uint32_t i = 0; i < size; i++)
+        for (uint32_t j = 0; j < size; j++)
+            *bounds++ = bound_of(vm, matrix[order[i] * size + order[j]]);
+}
+
+value zone_of(struct vm *vm, const value *keys, uint32_t deadlines, const number *bounds)
+{
+    const uint32_t size = deadlines + 1;
+    room_for(vm, size * size + 4 * size); /* including the arrays of `packed` */
+    uint32_t order[size];
+    value key_of_row[size];
+    for (uint32_t i = 0; i < size; i++) {
+        order[i] = i;
+        key_of_row[i] = i == 0 ? NONE : keys[i - 1];
+    }
+    return packed(vm, &(struct zone){size, size, size, order, key_of_row, (number *)(uintptr_t)bounds});
+}

@@ -373,7 +373,9 @@ void expand_level(struct worker *worker)
     do {
         if (atomic_load_explicit(&search->requests, memory_order_relaxed))
             synchronise(worker);
-        if (halted(search) || !fill(worker, next, last) || !insert_batch(worker, last))
+        if (halted(search) || !fill(worker, next, last))
+            break;
+        if (!(search->merging ? offer_batch(worker, last) : insert_batch(worker, last)))
             break;
         empty(last);
         struct batch *swap = last;

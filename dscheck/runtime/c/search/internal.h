@@ -46,6 +46,8 @@ struct worker {
     uint32_t *enabled;                  /* the mark being built: truth bits, then the enabled obligation lists */
     uint32_t enabled_count, enabled_room;
     uint8_t *truths;                    /* per formula of `progress_span` */
+    struct array changed;               /* uint32_t: the groups that it was the first to give a new zone in this level */
+    size_t changed_count;
     /* for the slice that is being stored */
     uint64_t hashes[SLICE];
     /* written by this worker only, read by any thread */
@@ -86,6 +88,7 @@ struct search {
     uint32_t *dropped;                  /* per block of the frontier: the number of states dropped */
     struct record record;
     struct bounds *bounds;
+    struct merging *merging;            /* NULL if only equal zones are merged */
 
     /* for fair models */
     struct lists obligation_lists;                  /* the obligation lists of transitions */
@@ -224,6 +227,16 @@ bool has_stopping_finding(struct search *);
 
 /* insert.c: store the successors of a batch. Returns false if the search has halted. */
 bool insert_batch(struct worker *, struct batch *);
+
+/* merging.c */
+bool open_merging(struct search *);
+void free_merging(struct search *);
+/* Offer the successors of a batch to their groups, instead of storing them. Returns false if the search has halted. */
+bool offer_batch(struct worker *, const struct batch *);
+/* Offer the initial or restored states, before the first level. */
+void offer_stored_states(struct worker *leader);
+/* Store the zones that the groups have gained during a level. If this sets `too_narrow`, widen and call it again. */
+void store_new_zones(struct worker *leader);
 
 /* expand.c */
 bool make_batches(struct worker *);

@@ -167,8 +167,15 @@ bool gather_level(struct search *search)
     return ok;
 }
 
-static void finish_level(struct search *search)
+static void finish_level(struct search *search, struct worker *leader)
 {
+    if (search->merging) {
+        do
+            store_new_zones(leader);
+        while (search->too_narrow && !halted(search) && widen_states(search));
+    }
+    if (halted(search))
+        return;
     for (size_t i = 0; search->kind == STORE_FINGERPRINT && i < search->level.count; i++)
         drop_states(search, search->level.ranges[i]);
     if (!gather_level(search))
@@ -237,6 +244,8 @@ static void next_level(struct search *search, struct worker *leader)
 {
     if (search->task == TASK_START && search->replay)
         (void)replay_bounds(search);
+    if (search->task == TASK_START && search->merging)
+        offer_stored_states(leader);
     for (;;) {
         if (search->too_narrow && !halted(search) && widen_states(search)) {
             if (search->task == TASK_LAST_LEVEL || !expand_alone(search, leader))
@@ -245,7 +254,7 @@ static void next_level(struct search *search, struct worker *leader)
         }
         bool edge = search->task == TASK_LAST_LEVEL;
         if (search->task == TASK_EXPAND && !halted(search))
-            finish_level(search);
+            finish_level(search, leader);
         settle_reached(search);
         if (halted(search)) {
             end(search, SEARCH_STOPPED);

@@ -70,6 +70,7 @@ static void free_worker(struct worker *worker)
         return;
     free_batches(worker);
     spans_free(&worker->found);
+    array_free(&worker->changed);
     os_free_aligned(worker->fired);
     free(worker->fired_discarded);
     free(worker->branches), free(worker->branches_discarded);
@@ -134,6 +135,8 @@ static int open_stores(struct search *search)
         states->extra[4] = &search->marks;
         states->extra[5] = search->queries.progress_count > 0 ? &search->workspace : NULL;
     }
+    if (options->merging != MERGE_EQUAL)
+        reserved = reserved && open_merging(search);
     for (unsigned i = 0; i < EXTRA_ARRAYS && reserved; i++) {
         if (states->extra[i] && states->extra[i]->items < states->capacity) {
             states->capacity = states->extra[i]->items;
@@ -210,6 +213,7 @@ void search_free(struct search *search)
     if (search->options.keep_edges)
         record_close(&search->record);
     free_fairness(search);
+    free_merging(search);
     bounds_free(search->bounds);
     spans_free(&search->level);
     spans_free(&search->history);

@@ -78,6 +78,12 @@ int lists_number(struct lists *lists, const uint32_t *items, uint32_t length, ui
     return status;
 }
 
+const uint32_t *lists_items(const struct lists *lists, uint32_t list, uint32_t *length)
+{
+    *length = (uint32_t)(begin_of(lists, list + 1) - begin_of(lists, list));
+    return (const uint32_t *)lists->items.data + begin_of(lists, list);
+}
+
 bool lists_open(struct lists *lists, struct memory *memory, uint32_t length)
 {
     lists->memory = memory;

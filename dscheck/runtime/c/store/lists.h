@@ -20,6 +20,8 @@ bool lists_open(struct lists *, struct memory *, uint32_t length);
 void lists_close(struct lists *);
 /* Intern a list and set `*number`. Returns SEARCH_RUNNING or an out-of-memory status. */
 int lists_number(struct lists *, const uint32_t *items, uint32_t length, uint32_t *number);
+/* The items of a list, and their number. */
+const uint32_t *lists_items(const struct lists *, uint32_t list, uint32_t *length);
 /* Rebuild the index of `count` lists that were restored into the arrays. Returns false if out of memory or if they are
  * invalid. */
 bool lists_restore(struct lists *, uint32_t count, uint64_t used);

@@ -1,0 +1,27 @@
+"""What the reductions that merge zones ask of the native engine."""
+
+from enum import IntEnum
+
+from dscheck.record import record
+from dscheck.search.exploration import Coverage
+
+
+class ZoneMerging(IntEnum):
+    """Which zones of a timed system become one state, numbered as in `search.h`."""
+
+    EQUAL = 0
+    INCLUDED = 1
+    HULL = 2
+
+
+@record
+class Confirmation:
+    """Ends a search after the first level at which it has covered `wanted`, or has its goals and `budget` states."""
+
+    wanted: Coverage
+    budget: int
+
+    def is_over(self, covered: Coverage, states: int) -> bool:
+        """Return whether a search with this coverage and this many states may end."""
+        missing = self.wanted.without(covered)
+        return missing == Coverage() or (not missing.goals and states >= self.budget)
