@@ -59,11 +59,15 @@ class Omission:
         kind: a short label, such as `unchecked result` or `no leader`.
         reason: what was not checked, with its location or values.
         remedy: how to get it checked.
+        cause: the cause of the unknown result.
+        place: the first line concerned, unless it concerns the whole trace.
     """
 
     kind: str
     reason: str
     remedy: str
+    cause: Cause = Cause.INCOMPLETE
+    place: Place | None = None
 
 
 @record
@@ -160,6 +164,15 @@ def doubted(finding: TraceFinding, kind: str, doubt: Doubt, *others: Doubt) -> T
         remedy=doubt.remedy,
         assumptions=(),
     )
+
+
+def with_omissions(finding: TraceFinding, *omissions: Omission) -> TraceFinding:
+    """Make a finding unknown if there are omissions, which become those of its evidence."""
+    if not omissions:
+        return finding
+    doubts = (Doubt(one.cause, one.reason, one.remedy, one.place) for one in omissions)
+    evidence = replace(finding.evidence or Evidence(0), omissions=omissions)
+    return doubted(replace(finding, evidence=evidence), omissions[0].kind, *doubts)
 
 
 def unconfirmed(rejection: TraceFinding, kind: str, doubt: Doubt) -> TraceFinding:

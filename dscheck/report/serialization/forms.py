@@ -22,7 +22,7 @@ from dscheck.results.verdict import (
     Statistics,
 )
 from dscheck.source import SourceFile, Span
-from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
+from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 
 
@@ -420,6 +420,7 @@ FORMS: Mapping[type, Form] = {
     TraceFinding: Form(
         absent="diagram evidence timelines unconditional cause place remedy assumptions", keys={"check": "name"}
     ),
+    Omission: Form(absent="cause place"),
     Witness: Form(inlined="place"),
     Unreadable: Form(absent="is_fault"),
 }

@@ -55,7 +55,7 @@ from dscheck.traces.events.packed_events import (
     times_of,
 )
 from dscheck.traces.events.recorded_values import parts_of
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, with_omissions
 from dscheck.traces.formats.header_fields import header_value, is_from_recorder
 from dscheck.traces.formats.time_bases import MIXED_AT, scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
@@ -330,14 +330,7 @@ def _review(trace: Trace, finding: TraceFinding) -> TraceFinding:
     omissions = omissions or tuple(_unexamined(trace, finding, evidence))
     if not omissions:
         return _noting_missing_order(trace, finding)
-    return replace(
-        finding,
-        outcome=TraceOutcome.UNKNOWN,
-        kind=omissions[0].kind,
-        reason="\n".join(f"{omission.reason} {omission.remedy}" for omission in omissions),
-        order=(),
-        evidence=replace(evidence, omissions=omissions),
-    )
+    return with_omissions(finding, *omissions)
 
 
 def _noting_missing_order(trace: Trace, finding: TraceFinding) -> TraceFinding:
