@@ -116,3 +116,13 @@ class Assumption(str):
 
     def __reduce__(self) -> tuple[type[Self], tuple[object, ...]]:
         return type(self), (self.kind, str(self), self.subjects)
+
+
+def detail(text: str) -> Assumption:
+    """Build a note on a routine step of reading, which only `-v` and JSON show."""
+    return Assumption(AssumptionKind.READING, text)
+
+
+def about_times(text: str) -> Assumption:
+    """Build an assumption about timestamps, which matters only to a check that uses them."""
+    return Assumption(AssumptionKind.CLOCKS, text, [Subject.TIMES])

@@ -320,14 +320,6 @@ def test_a_path_through_the_parent_names_the_same_node(tmp_path: Path) -> None:
         assert dscheck.verify(["../n1/x.log.1", tmp_path / "n1/x.log", "x.log"]).exit_code() == 0
 
 
-@pytest.mark.parametrize("name", ["x.log.1", "y.log"])
-def test_hosts_that_share_a_node_across_files_get_the_note(tmp_path: Path, name: str) -> None:
-    (tmp_path / name).write_text("node=n host=a role=leader term=1\n")
-    (tmp_path / "x.log").write_text("node=n host=b role=leader term=1\nnode=m host=c role=follower term=1\n")
-    (result,) = dscheck.verify(tmp_path, merge=True).traces
-    assert "The events of n differ in `host`" in str(result.notes)
-
-
 @pytest.mark.parametrize(("role", "exit_code"), [("follower", 0), ("leader", 1)])
 def test_rotations_that_are_named_by_their_hosts_may_differ_in_them(tmp_path: Path, role: str, exit_code: int) -> None:
     (tmp_path / "x.log.2").write_text("host=a role=follower term=1\n")

@@ -292,6 +292,7 @@ class FileEdges:
         facts: the decisions about these files on which later steps depend.
         reading: for a log, where the fields of its events come from, as a phrase such as "`node`, `role`, `term`".
         lines: for a log, what became of its lines.
+        layout: for a service log, the keys under which its logger writes the time, the level and the text.
     """
 
     first_line: str = ""
@@ -316,6 +317,7 @@ class FileEdges:
     facts: frozenset[Fact] = frozenset()
     reading: str = ""
     lines: LineCounts | None = None
+    layout: frozenset[str] = frozenset()
 
 
 @record

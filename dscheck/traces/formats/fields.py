@@ -10,6 +10,7 @@ from functools import lru_cache
 from typing import Any
 
 from dscheck.spelling import closest
+from dscheck.traces.account import detail
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import first_occurrences, np
 from dscheck.traces.events.event import (
@@ -407,14 +408,16 @@ class EventBuilder:
             unused: auxiliary fields that have no meaning in this trace.
         """
         descriptions = []
+        may_be_misspelled = False
         for name, place in self.unknown.items():
             if name in unused or name not in _AUXILIARY_FIELDS:
                 near = _LIKELY_MEANT[name] if name in _LIKELY_MEANT else closest(name, FIELDS, 0.7)
+                may_be_misspelled |= bool(near)
                 descriptions.append(f"`{name}` ({place}{f'; did you mean `{near}`?' if near else ''})")
         more = f" and {len(descriptions) - _MAX_UNREAD_FIELDS} more" if len(descriptions) > _MAX_UNREAD_FIELDS else ""
         fields = f"{', '.join(descriptions[:_MAX_UNREAD_FIELDS])}{more}"
         note = f"No check reads {fields}, except conformance if the spec has such a variable or argument."
-        return (*self._id_notes, note) if descriptions else self._id_notes
+        return (*self._id_notes, note if may_be_misspelled else detail(note)) if descriptions else self._id_notes
 
     def _time(self, value: Any, place: Place, node: object) -> int:
         time = self.times.read("ts", value, place, node)

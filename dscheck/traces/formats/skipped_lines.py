@@ -10,7 +10,7 @@ from dataclasses import field, replace
 from typing import Any
 
 from dscheck.record import mutable
-from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt, Subject
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Fact, FileEdges, LineCounts, Place, Trace
 from dscheck.traces.facts import with_facts
@@ -73,6 +73,7 @@ _REMEDIES = {
     Cause.AMBIGUOUS: f"Log each field once and quote its value, or choose one reading in a mapping file, {_SKIP}",
     Cause.INCOMPLETE: f"Collect the log again without omissions, {_SKIP}",
     Cause.ORDER: f"Pass the lines in the order in which they were written, {_SKIP}",
+    Cause.VACUOUS: f"Leave the file out, or say in a mapping file which lines are events, {_SKIP}",
     Cause.SETUP: f"Correct the mapping or the header, {_SKIP}",
 }
 _IS_PART = "is only a part of a line, which the container runtime or collector has split"
@@ -151,6 +152,22 @@ def is_truncated(text: str) -> bool:
     # A missing quote makes the closing brace of a complete record look like part of a string.
     hides_end = text.rstrip().endswith("}") and not bare.rstrip().endswith("}")
     return bare.count("{") > bare.count("}") and not hides_end
+
+
+def with_quiet_files_accepted(traces: Sequence[Trace]) -> list[Trace]:
+    """Withdraw the doubt about each file of a run that has no events, if its logger wrote another file that has some.
+
+    Nothing may have happened since a rotation, and a node may never have taken the lock.
+    """
+    understood = {trace.edges.layout for trace in traces if len(trace.events)} - {frozenset()}
+    return [_as_quiet(one) if not len(one.events) and one.edges.layout in understood else one for one in traces]
+
+
+def _as_quiet(trace: Trace) -> Trace:
+    others = tuple(doubt for doubt in trace.unparsed if as_doubt(doubt).cause is not Cause.VACUOUS)
+    text = f"{trace.name} has no event, so it is assumed that none happened there."
+    note = Assumption(AssumptionKind.COMPLETENESS, text, EVERY_SUBJECT)
+    return replace(trace, unparsed=others, notes=(*trace.notes, note))
 
 
 def with_doubts_of_source(traces: Sequence[Trace], source: Source, *, permitted: bool) -> list[Trace]:

@@ -3,10 +3,11 @@
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import pairwise
+from itertools import islice, pairwise
 from typing import Any
 
 from dscheck.record import record
+from dscheck.traces.account import about_times, detail
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -34,13 +35,13 @@ UNIT_OF_TIME = "unit of time"  # in `Trace.spellings`: the unit that a table nam
 MIXED_AT = ", mixed at "  # in the scale of a node whose own timestamps cannot be compared
 MINUTE = 60 * SECOND
 
-_ONE_ZONE = (
-    "The timestamps name no time zone, so all nodes are assumed to use the same one, with no change of summer time."
+_ONE_ZONE = about_times("The timestamps name no time zone, so all nodes are assumed to use the same one.")
+_LEAP_YEAR = about_times("The dates are assumed to be in a leap year. For another, pass --year.")
+_NO_WHOLE_DAYS = about_times(
+    "The timestamps are read without a date, so it is assumed that no whole day passes between them."
 )
-_LEAP_YEAR = "The dates are assumed to be in a leap year. For another, pass --year."
-_NO_WHOLE_DAYS = "The timestamps are read without a date, so it is assumed that no whole day passes between them."
 _ROUNDED = "Timestamps are rounded down to whole {}, the unit of the header, which is assumed to hide no violation."
-_ONE_START = "The files are assumed to begin on the same day, or in the same year if they name the day."
+_ONE_START = about_times("The files are assumed to begin on the same day, or in the same year if they name the day.")
 _FINEST = "Timestamps of {} have fewer digits in some rotations, so the missing digits are assumed to be 0."
 _COARSEST = "Timestamps of {} have fewer digits in some files, so all are taken to be as coarse as those."
 _MAX_TIME = (1 << 63) - 1
@@ -109,7 +110,7 @@ def timing_of(
         unit = declared or unit
         if given is None and (sizes != sizes[0]).any():
             units = [name for name in TIME_UNITS if (sizes == NANOSECONDS[name]).any()]
-            notes = (*notes, f"Timestamps are read as Unix time in {' and '.join(units)}.")
+            notes = (*notes, detail(f"Timestamps are read as Unix time in {' and '.join(units)}."))
         elif given is None and sizes[0] > 1:
             facts = (Fact.UNIT_GUESSED,)
         elif given is None and any(_within(times, NANOSECONDS[name], UNIX_SECONDS).any() for name in TIME_UNITS[1:]):
@@ -122,7 +123,7 @@ def timing_of(
     if (sizes != size).any():
         events.numbers("time")[timed] = times * sizes // size
         if (times * sizes % size).any():
-            notes = (*notes, _ROUNDED.format(unit))
+            notes = (*notes, about_times(_ROUNDED.format(unit)))
     bases = {name: _combined(name, spellings[name], size) for name in names if spellings.get(name)}
     if any(base.scale.startswith(LOCAL) for base in bases.values()):
         bases = _with_zones_of_nodes(bases, names, codes[timed], times_of(events)[timed] * size)
@@ -133,10 +134,13 @@ def timing_of(
         events = events.mapped(partial(_with_scaled_error, 1, divisor=size)) if size > 1 else events
     elif (every or is_mixed) and declared in (None, "ns") and marks_of(events, "time_error").any():
         if declared or parser.defaults.unit is None:  # A header that names no unit declares nanoseconds.
-            notes = (*notes, f"`ts_err` is read in {unit}, the unit of the trace.")
+            notes = (*notes, about_times(f"`ts_err` is read in {unit}, the unit of the trace."))
         else:
             events = events.mapped(partial(_with_scaled_error, max(1, NANOSECONDS[parser.defaults.unit] // size)))
-            notes = (*notes, f"`ts_err` is read in {parser.defaults.unit}, the unit given for plain numbers.")
+            notes = (
+                *notes,
+                about_times(f"`ts_err` is read in {parser.defaults.unit}, the unit given for plain numbers."),
+            )
     return Timing(events, unit, bases, notes, is_mixed, facts)
 
 
@@ -233,10 +237,7 @@ def time_bases_of(trace: Trace) -> Mapping[str, TimeBase]:
 
 def reading_notes(trace: Trace) -> tuple[str, ...]:
     """Return a note for each spelling of timestamps that is not plain, which shows how an example was read."""
-    notes = [f"The timestamp {reading}" for reading in trace.time_readings.values()]
-    if len(notes) > _MAX_READINGS + 1:
-        notes[_MAX_READINGS:] = [f"{len(notes) - _MAX_READINGS} more spellings of timestamps have their usual reading."]
-    return tuple(notes)
+    return tuple(detail(f"The timestamp {reading}") for reading in islice(trace.time_readings.values(), _MAX_READINGS))
 
 
 def time_range(trace: Trace) -> tuple[int, int] | None:
@@ -296,12 +297,16 @@ def _in_unit(trace: Trace, unit: TimeUnit, timestamps_agree: bool) -> Trace:
         trace = replace(trace, unit_doubt=doubt)
     factor = NANOSECONDS[header.unit] // NANOSECONDS[unit]
     bases = {node: replace(base, resolution=base.resolution * factor) for node, base in time_bases_of(trace).items()}
-    notes = (*trace.notes, f"The files use different units of time, so all are converted to {unit}.")
+    notes = (*trace.notes, detail(f"The files use different units of time, so all are converted to {unit}."))
     exact = {node for node, base in bases.items() if base == TimeBase(factor) and header.unit != "s"}
     if timestamps_agree:
         bases |= dict.fromkeys(exact, TimeBase())
     elif exact and factor > 1:
-        notes += (f"Each timestamp of {trace.name} stands for a whole {header.unit}, as other files have finer ones.",)
+        notes += (
+            about_times(
+                f"Each timestamp of {trace.name} stands for a whole {header.unit}, as other files have finer ones."
+            ),
+        )
     events = packed(trace.events)
     events.numbers("time")[marks_of(events, "time")] *= factor
     if marks_of(events, "time_error").any():
@@ -333,7 +338,7 @@ def joined_time_bases(traces: Sequence[Trace], *, rotated: bool) -> tuple[dict[s
     bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
     times = [time for source in sources for time in source.times or ()]
     notes = (*_zone_notes(bases), *_calendar_notes(bases, times))
-    notes += tuple(note.format(listed(nodes, _MAX_NODES)) for note, nodes in uneven.items())
+    notes += tuple(about_times(note.format(listed(nodes, _MAX_NODES))) for note, nodes in uneven.items())
     # Over half a period, a file that seems to precede the others may as well lie within or after them.
     periods = [base.period for base in bases.values() if NO_DATE in base.scale or NO_YEAR in base.scale]
     is_long = bool(times) and any(period < 2 * (max(times) - min(times)) for period in periods)
@@ -361,7 +366,7 @@ def mixed_scale_notes(nodes: Collection[str], bases: Mapping[str, TimeBase]) -> 
     """Return a note if one of the nodes, which are in several files, has timestamps that cannot be compared."""
     mixed = [node for node, base in bases.items() if node in nodes and MIXED_AT in base.scale]
     note = "Where timestamps order the files of {}, they are assumed to have the same zone, date and unit."
-    return (note.format(listed(mixed, _MAX_NODES)),) if mixed else ()
+    return (about_times(note.format(listed(mixed, _MAX_NODES))),) if mixed else ()
 
 
 def _calendar_notes(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tuple[str, ...]:

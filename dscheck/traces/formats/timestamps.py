@@ -13,6 +13,7 @@ from functools import cache, lru_cache
 from typing import Any, Literal, NamedTuple
 
 from dscheck.record import record
+from dscheck.traces.account import about_times, detail
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
@@ -443,15 +444,16 @@ class TimestampParser:
 
     def notes(self) -> tuple[str, ...]:
         """Return notes on the assumptions made."""
-        notes = [self._first_unread] if self._first_unread else []
+        routine = []
         if self._style == "seconds" and self._has_seconds and self.defaults.unit is None:
-            notes.append("Timestamps with a decimal point are read as seconds.")
+            routine.append("Timestamps with a decimal point are read as seconds.")
         if self._style == "dates" and self._mixes_resolutions:
-            notes.append("A node writes dates with and without a fraction, so a missing fraction is assumed to be 0.")
+            routine.append("A node writes dates with and without a fraction, so a missing fraction is assumed to be 0.")
         if self._style == "dates" and self.defaults.zone:
-            notes.append(
+            routine.append(
                 f"Dates whose zone is missing, unknown or ambiguous are assumed to be in {self.defaults.zone}."
             )
+        notes = [self._first_unread] if self._first_unread else []
         if self.first_wrap:
             notes.append(f"Midnight or New Year is assumed to pass before the timestamp {self.first_wrap}.")
         notes += [f"The timestamp {text} {_USUAL_READINGS[part]}." for part, text in self._first_open.items()]
@@ -462,7 +464,7 @@ class TimestampParser:
                 f"The timestamp {self._first_leap} is assumed to be later than the one before it, and not to precede "
                 "midnight or New Year."
             )
-        return tuple(notes)
+        return (*map(detail, routine), *map(about_times, notes))
 
     def _parsed(self, value: Any) -> Timestamp | int:
         text = str(value).strip()

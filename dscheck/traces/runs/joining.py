@@ -35,8 +35,9 @@ from dscheck.traces.formats.mapping.counted_messages import with_recounted_messa
 from dscheck.traces.formats.numbering import in_new_order
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
-from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.formats.skipped_lines import SkippedLines, with_quiet_files_accepted
 from dscheck.traces.formats.spans.conversion import AboutSpans, in_nanoseconds, trace_of_spans
+from dscheck.traces.formats.spans.record import SpanDoubt
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import (
     depends_on_unit,
@@ -103,7 +104,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         parts[:] = [_with_spec_fields(part, header.spec) for part in parts]
     of_parts = (part.trace.files or (part.trace.execution_of or part.file,) for part in parts)
     files = tuple(dict.fromkeys(chain.from_iterable(of_parts)))
-    traces = [with_oldest_first(part.trace) for part in parts]
+    traces = with_quiet_files_accepted([with_oldest_first(part.trace) for part in parts])
     differences = tuple(_differences(parts, rotated=rotated))
     parts.clear()
     for place, problem in boundary_problems(traces, rotated=rotated):
@@ -147,7 +148,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         unit: Literal["ns", "us"] = "us" if header.unit == "us" else "ns"
         made = trace_of_spans(spans, name, NO_OPTIONS, " and ".join(formats), chosen, unit)
         header = replace(header, nodes=made.header.nodes)
-        unread["unparsed"] = (*made.unparsed, *(one for one in unread["unparsed"] if not isinstance(one, AboutSpans)))
+        unread["unparsed"] = (*made.unparsed, *(one for one in unread["unparsed"] if not isinstance(one, SpanDoubt)))
         unread["unit_doubt"] = ""  # The format of spans defines their unit.
         kept = tuple(spans) if rotated else ()
         return doubts.attach_to(

@@ -168,6 +168,7 @@ def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileEdges:
         messages=sum((trace.edges.messages for trace in traces), Counter()),
         numbered=dict(entry for trace in traces for entry in trace.edges.numbered.items()),
         facts=frozenset().union(*(trace.edges.facts for trace in traces)),
+        layout=max(traces, key=lambda trace: len(trace.events)).edges.layout,
         reading=max((trace.edges.reading for trace in traces), key=len),
         lines=sum(counts, LineCounts()) if len(counts) == len(traces) else None,
     )

@@ -450,6 +450,11 @@ def split_at_arrow(text: str) -> tuple[str, ...]:
     return quoted.groups() if (quoted := _QUOTED_VALUE.fullmatch(text)) else text.rpartition("->")
 
 
+# A translation may spell a literal as the log does, although the readers have given it the spelling of JSON.
+LITERAL_SPELLINGS = {"True": "true", "TRUE": "true", "False": "false", "FALSE": "false"}
+LITERAL_SPELLINGS |= dict.fromkeys(("null", "None", "nil", "<nil>"), "null")
+
+
 def pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, bool]:
     """Split `PATTERN -> VALUE`, and say whether the pattern is written as a regular expression."""
     pattern, arrow, written = split_at_arrow(text)
@@ -459,6 +464,8 @@ def pattern_and_value(text: str, place: Place) -> tuple[re.Pattern[str], str, bo
         raise TraceError(place, f"expected `pattern -> value`, found {shortened(text)}")
     regular = len(pattern) > 1 and pattern.startswith("/") and pattern.endswith("/")
     source = pattern[1:-1] if regular else ".*".join(map(re.escape, pattern.split("*")))
+    if literal := LITERAL_SPELLINGS.get(pattern):
+        source += f"|{literal}"
     try:
         compiled = re.compile(source, re.DOTALL)
         if regular:

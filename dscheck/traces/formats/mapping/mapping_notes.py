@@ -156,9 +156,8 @@ def _unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], name
             continue
         for translation in translations:
             if not translation.fits:
-                hint = f"; no translation matches {shortened(next(iter(first.dropped)))}" if first.dropped else ""
                 notes[translation.number] = (
-                    f"{file}:{translation.number}: no record matches `{shortened(translation.text)[1:-1]}`{hint}."
+                    f"{file}:{translation.number}: no record matches `{shortened(translation.text)[1:-1]}`."
                 )
     ordered_notes = [notes[number] for number in sorted(notes)]
     if len(ordered_notes) > _MAX_NOTES:

@@ -12,6 +12,7 @@ from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.mapping.expressions import (
     ABSENT,
+    LITERAL_SPELLINGS,
     MAX_VALUES,
     NAME_FIELDS,
     NULL,
@@ -123,7 +124,7 @@ class Rule:
 
     @cached_property
     def _translates_null(self) -> bool:
-        return any(sides_of(line)[0] == "null" for line in self.lines[1:])
+        return any(LITERAL_SPELLINGS.get(sides_of(line)[0]) == "null" for line in self.lines[1:])
 
     @cached_property
     def _wildcards(self) -> list[Callable[[str, Any], Any]]:

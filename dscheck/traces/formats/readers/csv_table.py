@@ -13,7 +13,7 @@ from itertools import islice, tee
 from typing import Any
 
 from dscheck.record import record
-from dscheck.traces.account import Cause
+from dscheck.traces.account import Cause, about_times, detail
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.fields import FIELDS
@@ -239,7 +239,9 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     elif units and any(base.scale != UTC for base in trace.time_bases.values()):
         spelling = (units[0], Place(source.name, table.line))
         trace = replace(trace, spellings={**trace.spellings, (UNIT_OF_TIME, options.times.unit): spelling})
-    return (replace(trace, notes=(*guesses, *trace.notes, *_unit_notes(timed, given), *notes.values())),)
+    return (
+        replace(trace, notes=(*guesses, *trace.notes, *map(about_times, _unit_notes(timed, given)), *notes.values())),
+    )
 
 
 def _time_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
@@ -306,7 +308,9 @@ def _with_synonym(rows: _Rows, name: str, preferred: str | None, notes: dict[str
     """Yield the rows, and note the first in which a synonym supplies its field, for lack of the `preferred` column."""
     for line, row in rows:
         if name in row and preferred not in row and SYNONYMS[name] in text_fields({name: row[name]}):
-            notes[name] = f"Read `{name}` as `{SYNONYMS[name]}`{f' where `{preferred}` is empty' if preferred else ''}."
+            notes[name] = detail(
+                f"Read `{name}` as `{SYNONYMS[name]}`{f' where `{preferred}` is empty' if preferred else ''}."
+            )
         yield line, row
         if name in notes:
             break
@@ -327,7 +331,7 @@ def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
     columns = [(name, field) for name, field in zip(table.names, table.fields, strict=True) if name]
     sources = {field: name for name, field in columns if field not in mapping.replaced}
     if aliases := [f"`{name}` as `{field}`" for field, name in sources.items() if _is_renamed(name, field)]:
-        yield f"Read {', '.join(aliases)}."
+        yield detail(f"Read {', '.join(aliases)}.")
     if ignored := [name for name, _ in columns if name.startswith("@") and name not in mapping.source_paths]:
         yield f"`{ignored[0]}` is not read, like any column whose name starts with @."
     read = mapping.source_paths.union(sources.values())
@@ -407,14 +411,14 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         if line > start and "lines" not in notes:
             notes["lines"] = f"{Place(source.name, start)} is one row of several lines, whose line ends count as equal."
         if "spaces" not in notes and _has_padding(written, cells, table.separator):
-            notes["spaces"] = f"Spaces around cells are removed, as at {Place(source.name, start)}."
+            notes["spaces"] = detail(f"Spaces around cells are removed, as at {Place(source.name, start)}.")
         if unseen and ("" in unseen or '"' in written):
             unseen = {quote: pattern for quote, pattern in unseen.items() if not pattern.match(written)}
             if not unseen:
                 notes["quotes"] = 'Quotes around cells are removed, so "1" is assumed to equal 1.'
         cells = [cell.strip() for cell in cells]
         if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
-            notes["truth"] = f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}."
+            notes["truth"] = detail(f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}.")
         is_header = _is_header(cells, table, titles, own, node)
         if is_header and _repeats(cells, table.names):
             notes.setdefault("again", f"{Place(source.name, start)} repeats the header; the run is assumed to go on.")
@@ -454,7 +458,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         if "zero" not in notes and (".0" in written or ",0" in written):
             values = (cell for field, cell in zip(table.fields, cells, strict=False) if field not in _TIMES)
             if cell := next(filter(_POINT_ZERO.fullmatch, values), ""):
-                notes["zero"] = f"{Place(source.name, start)}: {cell} is read as {cell[:-2]}."
+                notes["zero"] = detail(f"{Place(source.name, start)}: {cell} is read as {cell[:-2]}.")
         if "unnamed" not in notes and (numbers := [str(at + 1) for at in unnamed if cells[at]]):
             notes["unnamed"] = f"Columns without a name are not read, such as column {numbers[0]}."
         yield start, TextRecord(row)

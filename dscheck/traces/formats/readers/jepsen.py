@@ -19,7 +19,7 @@ from itertools import chain
 from types import NoneType
 from typing import Any
 
-from dscheck.traces.account import Cause
+from dscheck.traces.account import Cause, detail
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
 from dscheck.traces.events.packed_events import EventColumns, EventList, marks_of, nodes_in, times_of
@@ -349,7 +349,8 @@ class _History:
         harmless = _STANDARD | {"index"} if is_timed else _STANDARD
         if unread := [f"`{name}`" for name in sorted(map(str, self._other_fields)) if name not in harmless]:
             order = "" if is_timed else "Without `time`, the lines are taken to be in real-time order. "
-            notes = (*notes, f"{order}Fields not read: {listed(unread, _MAX_LISTED)}.")
+            note = f"{order}Fields not read: {listed(unread, _MAX_LISTED)}."
+            notes = (*notes, note if order else detail(note))
         header = header_of(events, "total", self._options)
         if (unit := self._options.times.unit) is not None and not self._times.spellings:  # all times are integers
             header = replace(header, unit=unit)

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from dscheck.traces.account import Cause
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
@@ -378,7 +378,8 @@ def with_unread_zeros(trace: Trace, zeros: Mapping[str, Place]) -> Trace:
     for name, place in zeros.items():
         text = f"`{name}` of the header ({place}) is not an object, so it sets no bound."
         if marks_of(trace.events, "time").any() and (name == "clock" or kinds_of(trace.events, ("recv",)).any()):
-            trace = replace(trace, unparsed=(*trace.unparsed, f'{text} Write {{"{_BOUNDS[name]}": 0}}, or remove it.'))
+            doubt = Doubt(Cause.SETUP, text, f'Write {{"{_BOUNDS[name]}": 0}}, or remove it.', place)
+            trace = replace(trace, unparsed=(*trace.unparsed, doubt))
         else:
             trace = replace(trace, notes=(*trace.notes, text))
     return trace

@@ -6,6 +6,7 @@ Records pass through three stages: translation to native fields, assignment of a
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from copy import copy
 from dataclasses import replace
 from itertools import chain, islice
 from typing import Any
@@ -50,6 +51,7 @@ from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaim
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     add_mapped_context,
+    layout_of,
     message_text,
     normalized,
     uninterpreted_text,
@@ -257,7 +259,7 @@ class MappedReader:
             edges = replace(edges, file_node=self._file_node, file_names=(name,))
         if self._has_chatter or self.mapping.detect is not None or self.skipped.permitted:
             lines = self.skipped.line_counts(self._event_count, (event.place.line for event in events))
-            edges = replace(edges, lines=lines)
+            edges = replace(edges, lines=lines, layout=layout_of(self._sample.records))
         edges = replace(edges, reading=self._reading.phrase(self._node_key), numbered=self._builder.numbered_nodes)
         return replace(edges, is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
 
@@ -282,7 +284,7 @@ class MappedReader:
         # A quiet node, or one rotation of its log, may have no events. Text without timestamps or keys is not a log.
         is_log = any(record.keys() - {FILE, LOGGER, TEXT} for record in self._sample.records)
         if self._options.among_others and (is_log or self.skipped.permitted):
-            self.skipped.doubt(0, "contains no recognized event")
+            self.skipped.doubt(0, "contains no recognized event", Cause.VACUOUS)
         elif self._header_record is not None:
             raise no_event(self._file, "the mapping keeps no record")
         elif self._sample.records:
@@ -305,9 +307,11 @@ class MappedReader:
             logged[FILE] = file_node
             if maps_context:
                 add_mapped_context(logged, mapping.context_of, mapped_keys)
-            defaults = self._default_fields(logged) if uses_defaults else {}
+            defaults = self._defaults(logged) if uses_defaults else {}
             self._sample.add(logged)
-            if mapping.detect is not None and is_overlooked(mapping, text := str(logged.get(LINE, ""))):
+            if mapping.detect is not None and is_overlooked(
+                mapping, text := str(logged.get(LINE, "")), is_chosen=self._options.system is None
+            ):
                 self.skipped.doubt(line, f"looks like an event that {mapping.file} does not know: {shortened(text)}")
             if mapping.detect is not None and joins_two_events(mapping, str(logged.get(LINE, ""))):
                 self.skipped.doubt(line, "holds two events, of which only one is read")
@@ -344,6 +348,14 @@ class MappedReader:
             if outcome and is_checked_event(native, has_spec=self.skipped.has_spec, is_mapped=bool(mapping.rules)):
                 outcome.events.append(native)
             yield entry
+
+    def _defaults(self, logged: dict[str, Any]) -> dict[str, Any]:
+        """Interpret a record without the rules, but with its translated `kind`, on which `msg` and `result` depend."""
+        if "kind" not in self.mapping.replaced or "kind" not in logged:
+            return self._default_fields(logged)
+        translated = copy(logged)
+        translated["kind"] = self.mapping.kind_of(logged)
+        return self._default_fields(translated)
 
     def _screen(self, entry: Entry) -> bool:
         """Return whether a record of a service log is an event, and report one that only resembles an event."""

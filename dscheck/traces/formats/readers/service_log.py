@@ -30,7 +30,6 @@ from dscheck.traces.formats.service_logs.log_fields import (
     VECTOR_CLOCKS,
     add_known_spellings,
     is_from_logger,
-    is_timed_history,
     lift_nested_fields,
     native_record,
     prefer_date_to_duration,
@@ -71,15 +70,20 @@ _MEMBER_VALUE = r"""((?<=")[^"\\]*+|(?<=')[^']*+|[\w.-]++|[\[{])"""
 
 def has_logger_records(head: str) -> bool:
     """Return whether a file that starts like a native trace without a header was written by a logging library."""
-    if FORMAT_FAMILY in head or starts_array_of_objects(head):
+    if FORMAT_FAMILY in head:
         return False
     records = []
+    if starts_array_of_objects(head):
+        with suppress(TraceError):  # The head may end within the array.
+            for _, element, _ in objects_in_array(head, ""):
+                records.append(element)
+        return any(map(is_from_logger, records))
     for line in head.split("\n"):
         if (record := object_or_none(line)) is not None:
             records.append(record)
         elif not line.startswith("{") and resembles_event(line):
             return True
-    return any(map(is_from_logger, records)) or is_timed_history(records)
+    return any(map(is_from_logger, records))
 
 
 def read(

@@ -6,7 +6,8 @@ is usually the text of the line, and `src` a source location. Common aliases of 
 
 import json
 import re
-from collections.abc import Callable, Container, Mapping, Sequence
+from collections import Counter
+from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import lru_cache
 from typing import Any
@@ -181,6 +182,7 @@ def field_of_alias(key: str) -> str:
 
 def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozenset()) -> bool:
     """Copy the fields that some loggers put in a nested object to the top level, and return whether there are any."""
+    _unwrap_loguru(record, mapped_keys)
     size = len(record)
     objects = []
     for key in NESTED_FIELDS:
@@ -214,6 +216,15 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
                 if name != "name":
                     record.add_context(name, value)
     return bool(objects) or len(record) > size
+
+
+def _unwrap_loguru(record: LogRecord, mapped_keys: frozenset[str]) -> None:
+    """Give a line of loguru's `serialize=True` the keys of other JSON loggers. `text` only repeats its `record`."""
+    match record:
+        case {"text": str(), "record": {"extra": dict(extra), "message": text, "level": level, "time": {"repr": time}}}:
+            record.update({"extra": extra, "message": text, "level": level, NESTED_TIME: time})
+            for key in {"text", "record"} - mapped_keys:
+                del record[key]
 
 
 def _lift(record: LogRecord, key: str, value: Any, mapped_keys: frozenset[str]) -> None:
@@ -263,21 +274,12 @@ def is_from_logger(record: Mapping[str, Any]) -> bool:
     aliases = aliases_in(record)
     if "role" in aliases or "term" in aliases or ("msg" in aliases and " " in str(record.get("msg", " "))):
         return True
-    if _has_level(record):
+    if _has_level(record) or ("timestamp" in aliases and resembles_time(record[aliases["timestamp"]])):
         return True
     text = message_text(record)
     if not text or record.get("kind") in _MESSAGE_KINDS:
         return False
     return " " in text or "event" in record or "role" in record or "hold" in record
-
-
-def is_timed_history(records: Sequence[Mapping[str, Any]]) -> bool:
-    """Return whether records hold operations whose only alias is a time, which the native format would ignore."""
-    aliases = [aliases_in(record) for record in records]
-    return all(names.keys() <= {"timestamp"} for names in aliases) and any(
-        names and record.get("kind") == "invoke" and _DATE_OR_UNIX_TIME.search(str(record[names["timestamp"]]))
-        for record, names in zip(records, aliases, strict=True)
-    )
 
 
 def aliases_in(record: Mapping[str, Any]) -> dict[str, str]:
@@ -363,12 +365,31 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             (entries if "." in key else native)[key] = value
     if entries:
         add_entries(native, entries)
+    if "message" in other and kind not in _MESSAGE_KINDS and _has_text_in_message(tuple(record)):
+        del other["message"]  # Conformance would take it for the name of a message of the spec.
     if isinstance(nested := other.get("other"), dict):
         other = nested | other
     if _has_zone(tuple(other)):
         _add_zone_to_timestamp(native, other)
     native["other"] = other
     return native
+
+
+@lru_cache(maxsize=1024)
+def _has_text_in_message(keys: tuple[str, ...]) -> bool:
+    """Return whether `message` is the text of a logger's record, as in winston and python-json-logger."""
+    is_from_a_logger = _has_level(keys) or any(key != "ts" and is_time_key(key) for key in keys)
+    return is_from_a_logger and {"message"} == {*TEXT_KEYS}.intersection(keys)
+
+
+def layout_of(records: Iterable[Mapping[str, Any]]) -> frozenset[str]:
+    """Return the keys of time, level and text that most records of a log have, which its logger has chosen."""
+    layouts = (
+        frozenset(key for key in record if is_time_key(key) or key in LEVEL_KEYS or key in TEXT_KEYS)
+        for record in records
+    )
+    counts = Counter(layouts)
+    return max(counts, key=counts.__getitem__, default=frozenset())
 
 
 @lru_cache(maxsize=1024)

@@ -35,6 +35,11 @@ _PARTS_WITHOUT_TYPE = frozenset({CONTAINER, PID, TIME, LOGGER, TEXT})
 SYSLOG_TAG = lazy_pattern(r"(?:\S++ )?[\w./-]++(?:\[(\d++)\]:| (\d++) \S++ [-\[])")  # host app[12]:, or host app 12 - -
 _COMPOSE_PREFIX = lazy_pattern(r"([A-Za-z][\w.-]*+) ++\|(?: |\Z)")
 _KUBECTL_PREFIX = lazy_pattern(r"\[pod/([^/\]\s]+)/[^/\]\s]+\] ?")
+# `aws logs tail` writes the time and the stream, which names a task of ECS, an instance of Lambda, or one of EC2.
+_AWS_TAIL_PREFIX = lazy_pattern(
+    r"(\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{3}000)?\+00:00) "
+    r"([\w.-]++/[\w.-]++/[\w-]++|\d{4}/\d\d/\d\d/\S*\[\S+\]\w++|i-[0-9a-f]{8,17}) "
+)
 # Written by `--timestamps`, and with the stream by CRI runtimes, which may omit the zeros at the end.
 _RUNTIME_TIME = lazy_pattern(
     r"(\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{7,9}|[.\d]*+(?=\S++ std(?:out|err) [FP] ))(?:Z|[+-]\d\d:\d\d))"
@@ -232,6 +237,8 @@ def split_prefix(line: str) -> tuple[dict[str, Any], str]:
             return {**fields_beside_line(envelope), TIME: envelope.get("time")}, envelope["log"].rstrip("\r\n")
     if line.startswith("{"):
         return fields, line
+    if tail := _AWS_TAIL_PREFIX.match(line):
+        return {CONTAINER: tail[2], TIME: tail[1].replace("000+", "+")}, line[tail.end() :]
     prefix = _KUBECTL_PREFIX.match(line) or _COMPOSE_PREFIX.match(line)
     if prefix and not LEVEL.fullmatch(prefix[1]):
         fields[CONTAINER] = prefix[1]

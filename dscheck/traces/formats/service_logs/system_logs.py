@@ -15,11 +15,11 @@ from dscheck.traces.formats.mapping.named_mappings import mapping_names, named_m
 from dscheck.traces.formats.service_logs.leader_claims import leader_claim
 from dscheck.traces.formats.service_logs.log_fields import ROLE_WORDS
 from dscheck.traces.formats.skipped_lines import STEP_KEY, resembles_event
-from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
+from dscheck.traces.lazy_pattern import lazy_pattern
 
 LINE = "line"  # the group in which the pattern of a named mapping captures the whole line
 
-_ROLE_FIELD = KeywordPattern(["role"], rf"""(?<![\w.-])role\\?["']?\s?[=:]\s?\\?["']?(?i:{ROLE_WORDS})\b""")
+_ROLE_FIELD = lazy_pattern(rf"""(?<![\w.-])role\\?["']?\s?[=:]\s?\\?["']?(?i:{ROLE_WORDS})\b""")
 _TIME_OF_DAY = lazy_pattern(r"\d\d:\d\d:\d\d")
 _LINE_END = lazy_pattern(r"\\n")  # as JSON writes it
 # The start of a record directly after another one. etcd writes `raft` before its dates.
@@ -86,8 +86,14 @@ def has_role(mapping: FieldMapping, text: str) -> bool:
     return any(rule.name == "role" and rule.value({LINE: text}, "") is not ABSENT for rule in mapping.rules)
 
 
-def is_overlooked(mapping: FieldMapping, line: str) -> bool:
-    """Return whether a line looks like an event, and the mapping neither gives it a role nor skips it explicitly."""
-    if not (resembles_event(line) or _ROLE_FIELD.search(line) or leader_claim(line, {})):
+def is_overlooked(mapping: FieldMapping, line: str, *, is_chosen: bool = False) -> bool:
+    """Return whether a line looks like an event, and the mapping neither gives it a role nor skips it explicitly.
+
+    Args:
+        is_chosen: the user has named the mapping, so a `role` without a term belongs to something else, such as a pod
+            that an operator manages.
+    """
+    text = _ROLE_FIELD.sub("", line) if is_chosen and "term" not in line.lower() else line
+    if not (resembles_event(text) or _ROLE_FIELD.search(text) or leader_claim(text, {})):
         return False
     return not mapping.knows({LINE: line})

@@ -9,13 +9,14 @@ from functools import lru_cache
 from math import inf
 from typing import Any
 
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, RESIGNED
 from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import is_role, is_term
-from dscheck.traces.formats.spans.record import Span
+from dscheck.traces.formats.spans.record import Span, SpanDoubt
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
@@ -109,33 +110,46 @@ def end_of(span: Span) -> float:
     return inf if span.end is None else span.end
 
 
-def unread_part(span: Span, *, has_state: bool, has_unix_times: bool) -> str:
+def unread_part(span: Span, *, has_state: bool, has_unix_times: bool) -> SpanDoubt | None:
     """Describe a part of a span that may hold a lock or a role, but is not read.
 
     Args:
         has_state: the span itself has a lock or a role, which its name alone may give it.
         has_unix_times: the trace counts from 1970, so a time of zero is a missing one.
     """
-    subject = f"The span {shortened(span.name)} ({span.place})"
+
+    def doubt(cause: Cause, problem: str, remedy: str) -> SpanDoubt:
+        return SpanDoubt(cause, f"The span {shortened(span.name)} ({span.place}) {problem}.", remedy, span.place)
+
     has_state = has_state or any(map(meaning_of, span.attributes))
     if span.is_truncated:
-        return f"{subject} has dropped events or attributes. Raise the span limits of the SDK, and record again."
+        return doubt(
+            Cause.INCOMPLETE, "has dropped events or attributes", "Raise the span limits of the SDK, and record again."
+        )
     if end_of(span) < span.start and has_state:
-        return f"{subject} ends before it starts. Record it again, with a clock that is not set back."
+        return doubt(Cause.ORDER, "ends before it starts", "Record it again, with a clock that is not set back.")
     if has_unix_times and not span.start and has_state:
-        return f"{subject} has no start time. Export it again, with its timestamps."
+        return doubt(Cause.INCOMPLETE, "has no start time", "Export it again, with its timestamps.")
     if twice := next((key for key in span.repeated if key in span.mapped_keys or meaning_of(key)), None):
-        return f"{subject} gives {shortened(twice)} two values. Record one span, or span event, for each."
+        return doubt(
+            Cause.AMBIGUOUS, f"gives {shortened(twice)} two values", "Record one span, or span event, for each."
+        )
     for attributes in attribute_sets(span):
         roles = role_attributes(attributes)
         is_decided = "role" in roles and ("role" in span.mapped_fields or may_lead(roles["role"]))
         if not is_decided and len(set(map(may_lead, roles.values()))) > 1:
-            return f"{subject} has both a leader's role and another one. Pass a mapping with `role = NAME`."
+            return doubt(
+                Cause.AMBIGUOUS, "has both a leader's role and another one", "Pass a mapping with `role = NAME`."
+            )
         keys = [key for _, field, key in sorted(filter(None, map(meaning_of, attributes))) if field == "lock"]
         keys = [key for key in keys if attributes[key] is not None and str(attributes[key]).lower() not in _TRUTHS]
         locks = list({_LOCK_SUFFIX.sub("", key): attributes[key] for key in reversed(keys)}.values())
         chosen = attributes.get("lock") if "lock" in span.mapped_fields else None
         is_named = isinstance(chosen, str) and chosen in locks
         if not is_named and (len(set(map(str, locks))) > 1 or any(isinstance(name, dict | list) for name in locks)):
-            return f"{subject} names several locks. Record one span per lock, or pass a mapping with `lock = NAME`."
-    return ""
+            return doubt(
+                Cause.AMBIGUOUS,
+                "names several locks",
+                "Record one span per lock, or pass a mapping with `lock = NAME`.",
+            )
+    return None

@@ -16,7 +16,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Literal
 
-from dscheck.traces.account import Cause
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, detail
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import EventKind, FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import EventList
@@ -34,7 +34,7 @@ from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.spans.attributes import STATE_FIELDS, end_of
 from dscheck.traces.formats.spans.names import Moment, has_failed
-from dscheck.traces.formats.spans.record import Span
+from dscheck.traces.formats.spans.record import Span, SpanDoubt
 from dscheck.traces.formats.spans.states import UNIX_TIME, SpanStates
 from dscheck.wording import counted
 
@@ -53,8 +53,8 @@ _PARTS = frozenset({"attributes", "events", "tags", "logs"})  # of a span, which
 DROPPED_LINK = "dropped"  # stands for the links that the SDK dropped, and is the key of no span
 
 
-class AboutSpans(str):
-    """A note or doubt that follows from the spans alone. Another file may settle it, so a merge derives it anew."""
+class AboutSpans(Assumption):
+    """A note that follows from the spans alone. Another file may settle it, so a merge derives it again."""
 
     __slots__ = ()
 
@@ -336,7 +336,7 @@ def trace_of_spans(
             if repeated == 1
             else f"{repeated:,} spans were delivered twice and count"
         )
-        notes = (*notes, f"{was} once.")
+        notes = (*notes, detail(f"{was} once."))
     if unpaired := _unpaired(spans, messages):
         reason = "the sender is missing or of another kind, or the service already has it"
         notes = (*notes, _assumed(unpaired, f"received no message from a parent or link, since {reason}"))
@@ -362,12 +362,13 @@ def trace_of_spans(
     if late:
         spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
         them = "it" if len(late) == 1 else "them"
-        notes = (*notes, f"{spans_last} longer than the client waited for {them}, the first at {late[0].place}.")
-    notes = tuple(map(AboutSpans, notes))
+        note = f"{spans_last} longer than the client waited for {them}, the first at {late[0].place}."
+        notes = (*notes, detail(note))
+    notes = tuple(AboutSpans(AssumptionKind.READING, note, getattr(note, "subjects", EVERY_SUBJECT)) for note in notes)
     if maps_attributes(mapping):
         notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))
         notes = (*notes, *(f"{note}, first at {place}." for note, place in competing.items()))
-    doubts = tuple(map(AboutSpans, (*states.doubts, *_shared_id(spans, messages))))
+    doubts = (*states.doubts, *_shared_id(spans, messages))
     trace = Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=doubts, edges=edges)
     return invalid.attach_to(trace)
 
@@ -607,12 +608,13 @@ def _messages(spans: list[Span]) -> tuple[_Messages, list[Span], list[Span]]:
     return endpoints, late, unanswered
 
 
-def _shared_id(spans: list[Span], messages: _Messages) -> Iterator[str]:
+def _shared_id(spans: list[Span], messages: _Messages) -> Iterator[SpanDoubt]:
     """Describe the first two spans that have one id and a message, which may belong to either."""
     owners: dict[str, Span] = {}
     for span in (span for span in spans if (span.key, "start") in messages or (span.key, "end") in messages):
         if (first := owners.setdefault(span.key, span)) is not span:
-            yield f"The spans at {first.place} and {span.place} differ, but have one id. Give each its own."
+            problem = f"The spans at {first.place} and {span.place} differ, but have one id."
+            yield SpanDoubt(Cause.AMBIGUOUS, problem, "Give each its own.", span.place)
             return
 
 

@@ -5,6 +5,7 @@ from dataclasses import field
 from typing import Any
 
 from dscheck.record import record
+from dscheck.traces.account import Doubt
 from dscheck.traces.events.event import Place
 
 
@@ -45,3 +46,9 @@ class Span:
     repeated: tuple[str, ...] = ()
     mapped_keys: frozenset[str] = frozenset()
     mapped_fields: frozenset[str] = frozenset()
+
+
+class SpanDoubt(Doubt):
+    """A doubt that follows from the spans alone. Another file may settle it, so a merge derives it again."""
+
+    __slots__ = ()

@@ -4,6 +4,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, names_group
 from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
@@ -17,7 +18,7 @@ from dscheck.traces.formats.spans.names import (
     may_precede,
     time_of,
 )
-from dscheck.traces.formats.spans.record import Span
+from dscheck.traces.formats.spans.record import Span, SpanDoubt
 
 TimedRole = tuple[int, Mention]  # a record with a role, and the time at which it sets it
 
@@ -95,7 +96,7 @@ def _may_be_earlier(other: Mention, lead: Mention, time: int) -> bool:
     return other.span is not lead.span and not (has_ended and _is_period(other) and time < end_of(other.span))
 
 
-def unconfirmed_claim(roles: Sequence[TimedRole]) -> str:
+def unconfirmed_claim(roles: Sequence[TimedRole]) -> SpanDoubt | None:
     """Describe a name such as `won election` with another role, unless its node next leads, in the same term."""
     claims: dict[str, Mention] = {}
     for _, record in sorted(roles, key=lambda role: role[0]):
@@ -110,11 +111,12 @@ def unconfirmed_claim(roles: Sequence[TimedRole]) -> str:
     else:
         claim = next(iter(claims.values()), None)
     if claim is None:
-        return ""
-    return f"{shortened(claim.name)} ({claim.span.place}) announces a leader, but has another role. Record the new one."
+        return None
+    problem = f"{shortened(claim.name)} ({claim.span.place}) announces a leader, but has another role."
+    return SpanDoubt(Cause.AMBIGUOUS, problem, "Record the new one.", claim.span.place)
 
 
-def ungrouped_end(tenures: Mapping[tuple[str, str | None], Sequence[Mention]]) -> str:
+def ungrouped_end(tenures: Mapping[tuple[str, str | None], Sequence[Mention]]) -> SpanDoubt | None:
     """Describe a leader's span within which one without a group ends, since that would resign in all groups."""
     ends = {
         node: sorted(end_of(one.span) for one in spans) for (node, group), spans in tenures.items() if group is None
@@ -122,13 +124,12 @@ def ungrouped_end(tenures: Mapping[tuple[str, str | None], Sequence[Mention]]) -
     for (node, group), records in tenures.items():
         for span in (record.span for record in records if group is not None and node in ends):
             if bisect_right(ends[node], span.start) < bisect_left(ends[node], end_of(span)):
-                return (
-                    f"A leader's span without a group ends during {shortened(span.name)} ({span.place}). Give it one."
-                )
-    return ""
+                problem = f"A leader's span without a group ends during {shortened(span.name)} ({span.place})."
+                return SpanDoubt(Cause.INCOMPLETE, problem, "Give it one.", span.place)
+    return None
 
 
-def contested_leader_span(roles: Sequence[TimedRole]) -> str:
+def contested_leader_span(roles: Sequence[TimedRole]) -> SpanDoubt | None:
     """Describe a leader's span that outlasts another role of its node, if a second node leads before it ends.
 
     The span may be a request that outlived the leadership, or the leadership itself. A span event or a name such as
@@ -151,17 +152,19 @@ def contested_leader_span(roles: Sequence[TimedRole]) -> str:
         if _rank(record) == leading:
             latest[node] = time, record
             if lead := next((lead for other, (_, lead) in tied.items() if other != node), None):
-                return (
+                problem = (
                     f"{lead.span.node} takes a leader's role ({lead.span.place}) and another one at the same time, and "
-                    f"then {node} leads ({record.span.place}). Record terms, or finer timestamps."
+                    f"then {node} leads ({record.span.place})."
                 )
+                return SpanDoubt(Cause.ORDER, problem, "Record terms, or finer timestamps.", lead.span.place)
             interrupted = {other: span for other, span in interrupted.items() if time < end_of(span)}
             if span := next((span for other, span in interrupted.items() if other != node), None):
-                return (
+                problem = (
                     f"{node} leads ({record.span.place}) during the span {shortened(span.name)} ({span.place}), in "
-                    f"which {span.node} has both a leader's role and another one. End that span with the leadership, "
-                    "or record the change in a span event."
+                    f"which {span.node} has both a leader's role and another one."
                 )
+                remedy = "End that span with the leadership, or record the change in a span event."
+                return SpanDoubt(Cause.AMBIGUOUS, problem, remedy, span.place)
             if is_period:
                 longest[node] = max(longest.get(node, record.span), record.span, key=end_of)
         elif node in latest and latest[node][0] == time and _may_be_earlier(record, latest[node][1], time):
@@ -171,4 +174,4 @@ def contested_leader_span(roles: Sequence[TimedRole]) -> str:
             interrupted.pop(node, None)
         elif node in longest:
             interrupted[node] = longest[node]
-    return ""
+    return None

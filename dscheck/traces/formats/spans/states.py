@@ -11,8 +11,9 @@ from dataclasses import replace
 from itertools import chain, pairwise
 from typing import Any
 
+from dscheck.traces.account import Cause, detail
 from dscheck.traces.errors import shortened
-from dscheck.traces.events.event import GROUP_NAMES, RESIGNED
+from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, Place
 from dscheck.traces.formats.spans.attributes import (
     STATE_FIELDS,
     attribute_sets,
@@ -51,7 +52,7 @@ from dscheck.traces.formats.spans.names import (
     without_vain_steps,
     words_in,
 )
-from dscheck.traces.formats.spans.record import Span
+from dscheck.traces.formats.spans.record import Span, SpanDoubt
 from dscheck.traces.formats.spans.roles import (
     TimedRole,
     attempts_in,
@@ -92,7 +93,7 @@ class SpanStates:
 
     def __init__(self, spans: Sequence[Span]) -> None:
         self.fields: dict[Moment, dict[str, Any]] = {}
-        self.doubts: list[str] = []
+        self.doubts: list[SpanDoubt] = []
         self._sources: dict[str, str] = {}
         self._assumptions: dict[str, None] = {}
         self._unread: dict[str, None] = {}
@@ -126,14 +127,15 @@ class SpanStates:
         """Return the attributes that were read, and how."""
         used = {name for fields in self.fields.values() for name in fields}
         read = ", ".join(f"`{key}` as `{field}`" for key, field in self._sources.items() if field in used)
-        notes = [f"Read the attributes {read}."] if read else []
+        notes: list[str] = [detail(f"Read the attributes {read}.")] if read else []
         if self.fields:
             spans = f"{len({position for position, _ in self.fields}):,} of {counted(self._span_count, 'span')}"
             unused = dict.fromkeys(key for key, field in self._sources.items() if field not in used)
             keys = sorted((key for key in unused | self._unread if key not in self._mapped), key=_is_unrelated)
             parts = (*(f"`{key}` of a resource" for key in self._resource_keys), *(f"`{key}`" for key in keys))
             unread = listed(parts, max(_MAX_LISTED, len(parts) - sum(map(_is_unrelated, keys))))
-            notes.append(f"Locks and roles come from {spans}." + (f" Attributes not read: {unread}." if unread else ""))
+            rest = f" Attributes not read: {unread}." if unread else ""
+            notes.append(detail(f"Locks and roles come from {spans}.{rest}"))
             notes += filter(None, (self._without_role,))
             for reading, names in self._readings.items():
                 notes.append(f"It is assumed that these {reading}: {listed(map(repr, names.values()), _MAX_NAMES)}.")
@@ -166,8 +168,9 @@ class SpanStates:
                 is_explicit = "lock" in fields or ("hold" in fields and not (fields["hold"] and is_release(record)))
                 if "lock" in shared and not is_explicit and has_other_object(record):
                     self._doubt_once(
-                        f"The event {shortened(name)} ({span.place}) may concern the lock of its span or something "
-                        "else. Give it the attribute `hold`, or use a name such as `lock released`."
+                        span.place,
+                        f"The event {shortened(name)} ({span.place}) may concern the lock of its span, or not.",
+                        "Give it the attribute `hold`, or use a name such as `lock released`.",
                     )
                 yield record
 
@@ -178,8 +181,8 @@ class SpanStates:
         if not words_in(name).isdisjoint(("lock", "unlock", "mutex", "lease")):
             self._read_as(_NO_STEP, name)
 
-    def _doubt_once(self, doubt: str) -> None:
-        self.doubts = self.doubts or [doubt]
+    def _doubt_once(self, place: Place, problem: str, remedy: str) -> None:
+        self.doubts = self.doubts or [SpanDoubt(Cause.AMBIGUOUS, problem, remedy, place)]
 
     def _fields(self, name: str, attributes: Mapping[str, Any]) -> dict[str, Any]:
         fields: dict[str, Any] = {}
@@ -255,9 +258,9 @@ class SpanStates:
         holders = Counter(lock for _, lock in set(map(use_of, records)))
         key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
         if key is not None and max(holders.values(), default=0) == 1:
+            problem = f"No two nodes share a value of `{key}`, so it may identify an acquisition rather than a lock."
             self.doubts.append(
-                f"No two nodes share a value of `{key}`, so it may identify an acquisition rather than a lock. Name "
-                "the attribute in a mapping file: `lock = NAME`."
+                SpanDoubt(Cause.AMBIGUOUS, problem, "Name the attribute in a mapping file: `lock = NAME`.")
             )
 
     def _with_entries(
@@ -341,8 +344,9 @@ class SpanStates:
                 is_settled = record.words in paired if lock in released else not has_other_object(record)
             if not is_settled:
                 self._doubt_once(
-                    f"{shortened(record.name)} ({record.span.place}) may hold its lock or {verb} it. "
-                    f"Use a name such as `hold lock` or `{verb} lock`, and record the {opposite}s of its node."
+                    record.span.place,
+                    f"{shortened(record.name)} ({record.span.place}) may hold its lock or {verb} it.",
+                    f"Use a name such as `hold lock` or `{verb} lock`, and record the {opposite}s of its node.",
                 )
 
     def _doubt_unclear(
@@ -355,10 +359,10 @@ class SpanStates:
             start, end = (time_of(record.span, moment) for moment in (record.first, record.last))
             outer = filter(None, (sections.get((key, *use_of(record))) for key in keys))
             if not any(span.start <= start and end <= end_of(span) for span in outer):
-                self.doubts.append(
-                    f"The span {shortened(record.span.name)} ({record.span.place}) names a lock, but does not say "
-                    "whether it holds it. Record acquires and releases, or use a name such as `hold lock`."
-                )
+                place = record.span.place
+                problem = f"The span {shortened(record.span.name)} ({place}) does not say whether it holds its lock."
+                remedy = "Record acquires and releases, or use a name such as `hold lock`."
+                self.doubts.append(SpanDoubt(Cause.INCOMPLETE, problem, remedy, place))
                 break
 
     def _read_sections(self, records: Sequence[Mention], parents: Mapping[str, str]) -> None:
@@ -373,11 +377,9 @@ class SpanStates:
         for family in _families(records, parents):
             for one in (family[0], *(first for first, _ in _overlapping(family))):
                 if "lock" in one.words and one.words.isdisjoint(HOLDS) and "hold" not in one.fields:
-                    self.doubts.append(
-                        f"The span {shortened(one.name)} ({one.span.place}) may hold its lock or only acquire it. "
-                        "Record the releases too or, if the span is the critical section, pass a mapping with "
-                        "`hold = true`."
-                    )
+                    problem = f"The span {shortened(one.name)} ({one.span.place}) may hold its lock or only acquire it."
+                    remedy = "Record the releases too or, if the span is the critical section, map `hold = true`."
+                    self.doubts.append(SpanDoubt(Cause.AMBIGUOUS, problem, remedy, one.span.place))
                     return
 
     def _read_roles(self, records: Sequence[Mention]) -> None:
@@ -416,8 +418,9 @@ class SpanStates:
             self._doubt_unread_term(record for _, record in timed if "term" not in record.fields)
             if span := next((record.span for _, record in timed if may_change_role(record)), None):
                 self._doubt_once(
-                    f"The span {shortened(span.name)} ({span.place}) may have its role or only lead to it. Record "
-                    "terms, or use a name such as `lead` or `become leader`."
+                    span.place,
+                    f"The span {shortened(span.name)} ({span.place}) may have its role or only lead to it.",
+                    "Record terms, or use a name such as `lead` or `become leader`.",
                 )
             self.doubts += filter(None, (contested_leader_span(timed),))
         self.doubts += filter(None, (ungrouped_end(tenures),))
@@ -432,10 +435,9 @@ class SpanStates:
             own = record.span.events[part][2] if isinstance(part, int) else {}
             for key, value in {**record.span.attributes, **own}.items():
                 if _ANY_TERM.fullmatch(key) and str(value).removesuffix(".0").isdecimal():
-                    self.doubts.append(
-                        f"The leader at {record.span.place} has no term, but the attribute {shortened(key)}. If that "
-                        f"is its term, pass a mapping file with `term = {key}`."
-                    )
+                    problem = f"The leader at {record.span.place} has no term, but the attribute {shortened(key)}."
+                    remedy = f"If that is its term, pass a mapping file with `term = {key}`."
+                    self.doubts.append(SpanDoubt(Cause.AMBIGUOUS, problem, remedy, record.span.place))
                     return
 
 

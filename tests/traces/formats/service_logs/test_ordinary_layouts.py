@@ -1,0 +1,141 @@
+"""Each layout of an ordinary log is accepted when it is healthy, and rejected with a planted violation."""
+
+import json
+
+import pytest
+
+import dscheck
+from dscheck.traces.account import Cause
+
+HEALTHY = [("a", True), ("a", False), ("b", True), ("b", False)]
+OVERLAP = [("a", True), ("b", True), ("a", False), ("b", False)]
+SPEC = "protocol P\nprocess Node[2]:\n    var hit: bool = false\n    action step when not hit:\n        hit = true\n"
+QUIET = 'time=2026-03-14T10:00:09.120Z level=info msg="request completed" status=200\n'
+
+
+def records(steps):
+    return [
+        {"time": f"2026-03-14T10:00:0{second}.120Z", "node": node, "lock": "jobs", "hold": hold}
+        for second, (node, hold) in enumerate(steps)
+    ]
+
+
+def logfmt(steps, hold="hold={hold}"):
+    return "".join(
+        f"time={{time}} level=info msg=lock node={{node}} lock=jobs {hold}\n".format(**one) for one in records(steps)
+    )
+
+
+def by_node(steps):
+    lines = logfmt(steps).splitlines(keepends=True)
+    return {f"{node}.log": "".join(line for line in lines if f"node={node}" in line) for node in "ab"}
+
+
+def json_lines(objects):
+    return "".join(json.dumps(one) + "\n" for one in objects)
+
+
+def loguru(steps):
+    return json_lines(
+        {
+            "text": "lock\n",
+            "record": {"time": {"repr": one.pop("time")}, "extra": one, "level": {"name": "INFO"}, "message": "lock"},
+        }
+        for one in records(steps)
+    )
+
+
+def aws_tail(steps):
+    return "".join(
+        f"{one['time'][:-1]}000+00:00 ecs/app/{one['node']}1 INFO lock=jobs hold={one['hold']}\n"
+        for one in records(steps)
+    )
+
+
+# The files of a run, and its mapping.
+LAYOUTS = {
+    "loguru": lambda steps: ({"a.log": loguru(steps)}, None),
+    "aws logs tail": lambda steps: ({"a.log": aws_tail(steps)}, None),
+    "time without a level": lambda steps: ({"a.jsonl": json_lines(records(steps))}, None),
+    "array": lambda steps: (
+        {"a.json": json.dumps([one | {"msg": "a lock"} for one in records(steps)], indent=1)},
+        None,
+    ),
+    "quiet rotation": lambda steps: ({"a.log.1": logfmt(steps), "a.log": QUIET}, None),
+    "quiet node": lambda steps: (by_node(steps) | {"c.log": QUIET}, None),
+    "literal as logged": lambda steps: (
+        {"a.log": logfmt(steps, "held={hold}")},
+        "hold = held\n  True -> true\n  False -> false",
+    ),
+    "null as logged": lambda steps: (
+        {"a.log": logfmt([(node, hold or None) for node, hold in steps], "held={hold}")},
+        "hold = held\n  None -> false\n  True -> true",
+    ),
+}
+
+
+@pytest.fixture
+def verify(tmp_path):
+    def verified(files, mapping=None, **options):
+        for name, text in files.items():
+            (tmp_path / name).write_text(text)
+        if mapping:
+            (path := tmp_path / "log.map").write_text(mapping)
+            options["mapping"] = path
+        return dscheck.verify([tmp_path / name for name in files], **options)
+
+    return verified
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+@pytest.mark.parametrize(("steps", "outcome"), [(HEALTHY, "accepted"), (OVERLAP, "rejected")])
+def test_layout_keeps_the_verdict(verify, layout, steps, outcome):
+    assert verify(*LAYOUTS[layout](steps)).outcome == outcome
+
+
+def test_file_of_another_logger_without_events_prevents_acceptance(verify):
+    other = json_lines([{"@t": "2026-03-14T10:00:00.500Z", "who": "c", "owns": "jobs"}])
+    assert verify(by_node(HEALTHY) | {"c.log": other}).outcome == "unknown"
+
+
+@pytest.mark.parametrize(("received", "outcome"), [("m", "accepted"), ("other", "rejected")])
+def test_translated_kind_makes_msg_an_id(verify, received, outcome):
+    log = json_lines([{"node": "a", "kind": "send", "msg": "m"}, {"node": "b", "kind": "receive", "msg": received}])
+    assert verify({"a.jsonl": log}, "kind = kind\n  receive -> recv\n  * -> =").outcome == outcome
+
+
+@pytest.mark.parametrize(("second", "outcome"), [("Node[1]", "accepted"), ("Node[0]", "rejected")])
+def test_message_of_a_logger_is_no_message_of_the_spec(verify, tmp_path, second, outcome):
+    (spec := tmp_path / "p.dsc").write_text(SPEC)
+    log = json_lines(
+        {"level": "info", "message": "stepped", "node": node, "action": "step"} for node in ("Node[0]", second)
+    )
+    assert verify({"a.log": log}, spec=spec).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("fields", "outcome"), [('"role": "primary"', "accepted"), ('"role": "leader", "term": 2', "unknown")]
+)
+def test_chosen_mapping_ignores_a_role_without_a_term(tmp_path, fields, outcome):
+    for node, minute in (("a", 0), ("b", 5)):
+        (tmp_path / f"{node}.log").write_text(
+            f"I0314 10:0{minute}:00.200000       1 leaderelection.go:257] successfully acquired lease ops/app\n"
+            f"2025-03-14T10:0{minute}:05Z\tINFO\tCreated pod\t{{{fields}}}\n"
+            f"2025-03-14T10:0{minute}:09Z\tINFO\tWait completed, proceeding to shutdown the manager\n"
+        )
+    assert dscheck.verify(tmp_path, mapping="kubernetes").outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("line", "cause", "counts"),
+    [
+        ('{"node": "c", "lock": "jo', Cause.UNREADABLE, (4, 1, 1)),
+        ("time=2026-03-14T10:00:08.120Z node=c node=d lock=other hold=true", Cause.AMBIGUOUS, (4, 1, 1)),
+        ("Logger Dropped 3 messages", Cause.INCOMPLETE, (4, 1, 1)),
+    ],
+)
+def test_doubt_has_a_cause_and_a_place_and_the_lines_add_up(tmp_path, line, cause, counts):
+    (log := tmp_path / "a.log").write_text(f"{logfmt(HEALTHY)}{line}\n{QUIET}")
+    trace = dscheck.read_trace(log)
+    assert [(doubt.cause, doubt.place.line) for doubt in trace.unparsed] == [(cause, 5)]
+    assert (trace.edges.lines.events, trace.edges.lines.irrelevant, trace.edges.lines.unreadable) == counts
