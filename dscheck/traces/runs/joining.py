@@ -15,6 +15,7 @@ from typing import Any, Literal
 
 from dscheck.host.terminal import shell_command
 from dscheck.record import record
+from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ORDERS, Fact, FileEdges, OrderKind, Place, Trace, TraceHeader
@@ -32,6 +33,7 @@ from dscheck.traces.formats.header_fields import (
 )
 from dscheck.traces.formats.line_order import against_reversed, has_falling_times, with_oldest_first
 from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
+from dscheck.traces.formats.mapping.mapping_notes import notes_of_run
 from dscheck.traces.formats.numbering import in_new_order
 from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.service_logs.draft_mapping import rule_length
@@ -92,6 +94,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         TraceError: two headers conflict, one omits a node of its continuation, or one names a spec whose fields were
             dropped when another file was read.
     """
+    why = Assumption(AssumptionKind.IDENTITY, why)
     of_spans = [part for part in parts if part.trace.spans]
     if 1 < len(of_spans) < len(parts) and not rotated:  # Messages may connect them.
         parts[:] = [part for part in parts if not part.trace.spans]
@@ -279,8 +282,10 @@ def _setting_names(part: Part) -> Collection[str]:
 
 def _combined_notes(traces: Sequence[Trace]) -> tuple[str, ...]:
     """Return the distinct notes of all files, except those on an order that is audited again."""
-    notes = (note for one in traces for note in one.notes if not (one.edges.remarks and isinstance(note, OrderNote)))
-    return tuple(dict.fromkeys(notes))
+    of_files = [
+        [note for note in one.notes if not (one.edges.remarks and isinstance(note, OrderNote))] for one in traces
+    ]
+    return tuple(dict.fromkeys(notes_of_run(of_files)))
 
 
 def _with_spec_fields(part: Part, spec: str) -> Part:

@@ -4,7 +4,7 @@ A misspelled path would otherwise disable a check silently.
 """
 
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from dscheck.spelling import closest
@@ -15,13 +15,42 @@ from dscheck.traces.formats.mapping.expressions import TIME_FIELDS, MappingLine
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.named_mappings import shipped_lines
 from dscheck.traces.formats.mapping.rules import Rule, sides_of
-from dscheck.traces.formats.service_logs.log_lines import TEXT
+from dscheck.traces.formats.service_logs.log_fields import TEXT_KEYS
 from dscheck.wording import counted, listed
 
 _MAX_NOTES = 12
 _MAX_EXAMPLES = 4
 _GROUP = re.compile(r"(?<!\\)([$\\])[1-9](?![\d.])")
 _COMMENT = re.compile(r'(?:"[^"]*"|[^"]*?)\s#\s')
+
+
+class _RuleNote(str):
+    """A warning about some lines of a mapping file, which each file of a run may give in its own words."""
+
+    __slots__ = ("is_unused", "numbers")
+    numbers: tuple[int, ...]
+    is_unused: bool
+
+
+def _note(text: str, numbers: Iterable[int], *, is_unused: bool = False) -> _RuleNote:
+    note = _RuleNote(text)
+    note.numbers, note.is_unused = tuple(numbers), is_unused
+    return note
+
+
+def notes_of_run(of_files: Sequence[Sequence[str]]) -> Iterator[str]:
+    """Yield the notes of several files. A rule is warned about once, and is unused only if no file has used it."""
+    of_rules = [[note for note in notes if isinstance(note, _RuleNote)] for notes in of_files]
+    unused = [{number for note in notes if note.is_unused for number in note.numbers} for notes in of_rules]
+    warned: dict[tuple[int, bool], Sequence[str]] = {}  # the file whose warnings about a rule are kept
+    for notes in of_files:
+        for note in notes:
+            if not isinstance(note, _RuleNote):
+                yield note
+                continue
+            applies = not note.is_unused or all(note.numbers[0] in numbers for numbers in unused)
+            if applies and warned.setdefault((note.numbers[0], note.is_unused), notes) is notes:
+                yield note
 
 
 def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, ...]:
@@ -34,7 +63,9 @@ def mapping_notes(mapping: FieldMapping, names: Collection[str]) -> tuple[str, .
         ]
         return _unused_line_notes(mapping.file, own, names)
     unused = _unused_line_notes(mapping.file, [_telling_lines(rule, rules, names) for rule in rules], names)
-    of_rules = (f"{mapping.file}:{rule.line}: {warning}." for rule in rules for warning in _warnings(rule))
+    of_rules = (
+        _note(f"{mapping.file}:{rule.line}: {text}.", [rule.line]) for rule in rules for text in _warnings(rule)
+    )
     return (*_warnings_about_file(mapping, names), *unused, *of_rules, *_altered_values(mapping))
 
 
@@ -50,7 +81,12 @@ def _warnings_about_file(mapping: FieldMapping, names: Collection[str]) -> Itera
 def _warnings(rule: Rule) -> Iterator[str]:
     """Yield the likely mistakes in a rule, each of which the user can correct."""
     line = rule.lines[0]
-    if line.dropped:
+    if line.path in TEXT_KEYS and rule.table and any(" " in text for text in line.dropped):
+        # Most messages of a service are irrelevant, so only one that contains a pattern may have been meant.
+        patterns = [letters for one in rule.lines[1:] if (letters := _letters(sides_of(one)[0]))]
+        if near := [text for text in line.dropped if any(map(_letters(text).__contains__, patterns))]:
+            yield f"no translation of `{rule.name}` matches {listed(map(shortened, near), _MAX_EXAMPLES)}"
+    elif line.dropped:
         values = listed(map(shortened, line.dropped), _MAX_EXAMPLES)
         problem = "match no translation of" if rule.table else "do not suffice for"
         where = f"{counted(line.drop_count, 'record')}, first at {line.first_drop}"
@@ -111,7 +147,7 @@ def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) ->
         is_spelled_right = rule.paths and all(path in names for path in rule.paths) and not first.drops_null
         return (replace(first, fits=True),) if is_alternative and is_spelled_right and not first.dropped else rule.lines
     patterns = [sides_of(line)[0] for line in translations if line.fits]
-    may_drop = first.dropped or first.path == TEXT
+    may_drop = first.dropped or first.path in TEXT_KEYS
     if patterns and not may_drop and not any("*" in pattern or pattern.startswith("/") for pattern in patterns):
         return (first,)  # Every value had a line of its own, so none was meant for another line.
     return rule.lines[:-1] if rule.drops_on_purpose else rule.lines
@@ -144,7 +180,7 @@ def _unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], name
         names: the keys seen in the records, for spelling suggestions.
     """
     known = list(names)
-    notes: dict[int, str] = {}
+    notes = []
     for first, *translations in rules:
         if not first.fits:
             near = closest(first.path, known) if first.path and first.path not in known else ""
@@ -152,15 +188,14 @@ def _unused_line_notes(file: str, rules: Iterable[tuple[MappingLine, ...]], name
             also = f" (and lines {translations[0].number} to {translations[-1].number})" if translations else ""
             is_elsewhere = _is_of_header(first) and first.path in known
             lack = "the topmost record that `keep` skips has no" if is_elsewhere else "no record has a"
-            notes[first.number] = f"{file}:{first.number}: {lack} value for `{shortened(first.text)[1:-1]}`{also}{hint}"
+            text = f"{file}:{first.number}: {lack} value for `{shortened(first.text)[1:-1]}`{also}{hint}"
+            notes.append(_note(text, (line.number for line in (first, *translations)), is_unused=True))
             continue
-        for translation in translations:
-            if not translation.fits:
-                notes[translation.number] = (
-                    f"{file}:{translation.number}: no record matches `{shortened(translation.text)[1:-1]}`."
-                )
-    ordered_notes = [notes[number] for number in sorted(notes)]
-    if len(ordered_notes) > _MAX_NOTES:
-        more = ", ".join(map(str, sorted(notes)[_MAX_NOTES:]))
-        ordered_notes[_MAX_NOTES:] = [f"No record matches these lines of {file} either: {more}."]
-    return tuple(ordered_notes)
+        for line in (line for line in translations if not line.fits):
+            text = f"{file}:{line.number}: no record matches `{shortened(line.text)[1:-1]}`."
+            notes.append(_note(text, [line.number], is_unused=True))
+    notes.sort(key=lambda note: note.numbers)
+    if more := [number for note in notes[_MAX_NOTES:] for number in note.numbers]:
+        text = f"No record matches these lines of {file} either: {', '.join(map(str, more))}."
+        notes[_MAX_NOTES:] = [_note(text, more, is_unused=True)]
+    return tuple(notes)

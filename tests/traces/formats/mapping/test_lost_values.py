@@ -5,7 +5,7 @@ import pytest
 from tests.support.log_reading import one
 from tests.traces.formats.mapping.test_accounting import as_log
 from tests.traces.formats.mapping.test_named_mappings import as_files, patroni_leads, patroni_log, verify
-from tests.traces.formats.mapping.test_one_meaning import ELECTION, notes
+from tests.traces.formats.mapping.test_one_meaning import ELECTION
 
 OWNER = "Lock owner: a; I am a"
 
@@ -65,9 +65,3 @@ def test_a_rule_for_failures_leaves_the_result_of_other_operations():
 def test_a_sign_of_life_may_have_a_carried_node():
     mapping = f"{ELECTION}ts = t\ncarry = node\nheader.crashes = true"
     assert [event.time for event in one("n=a r=leader t=1\nt=30 beat=1\n", mapping=mapping).events] == [1, 30]
-
-
-def test_the_text_of_a_sign_of_life_is_quoted():
-    log = "2025-03-14 10:00:01 INFO raft: became leader\n2025-03-14 10:00:02 INFO raft: took over\n"
-    mapping = "node = @file\nts = @time\nheader.crashes = true\nrole = @text\n  /became (\\w+)/ -> \\1"
-    assert "took over" in notes(log, mapping)

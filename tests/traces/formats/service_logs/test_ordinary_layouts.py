@@ -139,3 +139,14 @@ def test_doubt_has_a_cause_and_a_place_and_the_lines_add_up(tmp_path, line, caus
     trace = dscheck.read_trace(log)
     assert [(doubt.cause, doubt.place.line) for doubt in trace.unparsed] == [(cause, 5)]
     assert (trace.edges.lines.events, trace.edges.lines.irrelevant, trace.edges.lines.unreadable) == counts
+
+
+@pytest.mark.parametrize(("more", "unused"), [("", 0), ("\n  lock stolen -> true", 1)])
+def test_translation_is_unused_only_if_no_file_uses_it(verify, more, unused):
+    line = 'time=2026-03-14T10:00:0{}.120Z node={} lock=jobs msg="{}"\n'.format
+    files = {
+        "a.log": line(1, "a", "lock acquired") + line(2, "a", "lock released") + line(3, "a", "cache miss"),
+        "b.log": line(4, "b", "lock acquired") + line(5, "b", "cache hit"),
+    }
+    (result,) = verify(files, f"hold = msg\n  lock acquired -> true\n  lock released -> false{more}").traces
+    assert (result.outcome, sum("log.map:" in note for note in result.notes)) == ("accepted", unused)
