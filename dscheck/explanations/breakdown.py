@@ -16,6 +16,7 @@ from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.limits import LimitReached, guarded
 from dscheck.model.constraints import restricted_rules
 from dscheck.model.layout import State, layout_of
+from dscheck.model.real_time import OVERDUE, ZONE
 from dscheck.model.system import System, Variable
 from dscheck.options import Limits
 from dscheck.property_kinds import Method
@@ -39,7 +40,7 @@ def breakdown_notes(system: System, depth: int, *, was_guided: bool) -> tuple[st
     largest = sorted(filter(bits.get, bits), key=lambda variable: -bits[variable])[:_MAX_LISTED]
     if not largest:
         return ()
-    shares = ", ".join(f"{variable.description} {bits[variable] / sum(bits.values()):.0%}" for variable in largest)
+    shares = ", ".join(f"{_name(system, variable)} {bits[variable] / sum(bits.values()):.0%}" for variable in largest)
     search = "another `--seed`" if was_guided else "`--search guided`"
     return (
         f"estimated shares of the state space: {shares}",
@@ -59,8 +60,21 @@ def _sample(system: System, depth: int) -> list[State]:
     return states
 
 
+def _name(system: System, variable: Variable) -> str:
+    if variable.role != "time" or system.timing is None:
+        return variable.description
+    if variable.name != ZONE:
+        return "the missed deadlines" if variable.name == OVERDUE else "the timeouts and messages that wait"
+    durations = system.timing.durations
+    names = [f"`{process}.{timer}`" for process, timer in durations.timers]
+    names += ["messages"] * bool(durations.delay) + ["pauses"] * bool(durations.pauses)
+    return f"the remaining times ({', '.join(names or ['deadlines'])})"
+
+
 def _remedy(system: System, variable: Variable) -> str:
     match variable.role:
+        case "time" if variable.name == ZONE:
+            return "round the durations to multiples of a large unit, and any drift up, since their ratios cost states"
         case "channel" if any(prop.method is Method.FAIR_CYCLES for prop in system.properties):
             # A full channel that drops or blocks can do so forever, which violates liveness in a correct protocol.
             if system.settings.get("network.order") == "fifo":  # A queue keeps every copy, even with `duplicate`.

@@ -4,7 +4,7 @@ Step labels are a public interface: `dscheck.drive` and generated tests identify
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from math import gcd
 
 from dscheck.model import domains
@@ -13,6 +13,7 @@ from dscheck.model.effects import EVENT
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import Layout, State, layout_of
 from dscheck.model.lowering.sending import channel_name
+from dscheck.model.real_time import Operation, ZoneChange
 from dscheck.model.system import Rule, System, Variable
 from dscheck.model.values import as_json, message_fields, show, show_message
 from dscheck.record import record
@@ -43,6 +44,12 @@ def timer_of(system: System, key: Value) -> str:
     """Return the name of the timer with this key in a zone, such as `Node[1].lease`."""
     process, _, timer = key[0].removeprefix("timer ").partition(".")
     return f"{system.process_name(process, key[1])}.{timer}"
+
+
+def started_timers(changes: Iterable[Value]) -> Iterator[ZoneChange]:
+    """Yield the last start of each timer among these `ZoneChange`s, unless the timer is stopped afterwards."""
+    last = {change.key: change for change in map(ZoneChange._make, changes) if change.key[0].startswith("timer ")}
+    return (change for change in last.values() if change.operation == Operation.START)
 
 
 def describe_run(system: System, name: str, run: Run) -> Counterexample:
@@ -160,6 +167,7 @@ class Describer:
         failed = transition.failed
         changes = tuple(self._changes(before, transition.successor))
         timers = {self.variable_text(*slot) for slot in self.layout.slots if slot[0].role == "timer"}
+        starts = started_timers(() if failed else transition.timing)
         return Step(
             process=process,
             kind=rule.kind,
@@ -174,6 +182,7 @@ class Describer:
             line=self.system.source.line_of(rule.span),
             head=self._head(rule),
             timers=tuple(change.variable for change in changes if change.variable in timers),
+            expiries={timer_of(self.system, start.key): "" for start in starts},
         )
 
     def shown_bindings(self, transition: Transition) -> list[tuple[str, str]]:

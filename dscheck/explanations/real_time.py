@@ -1,14 +1,16 @@
 """The times of a run, and the explanation of what they depend on."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from fractions import Fraction
+from itertools import pairwise
 
-from dscheck.explanations.descriptions import timer_of
+from dscheck.explanations.descriptions import started_timers, timer_of
 from dscheck.explanations.temporal import after_step
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.model.domains import Value
+from dscheck.model.layout import layout_of
 from dscheck.model.real_time import NOW
 from dscheck.model.system import Property, System
 from dscheck.results.counterexample import Counterexample, Reason
@@ -56,9 +58,27 @@ def gap_text(least: Fraction, greatest: Fraction | None) -> str:
 def with_times(described: Counterexample, times: Times, start: int) -> Counterexample:
     """Give each step its time. The run is described from the instant `start`."""
     texts = [time_text(time) for time in times.real[start:]]
-    steps = tuple(replace(step, time=time) for step, time in zip(described.steps, texts[1:], strict=False))
+    steps = tuple(
+        replace(step, time=time, expiries=_expiries(times, [instant]) if step.expiries else {})
+        for instant, (step, time) in enumerate(zip(described.steps, texts[1:], strict=False), start + 1)
+    )
+    running = _expiries(times, range(start + 1))
+    initial = {timer: time for timer, time in running.items() if described.initial.get(timer) == "true"}
     is_idle = times.run.wait is not None and len(texts) > described.length + 1
-    return replace(described, steps=steps, start_time=texts[0], end_time=texts[-1] if is_idle else "")
+    return replace(described, steps=steps, start_time=texts[0], end_time=texts[-1] if is_idle else "", expiries=initial)
+
+
+def _expiries(times: Times, instants: Iterable[int]) -> dict[str, str]:
+    """Return when each timer can expire in real time, after its last start at one of these instants."""
+    run = times.run
+    return {
+        timer_of(run.system, start.key): gap_text(
+            times.real[instant] + start.low / run.timing.ticks,
+            None if start.high is None else times.real[instant] + start.high / run.timing.ticks,
+        )
+        for instant in instants
+        for start in started_timers(run.history.changes[instant])
+    }
 
 
 def explain_lateness(prop: Property, times: Times, start: int) -> tuple[Reason, ...]:
@@ -86,6 +106,10 @@ def explain_times(described: Counterexample, times: Times, start: int) -> Iterat
     if run.repeats_from is not None and described.loop_from is not None:
         yield Reason(_repetition_text(times, start + described.loop_from, described.length - described.loop_from), "")
         run = run.up_to(start + described.length)
+    if _has_unbounded_wait(times, start):
+        yield Reason(
+            "messages have no `delay`, so they may take any time; to bound it, write `delay 0..20` in `network:`", ""
+        )
     if run.last > MAX_ROUNDED_STEPS:
         return
     thresholds = Thresholds(run)
@@ -105,6 +129,16 @@ def explain_times(described: Counterexample, times: Times, start: int) -> Iterat
         yield Reason(f"the durations allow these steps for every value of {', '.join(thresholds.irrelevant)}", "")
     if computed := ", ".join(f"`{format_expression(bound)}`" for bound in thresholds.computed):
         yield Reason(f"this assumes that the variables in {computed} keep their values if a constant changes", "")
+
+
+def _has_unbounded_wait(times: Times, start: int) -> bool:
+    """Return whether time passes while a message is in flight, in a check that says nothing about delays."""
+    run = times.run
+    if ("network", "delay") in run.timing.durations.written or run.timing.durations.ignored:
+        return False
+    channels = [slot for slot, (variable, _) in enumerate(layout_of(run.system).slots) if variable.role == "channel"]
+    gaps = zip(run.history.states[start:], pairwise(times.real[start:]), strict=False)
+    return any(before < after and any(state[slot] for slot in channels) for state, (before, after) in gaps)
 
 
 def _repetition_text(times: Times, begins: int, length: int) -> str:

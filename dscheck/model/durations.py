@@ -268,7 +268,8 @@ class _Resolver:
         )
         if low is None or isinstance(low, bool) or isinstance(high, bool) or (key[0] == "within" and low != high):
             raise _InvalidError(f"{subject} must be an integer", "write a number in the unit of the other durations")
-        if problem := duration_problem(low, high):
+        is_instant = key[0] == "network" and low == high == 0  # The lowering checks that it cannot stop time.
+        if not is_instant and (problem := duration_problem(low, high)):
             written = low if low == high else f"{low}..{'inf' if high is None else high}"
             raise _InvalidError(f"{subject}, {written}, {problem[0]}", problem[1])
         return Duration(low, high)

@@ -50,7 +50,12 @@ from dscheck.model.lowering.refinement import check_initial_state, initial_flags
 from dscheck.model.lowering.rules import ProcessStep, action_step, own_scope, timeout_step
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import channel, channel_domain, channel_name, channels
-from dscheck.model.lowering.timed_settings import deadlines_of, ignored_expiries, validate_real_time
+from dscheck.model.lowering.timed_settings import (
+    deadlines_of,
+    ignored_expiries,
+    refuse_instant_cycles,
+    validate_real_time,
+)
 from dscheck.model.range_checks import fit
 from dscheck.model.settings import Configuration, referenced_configuration
 from dscheck.model.system import Rule, System, Variable
@@ -111,6 +116,7 @@ def lower(
     if deadlines:
         from dscheck.model.lowering.real_time import RealTime
 
+        refuse_instant_cycles(lowering, rules)
         real_time = RealTime(lowering, deadlines, rules, hooks)
         rules, hooks, timing = real_time.rules(), real_time.hooks(), real_time.timing()
         has_come = real_time.has_come

@@ -105,6 +105,8 @@ class Step:
         time: when it happens, in the unit of the spec's durations; empty if nothing depends on real time. It is exact:
             an integer, a decimal such as `11881.2`, or a fraction such as `1188000/101`.
         timers: the variables among `changes` that are timers. They are true while the timer runs.
+        expiries: the timers with a duration that the step starts or restarts, each with the time at which it will
+            expire, such as `150` or `150..300`. That time is empty if the step has none.
     """
 
     process: str
@@ -121,12 +123,20 @@ class Step:
     head: str = ""
     time: str = ""
     timers: tuple[str, ...] = ()
+    expiries: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def full_label(self) -> str:
         """The label, followed by any bindings that it does not already show."""
         hidden = [f"{name} = {value}" for name, value in self.bindings.items() if value not in self.label]
         return self.label + (f" ({', '.join(hidden)})" if hidden else "")
+
+
+def expires_in(step: Step, timer: str) -> bool:
+    """Return whether the timer with this full name runs out in a step, which may also stop other timers."""
+    subject = step.label.removeprefix(f"{step.process} ").partition(" ")[2]
+    name = timer.removeprefix(f"{step.process}.")
+    return step.kind in {"timeout", "expiry"} and re.match(rf"{re.escape(name)}($|[ ,])", subject) is not None
 
 
 @record
@@ -223,6 +233,7 @@ class Counterexample:
         search_with: a shorter command than `open_with`, which repeats a quick search and opens the run that it finds.
         unmatched: whether the run violates a refinement, because its last step has no abstract counterpart.
         history: for a `linearizable` property, the operations of the run. Its line numbers are step numbers.
+        expiries: the timers with a duration that run initially, each with the time at which it will expire.
     """
 
     property: str
@@ -243,6 +254,7 @@ class Counterexample:
     search_with: str = ""
     unmatched: bool = False
     history: Timeline | None = None
+    expiries: Mapping[str, str] = field(default_factory=dict)
 
     @builtins.property  # The field `property` shadows the built-in.
     def length(self) -> int:

@@ -4,8 +4,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from dscheck.results.blame import blamed_steps
-from dscheck.results.counterexample import Counterexample, MessageEvent, Step, heard_text, upgrade_label
-from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind, EventMark, Fate, NetworkMark
+from dscheck.results.counterexample import Counterexample, MessageEvent, Step, expires_in, heard_text, upgrade_label
+from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind, EventMark, Fate, NetworkMark, TimerSpan
 
 _FATES: dict[str, Fate] = {"lost": "lost", "dropped": "dropped", "discarded": "discarded"}
 _Channel = tuple[str, str, str]
@@ -128,7 +128,21 @@ class _DiagramBuilder:
             times,
             run.end_time,
             tuple(lane for lane in self._lanes if run.initial.get(f"{lane} honest") == "false"),
+            tuple(_timer_spans(run)) if times else (),
         )
+
+
+def _timer_spans(run: Counterexample) -> Iterator[TimerSpan]:
+    running = {timer: TimerSpan(timer, 0, expiry) for timer, expiry in run.expiries.items()}
+    for state, step in enumerate(run.steps, start=1):
+        for timer in dict.fromkeys((*step.timers, *step.expiries)):
+            if span := running.pop(timer, None):
+                if expires_in(step, timer):
+                    yield replace(span, end=state, ending="expires")
+                else:
+                    yield replace(span, end=state, ending="restarted" if timer in step.expiries else "stopped")
+        running |= {timer: TimerSpan(timer, state, expiry) for timer, expiry in step.expiries.items()}
+    yield from running.values()
 
 
 def _marked_steps(run: Counterexample) -> Mapping[int, tuple[str, ...]]:

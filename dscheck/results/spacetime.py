@@ -99,6 +99,25 @@ class NetworkMark:
 
 
 @record
+class TimerSpan:
+    """The time for which a timer with a duration runs after one start.
+
+    Attributes:
+        timer: its full name, such as `Node[1].lease`.
+        start: the index of the state in which it has been started.
+        expiry: the time at which it expires unless it is restarted or stopped, such as `150` or `150..300`.
+        end: the index of the state in which it no longer runs from this start; None if the run ends first.
+        ending: `expires`, `restarted` or `stopped`; empty if the run ends first.
+    """
+
+    timer: str
+    start: int
+    expiry: str
+    end: int | None = None
+    ending: Literal["", "expires", "restarted", "stopped"] = ""
+
+
+@record
 class Diagram(ShownInNotebooks):
     """A space-time diagram of a run, schedule or trace.
 
@@ -113,6 +132,7 @@ class Diagram(ShownInNotebooks):
         times: for a run of a timed protocol, the real time of each state, starting with the initial one.
         end_time: for a missed deadline, a time after the last event until which nothing happens.
         byzantine: the names of the lanes whose processes are Byzantine.
+        timers: for a run of a timed protocol, when its timers run.
     """
 
     title: str
@@ -125,6 +145,7 @@ class Diagram(ShownInNotebooks):
     times: tuple[str, ...] = ()
     end_time: str = ""
     byzantine: tuple[str, ...] = ()
+    timers: tuple[TimerSpan, ...] = ()
 
     @property
     def has_states(self) -> bool:

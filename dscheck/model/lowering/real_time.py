@@ -10,8 +10,8 @@ A step of a timed system does four things. `model/real_time.py` describes the va
 4. The zone is updated, and the observers of `within` properties look at it.
 
 A deadline whose handlers are all disabled has a step of its own, `expiry` or `hold`, after which it waits. So the
-earliest deadline always has a step. Since upper bounds are positive, time never stops, and a state without a step has
-no deadline: deadlocks mean what they mean without time.
+earliest deadline always has a step. Upper bounds are positive, except for a delay without a cycle of handlers. So time
+never stops, and a state without a step has no deadline: deadlocks mean what they mean without time.
 
 Equal messages in one channel are made to arrive in the order in which they were sent, as are all messages of a FIFO
 channel. That loses no run. All have the same delay, so the arrival times of two that overtake can be exchanged.

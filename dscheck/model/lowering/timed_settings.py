@@ -1,12 +1,16 @@
 """What the durations of a check imply for the lowering: unsupported combinations, deadlines and assumptions."""
 
 from collections.abc import Iterator, Sequence
+from graphlib import CycleError, TopologicalSorter
 
 from dscheck.language import syntax
-from dscheck.model.analysis.traversal import conjuncts
-from dscheck.model.domains import Record
+from dscheck.model.analysis.traversal import conjuncts, effects_in
+from dscheck.model.domains import Id, Record
+from dscheck.model.effects import LetIn, Note
 from dscheck.model.expressions import (
+    Apply,
     Bound,
+    Literal,
     Read,
 )
 from dscheck.model.lowering.assumptions import assumed
@@ -50,6 +54,38 @@ def validate_real_time(lowering: Lowering) -> None:
         message = "`->` and `||` cannot be combined with `delay` in an unordered network"
         span = checked.network.span if checked.network else None
         raise lowering.refuse("DS0512", message, span, f"use `order fifo`, {untimed}")
+
+
+def refuse_instant_cycles(lowering: Lowering, rules: Sequence[Rule]) -> None:
+    """Raise a `SpecError` if messages take no time, and handlers may answer each other without end.
+
+    Time would stop in such a run, and everything that happens later would go unchecked.
+    """
+    durations = lowering.configuration.durations
+    if durations.delay is None or durations.delay.high != 0:
+        return
+    answers: dict[str, dict[str, None]] = {}
+    for rule in rules:
+        if rule.kind == "arrival":
+            answers.setdefault(f"`on {rule.about}` of {rule.process}", {}).update(
+                dict.fromkeys(_handlers_of_sends(rule))
+            )
+    try:
+        TopologicalSorter(answers).prepare()
+    except CycleError as error:
+        cycle = " → ".join(reversed(error.args[1]))
+        message = f"the delay is zero, and handlers can trigger each other, so time could stop: {cycle}"
+        advice = "use a positive upper bound, such as `0..1` in a smaller unit"
+        raise lowering.refuse("DS0511", message, durations.written["network", "delay"].span, advice) from None
+
+
+def _handlers_of_sends(rule: Rule) -> Iterator[str]:
+    for effect in effects_in(rule.body):
+        match effect:
+            case LetIn(_, Apply("message", (Literal(kind), *_)), body):
+                notes = (note for note in effects_in(body) if isinstance(note, Note) and note.kind == "sent")
+                ends = (note.receiver.domain for note in notes)
+                yield from (f"`on {kind}` of {end.process}" for end in ends if isinstance(end, Id))
 
 
 def deadlines_of(lowering: Lowering) -> Deadlines | None:

@@ -20,13 +20,14 @@ from dscheck.report.diagrams.text_measure import text_width
 from dscheck.report.text.decimal_times import with_decimals
 from dscheck.report.text.run_ending import ending_text
 from dscheck.report.text.spacetime_layout import drawing_order
-from dscheck.results.spacetime import Diagram, arrows_by_event, mark_text
+from dscheck.results.spacetime import Diagram, TimerSpan, arrows_by_event, mark_text
 
 MARGIN = 18
 HEAD = 26  # Height of a lane's name box.
 LOOP = 30  # Left margin for the back edge of a lasso.
 STOP = 30  # Bottom margin for the marker of stuttering or of time that passes.
 ROWS_ON_A_SCREEN = 18  # Taller diagrams repeat the lane names at the bottom.
+TIMER = 24  # Width of the column of a timer, between the time axis and the lanes.
 _CORRIDOR = 18  # Beside the label of a stub, where other arrows can pass.
 _MAX_SPACING_ATTEMPTS = 8
 _MAX_ROUTED_ARROWS = 400  # In all attempts together, so that a long diagram has fewer.
@@ -72,6 +73,15 @@ class TimeAxis:
 
 
 @record
+class TimerColumn:
+    """The column of one timer. `bars` has the y interval of each of its spans."""
+
+    name: str
+    x: float
+    bars: tuple[tuple[TimerSpan, float, float], ...]
+
+
+@record
 class PlacedMark:
     """A network event, drawn as a line from `left` to `right` with `text` centred above it."""
 
@@ -106,6 +116,7 @@ class Layout:
         loop: the y interval of a lasso's cycle; None for other runs.
         states: the 1-based row of each event.
         axis: the time axis; None if the diagram is not a timed run.
+        timers: the columns of the timers, from left to right.
     """
 
     width: float
@@ -123,6 +134,7 @@ class Layout:
     loop: tuple[float, float] | None
     states: tuple[int, ...]
     axis: TimeAxis | None = None
+    timers: tuple[TimerColumn, ...] = ()
 
 
 @record
@@ -217,6 +229,7 @@ def _complete_layout(
     for level, y in zip(levels, heights, strict=True):
         ys[level.state] = of_event[level.event] = y
     bottom = end + 6 if levels else top + ROW
+    bottom = max([bottom, *(top + 12 + text_width(name, SIZE - 2) for name in _timer_names(diagram))])
     bottom += STOP if ending_text(diagram) else 0
     xs, width = _columns(content)
     dots = tuple(Point(xs[event.lane], of_event[index]) for index, event in enumerate(diagram.events))
@@ -252,6 +265,7 @@ def _complete_layout(
     layout = Layout(
         width, bottom + MARGIN + repeated, diagram, lanes, rows, dots, placed.labels, placed.routes, placed.names,
         marks, top, bottom, loop, tuple(content.states), _axis(content, ys, bottom),
+        tuple(_timer_columns(content, ys, bottom)),
     )  # fmt: skip
     return layout, placed
 
@@ -306,6 +320,25 @@ def _axis(content: _Content, ys: Sequence[float], bottom: float) -> TimeAxis | N
     if diagram.end_time:
         ticks.append((bottom - STOP / 3, diagram.end_time, len(times) - 1))
     return TimeAxis(_axis_x(content), tuple(ticks))
+
+
+def _timer_names(diagram: Diagram) -> list[str]:
+    """Return the names of the timers, in the order of the lanes of their processes."""
+    lanes = {lane: number for number, lane in enumerate(diagram.lanes)}
+    names = {span.timer for span in diagram.timers}
+    return sorted(names, key=lambda name: (lanes.get(name.partition(".")[0], len(lanes)), name))
+
+
+def _timer_columns(content: _Content, ys: Sequence[float], bottom: float) -> Iterator[TimerColumn]:
+    def y_of(state: int | None) -> float:
+        if state is None or state >= len(ys):
+            return bottom
+        return ys[0] + 8 if state == 0 and 0 not in content.states else ys[state]
+
+    for number, name in enumerate(_timer_names(content.diagram)):
+        spans = (span for span in content.diagram.timers if span.timer == name)
+        bars = tuple((span, y_of(span.start), y_of(span.end)) for span in spans)
+        yield TimerColumn(name, _axis_x(content) + 14 + TIMER * number, bars)
 
 
 def _states(diagram: Diagram) -> list[int]:
@@ -376,7 +409,7 @@ def _columns(content: _Content) -> tuple[list[float], float]:
             gaps[low] = max(gaps[low], text_width(mark_text(mark), SIZE) + 40)
     margin = MARGIN + max((text_width(text, SIZE - 2) for text in texts[1:]), default=0) + 12
     margin += LOOP if diagram.loop_from is not None else 0
-    margin = max(margin, _axis_x(content) + 8)
+    margin = max(margin, _axis_x(content) + 8 + TIMER * len(_timer_names(diagram)))
     heads_left = _head_width(diagram.lanes[0]) / 2 if count else 0
     xs = [round(margin + max(left[0] if count else 0, heads_left) + 4, 1)]
     if any(texts[1:]):  # The column heading is wider than the step numbers.

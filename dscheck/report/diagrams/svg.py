@@ -87,6 +87,7 @@ def drawing(layout: Layout, name: str) -> str:
     groups = (
         ("rows", _rows(layout)),
         ("axis", _axis(layout)),
+        ("timers", _timers(layout)),
         ("lanes", _lanes(layout)),
         ("loop", (*_loop(layout), *_stop(layout))),
         ("marks", _marks(layout)),
@@ -125,6 +126,29 @@ def _axis(layout: Layout) -> Iterator[str]:
         tick = element("line", {"class": "axis", "x1": x - 4, "y1": y, "x2": x + 4, "y2": y})
         text = element("text", {"class": "time", "x": x - 7, "y": y + 4}, escaped(time))
         yield element("g", {"data_state": state}, (rule if is_ruled else "") + tick + text)
+
+
+def _timers(layout: Layout) -> Iterator[str]:
+    """Draw each span of a timer as a bar from a tick at its start. A diamond marks its expiry."""
+    if layout.timers:
+        yield element("text", {"class": "row", "x": layout.timers[0].x - 4, "y": layout.top - HEAD + 19}, "timers")
+    for column in layout.timers:
+        x = column.x
+        turned = f"translate({x + 7:g} {layout.top + 10:g}) rotate(90)"
+        yield element("text", {"class": "timer", "transform": turned}, escaped(column.name))
+        for span, begin, end in column.bars:
+            fate = {"": "still runs", "expires": "expires"}.get(span.ending, f"is {span.ending}")
+            when = "" if span.end is None else f" at t={layout.diagram.time_of(span.end)}"
+            text = f"{span.timer} starts at t={layout.diagram.time_of(span.start)}, "
+            text += f"is due at t={span.expiry}, and {fate}{when}"
+            parts = [element("title", {}, escaped(text))]
+            last = max(begin, end - 4) if span.ending == "restarted" else end
+            parts.append(element("line", {"class": "timer", "x1": x, "y1": begin, "x2": x, "y2": last}))
+            parts.append(element("line", {"class": "timer-start", "x1": x - 5, "y1": begin, "x2": x + 5, "y2": begin}))
+            if span.ending == "expires":
+                diamond = f"M{x:g} {end - 6:.1f}l6 6l-6 6l-6 -6z"
+                parts.append(element("path", {"class": "timer-expiry", "d": diamond}))
+            yield element("g", {"data_state": span.start}, "".join(parts))
 
 
 def _lanes(layout: Layout) -> Iterator[str]:

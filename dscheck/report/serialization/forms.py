@@ -8,7 +8,7 @@ from dscheck.diagnostics import Diagnostic, Fix, Label
 from dscheck.record import record
 from dscheck.results.counterexample import Branch, Cause, Change, Counterexample, MessageEvent, Reason, Step
 from dscheck.results.graph import GraphEdge, StateGraph
-from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, NetworkMark
+from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, NetworkMark, TimerSpan
 from dscheck.results.timeline import OperationEnd, Timeline, TimelineOperation
 from dscheck.results.verdict import (
     BlockResult,
@@ -326,7 +326,8 @@ FORMS: Mapping[type, Form] = {
         read=_read_span,
     ),
     Counterexample: Form(
-        absent="sent fairness shows lower_bound open_with causes start_time end_time search_with unmatched history",
+        absent="sent fairness shows lower_bound open_with causes start_time end_time search_with unmatched history "
+        "expiries",
         keys={"initial": "initial_texts", "initial_json": "initial"},
         kinds={
             "initial": Annotated[
@@ -342,7 +343,7 @@ FORMS: Mapping[type, Form] = {
     Cause: Form(absent="effect branches"),
     Branch: Form(absent="values skipped"),
     Step: Form(
-        absent="events failure line head time timers",
+        absent="events failure line head time timers expiries",
         kinds={"changes": Mapping[str, Change]},
         write=_write_step,
         read=_read_step,
@@ -373,7 +374,7 @@ FORMS: Mapping[type, Form] = {
     ),
     StateGraph: Form(kinds={"broken": Mapping[str, tuple[str, ...]]}, read=_read_graph),
     GraphEdge: Form(keys={"start": "from", "end": "to"}),
-    Diagram: Form(absent="network_marks loop_from stops times end_time byzantine", surrounds=True),
+    Diagram: Form(absent="network_marks loop_from stops times end_time byzantine timers", surrounds=True),
     DiagramEvent: Form(
         absent="time mark guilty wrong note state",
         kinds={"lane": Annotated[str, "The name of its lane."]},
@@ -386,6 +387,7 @@ FORMS: Mapping[type, Form] = {
         write=lambda arrow, diagram: {"to": None if arrow.to is None else diagram.lanes[arrow.to]},
         read=_read_arrow,
     ),
+    TimerSpan: Form(absent="end ending"),
     NetworkMark: Form(
         absent="state message",
         keys={"lanes": "between"},

@@ -19,7 +19,7 @@ from dscheck.report.text.run_ending import (
 )
 from dscheck.report.text.style import Style, plain
 from dscheck.results.blame import cause_reasons
-from dscheck.results.counterexample import Counterexample, MessageEvent, Reason, Step
+from dscheck.results.counterexample import Counterexample, MessageEvent, Reason, Step, expires_in
 from dscheck.results.message_matching import match_messages
 from dscheck.source import SourceFile
 
@@ -151,7 +151,9 @@ def _is_same_lasso(run: Counterexample, other: Counterexample) -> bool:
 
 def _start(counterexample: Counterexample, style: Style) -> Iterator[str]:
     left = _INDENT + len("start  ")
-    lines = [style("dim", line) for line in _pack_lines(_initial_values(counterexample.initial), WIDTH - left)]
+    values = {name: value for name, value in counterexample.initial.items() if name not in counterexample.expiries}
+    timers = [f"timer {printable(name)} runs{_until(time)}" for name, time in counterexample.expiries.items()]
+    lines = [style("dim", line) for line in _pack_lines([*timers, *_initial_values(values)], WIDTH - left)]
     if counterexample.start_time not in {"", "0"}:
         lines.insert(0, style("dim", f"t={printable(counterexample.start_time)}"))
     for sender, sent in groupby(counterexample.sent, key=lambda event: event.sender):
@@ -337,15 +339,18 @@ def _content(step: Step, room: int, style: Style) -> Iterator[str]:
 
 
 def _timer_changes(step: Step) -> Iterator[str]:
-    for change in step.changes:
-        if change.variable in step.timers:
-            name = printable(change.variable.removeprefix(f"{step.process}."))
-            if change.after == "true":
-                yield f"starts timer {name}"
-            else:
-                yield (
-                    f"timer {name} expires" if (step.kind, step.action) == ("timeout", name) else f"stops timer {name}"
-                )
+    changed = {change.variable: change.after for change in step.changes if change.variable in step.timers}
+    for timer in {**changed, **step.expiries}:
+        name = printable(timer.removeprefix(f"{step.process}."))
+        if changed.get(timer) == "false":
+            yield f"timer {name} expires" if expires_in(step, timer) else f"stops timer {name}"
+        else:
+            verb = "starts" if timer in changed or expires_in(step, timer) else "restarts"
+            yield f"{verb} timer {name}{_until(step.expiries.get(timer, ''))}"
+
+
+def _until(expiry: str) -> str:
+    return f" until t={printable(expiry)}".replace("=≈", "≈") if expiry else ""
 
 
 def _pack_lines(items: Iterable[str], room: int) -> Iterator[str]:
