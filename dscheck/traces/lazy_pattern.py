@@ -7,7 +7,7 @@ from typing import Any, cast
 
 class _LazyPattern:
     def __init__(self, pattern: str, flags: int) -> None:
-        self._arguments = pattern, flags
+        self._arguments = self.pattern, self.flags = pattern, flags
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):  # `copy` and `pickle` probe an instance before it has its arguments.
@@ -27,12 +27,13 @@ class KeywordPattern:
 
     def __init__(self, keywords: Iterable[str], pattern: str, flags: int = 0) -> None:
         self._keywords = tuple(keywords)
-        self._pattern = lazy_pattern(pattern, flags)
+        self.pattern, self.flags = pattern, flags
+        self._compiled = lazy_pattern(pattern, flags)
 
     def search(self, text: str) -> re.Match[str] | None:
         """Return the first match in a text."""
         lower = text.lower()
         for keyword in self._keywords:
             if keyword in lower:
-                return self._pattern.search(text)
+                return self._compiled.search(text)
         return None

@@ -67,6 +67,18 @@ _OF_LOGGER = lazy_pattern(
     r"|suppressed|full event buffer|output buffer overflow"  # journald and printk; log4j; Heroku's Logplex
 )
 _REPETITION = lazy_pattern(r"(last )?message repeated \d+ time")  # syslog's summary of identical lines
+# The prefilter passes every line that one of these may match. Any other pattern sees only some of the skipped lines.
+SIGNALS: tuple[re.Pattern[str] | KeywordPattern, ...] = (
+    _HOLD,
+    _KIND,
+    _OTHER_FIELD,
+    _DETAIL,
+    _ACTION,
+    STEP_KEY,
+    _LOST_LINES,
+    _LOST_MESSAGES,
+    _REPETITION,
+)
 _SKIP = "or pass --skip-unmatched (in a mapping file, `unmatched = skip`) to ignore this."
 _REMEDIES = {
     Cause.UNREADABLE: f"Correct the log or the mapping, {_SKIP}",
@@ -196,6 +208,7 @@ class SkippedLines:
 
     Attributes:
         first_problem: a sentence about the first line that may have been an event; empty if there is none.
+        doubt_count: the number of doubts so far.
         has_spec: the actions of the log may be compared with a spec, so that each one matters.
         translated: adds to a text the native fields that a mapping would find in it.
         is_event: whether the reader would make an event of a line, such as one that is joined from its parts.
@@ -213,6 +226,7 @@ class SkippedLines:
         self._unreadable: set[int] = set()
         self._assumptions: dict[str, Assumption] = {}  # by topic
         self.first_problem = ""
+        self.doubt_count = 0
         self._partial_match: Doubt | None = None
         self._previous_text = ""
         self._previous_texts: dict[str, str] = {}  # by container
@@ -223,9 +237,9 @@ class SkippedLines:
         self.is_event: Callable[[str], bool] = lambda _: False
         self.pending: list[Callable[[], None]] = []
 
-    def add(self, line: int) -> None:
-        """Count a line that is not an event."""
-        self._count += 1
+    def add(self, line: int, count: int = 1) -> None:
+        """Count a line that is not an event, or several from that one on."""
+        self._count += count
         self._first_line = min(self._first_line or line, line)
 
     def assume(self, assumption: Assumption, topic: str = "") -> None:
@@ -278,6 +292,10 @@ class SkippedLines:
             parts.append(text)
             self._previous_parts[writer] = parts
         return True
+
+    def awaits_part(self) -> bool:
+        """Return whether the next line of some writer continues a split line."""
+        return bool(self._previous_parts)
 
     def doubt_if_read(self, line: int, envelope: dict[str, Any], problem: str) -> None:
         """Like `doubt`, if the reader makes an event of the message in an envelope."""
@@ -336,6 +354,7 @@ class SkippedLines:
         self, place: Place, problem: str, cause: Cause = Cause.UNREADABLE, subjects: frozenset[Subject] = EVERY_SUBJECT
     ) -> None:
         """Like `doubt`, for any file of a run."""
+        self.doubt_count += 1
         if (cause, subjects) not in self._doubts:
             sentence = f"{place if place.line else place.file} {problem}"
             self._doubts[cause, subjects] = _DoubtedLines(place, sentence)

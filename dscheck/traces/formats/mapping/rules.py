@@ -98,6 +98,11 @@ class Rule:
         """Whether its source joins the values at paths, with each other or with constants, and applies no function."""
         return bool(self.lines[0].paths) and is_plain_concatenation(self.lines[0].text.partition("=")[2])
 
+    @property
+    def reads_one_path(self) -> bool:
+        """Whether its source is the value at a path, without a function or a concatenation."""
+        return len(self.lines[0].paths) == 1 and self.source is self.lines[0].paths[0][1]
+
     @cached_property
     def gives_result(self) -> bool:
         """Whether it gives the result of a record that holds a whole operation."""

@@ -87,7 +87,7 @@ _SCANNED_FIELDS = {
 _IRREGULAR_FIELDS = frozenset({"format", "src", "other"})
 _BOUNDS = {"clock": "skew", "delay": "max"}  # the objects of a header, and what a number in their place may mean
 _MAX_DROPPED_FIELDS = 32
-_REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})
+REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})
 _SINGLE_VALUED = frozenset(
     {*FIELDS, *GROUP_SYNONYMS, REPORTED_LEADER, "message", "observes", "other", "step", "step_of"}
 )
@@ -414,7 +414,7 @@ def header_in(record: dict[str, Any], place: Place, unit: str | None = None) -> 
 
 def states_requirements(record: Mapping[str, Any]) -> bool:
     """Return whether a record has a header field without which a violation could be missed."""
-    return not _REQUIREMENTS.isdisjoint(record)
+    return not REQUIREMENTS.isdisjoint(record)
 
 
 def watch_for_header(record: dict[str, Any], number: int, skipped: SkippedLines) -> None:

@@ -83,6 +83,7 @@ from dscheck.traces.formats.skipped_lines import (
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser, parse_date, parse_unix_time
+from dscheck.traces.reading.plans import Plan
 
 Records = Iterable[tuple[int, dict[str, Any]]]
 DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]
@@ -158,6 +159,7 @@ class MappedReader:
         self._claims = LeaderClaims()
         self._pending_claims: list[Claim] = []  # These wait until the key of the node is known.
         self._role_count = 0
+        self._maps_other = any(name.partition(".")[0] == "other" for name in self.mapping.names)
         self._event_count = 0  # of the records that hold an event or a whole operation
         self._writers = NodeWriters(self._spellings)
         node_sources = {rule.lines[0].path for rule in self.mapping.rules if rule.name == "node"}
@@ -243,6 +245,10 @@ class MappedReader:
         trace = with_facts(trace, *timing.facts, *order_facts)
         return self.skipped.attach_to(with_recounted_messages(trace))
 
+    def awaits_header(self) -> bool:
+        """Return whether the `header.` rules will read the next record that `keep` drops."""
+        return self._header_record is None and bool(self.mapping.keep and self.mapping.header_rules)
+
     def _header(self, known: TraceHeader) -> TraceHeader:
         return self.mapping.header(known, self._header_record, self._options.order)
 
@@ -307,7 +313,8 @@ class MappedReader:
             logged[FILE] = file_node
             if maps_context:
                 add_mapped_context(logged, mapping.context_of, mapped_keys)
-            defaults = self._defaults(logged) if uses_defaults else {}
+            plan: Plan | None = getattr(logged, "plan", None)
+            defaults = self._defaults(logged, plan) if uses_defaults else {}
             self._sample.add(logged)
             if mapping.detect is not None and is_overlooked(
                 mapping, text := str(logged.get(LINE, "")), is_chosen=self._options.system is None
@@ -331,7 +338,7 @@ class MappedReader:
             whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
             if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
                 self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
-            if self._has_chatter and self._screen(entry):
+            if self._has_chatter and self._is_event(entry, plan):
                 if problem := self._ambiguities.problem(logged, native, place):
                     self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
             elif self._has_chatter:
@@ -349,19 +356,33 @@ class MappedReader:
                 outcome.events.append(native)
             yield entry
 
-    def _defaults(self, logged: dict[str, Any]) -> dict[str, Any]:
+    def _defaults(self, logged: dict[str, Any], plan: Plan | None) -> dict[str, Any]:
         """Interpret a record without the rules, but with its translated `kind`, on which `msg` and `result` depend."""
         if "kind" not in self.mapping.replaced or "kind" not in logged:
-            return self._default_fields(logged)
+            return plan.native_record(logged) if plan else self._default_fields(logged)
         translated = copy(logged)
         translated["kind"] = self.mapping.kind_of(logged)
         return self._default_fields(translated)
+
+    def _is_event(self, entry: Entry, plan: Plan | None) -> bool:
+        """Like `_screen`, and count a record that is no event. The lines of one plan have the same signals."""
+        place, _, native = entry
+        self._role_count += "role" in native
+        fields = (str(native.get("role")), *native)
+        known = {} if plan is None or self._maps_other else plan.is_event
+        if (is_event := known.get(fields)) is None:
+            before = (self.skipped.doubt_count, len(self._pending_claims))
+            is_event = self._screen(entry)
+            if before == (self.skipped.doubt_count, len(self._pending_claims)):
+                known[fields] = is_event
+        if not is_event:
+            self.skipped.add(place.line)
+        return is_event
 
     def _screen(self, entry: Entry) -> bool:
         """Return whether a record of a service log is an event, and report one that only resembles an event."""
         place, logged, native = entry
         text, whole = message_text(logged), uninterpreted_text(logged, (FILE,))
-        self._role_count += "role" in native
         if words := leader_claim(whole, native):
             self._pending_claims.append(Claim(place.line, self._role_count, words, logged, native))
         if "role" in native or "hold" in native or "kind" in native:
@@ -386,10 +407,7 @@ class MappedReader:
         has_node = "node" in native or bool(self.mapping.carry)
         is_sign_of_life = self.mapping.allows_crashes and not is_partial and has_node and "ts" in native
         is_checked = is_observation or is_report or is_sign_of_life
-        if is_event or is_mapped_json or is_checked or ("node" in native and not text):
-            return True
-        self.skipped.add(place.line)
-        return False
+        return is_event or is_mapped_json or is_checked or ("node" in native and not text)
 
     def _with_nodes(self, entries: Iterator[Entry]) -> Iterator[Entry]:
         """Give every entry a node, and skip those for which there is none."""

@@ -24,6 +24,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     LoggedLine,
     has_own_fields,
     plain_lines,
+    unwrapped_lines,
 )
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
@@ -53,6 +54,8 @@ from dscheck.traces.formats.skipped_lines import (
 )
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import decoded_if_valid, may_have_tags
+from dscheck.traces.reading.plans import Plans
+from dscheck.traces.reading.prefilter import Prefilter
 
 NAME = "log"
 JSON = "ndjson"
@@ -194,6 +197,21 @@ def _has_overwritten_event(record: LogRecord, text: str, mapping: FieldMapping, 
     return mapping.is_partial and mapping.keeps(record) and resembles_event(text)
 
 
+def _relevant_lines(
+    source: Source, lines: LineReader, reader: MappedReader, stack_traces: StackTraces
+) -> Iterator[LoggedLine]:
+    """Yield the lines of a log. In a plain file, those that cannot matter are only counted."""
+    skipped = reader.skipped
+    if lines is not plain_lines:
+        return lines(source, skipped)
+
+    def needs_next_line() -> bool:
+        return stack_traces.is_open() or skipped.awaits_part() or reader.awaits_header()
+
+    prefilter = Prefilter(reader.mapping, skipped, needs_next_line)
+    return unwrapped_lines(prefilter.lines(source.line_blocks(errors="backslashreplace")), skipped)
+
+
 def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
@@ -204,7 +222,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
     damaged: tuple[int, str] | None = None
     custom = CustomFields(reader.mapping, skipped)
     skipped.is_event = lambda text: _is_event(text, reader.mapping, custom)
-    for number, envelope, written in lines(source, skipped):
+    plans = Plans()
+    for number, envelope, written in _relevant_lines(source, lines, reader, stack_traces):
         needs_record = envelope and has_own_fields(envelope)
         text = NO_MESSAGE if needs_record and not written.strip() else written
         if not text or text.isspace():
@@ -221,7 +240,7 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
                 continue
             text = NO_MESSAGE
         try:
-            record = parse_line(text)
+            record = parse_line(text) if needs_record else plans.parse(text, envelope)
         except DamagedLine:
             record = None
         ends_file = number == source.unterminated_line and (lines is plain_lines or source.last_text.endswith(text))

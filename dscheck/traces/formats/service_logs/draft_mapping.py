@@ -34,7 +34,7 @@ _MAX_PER_SHAPE = 20
 _MAX_DEPTH = 4
 _MAX_TEXT = 400
 _MAX_LISTED_FIELDS = 12
-_RELEVANT = re.compile(rf"{ROLE_WORDS}|acquir|releas")
+RELEVANT_WORDS = re.compile(rf"{ROLE_WORDS}|acquir|releas")
 _PLAIN_KEY = re.compile(r"[A-Za-z_@][\w@-]*")
 # A path that describes an earlier state or another node.
 _NOT_OWN = re.compile(r"(?:(?<![A-Za-z])|(?=[A-Z]))(?i:old|prev|last|from|peer|vote)")
@@ -100,7 +100,7 @@ class RecordSample:
 
 @lru_cache(maxsize=256)
 def _relevant_words(message: str) -> list[str]:
-    return _RELEVANT.findall(message.lower())
+    return RELEVANT_WORDS.findall(message.lower())
 
 
 def mapping_advice(sample: RecordSample, *, among_others: bool) -> str:

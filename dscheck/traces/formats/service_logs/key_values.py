@@ -17,6 +17,7 @@ _AFTER_PADDED_KEY = "|".join(rf"(?<=\b{key})" for key in ("node", "role", "state
 _EQUALS = rf"(?:=(?! )|(?= ?= )(?:{_AFTER_PADDED_KEY}) ?= ++(?=[\w.-]++(?!=))|=)"
 _WORD = lazy_pattern(rf"(?:[^\s,;()\[\]{{}}<]++|[,;](?![A-Za-z_]\w*+{_EQUALS}))*+")
 _QUOTED = r""""(?:[^"\\]++|\\.)*+"|'(?:[^'\\]++|\\.)*+'"""
+_OPEN_QUOTE = lazy_pattern(r"""=(?:"(?:[^"\\]++|\\.)*+(?!")|'(?:[^'\\]++|\\.)*+(?!'))""")
 _KEY = r"[A-Za-z_@][\w.@/-]*+|vars\.(?:[\w.]|\[\w++\])++"  # An observation has variables such as `Client[0].mode`.
 _PAIR = lazy_pattern(rf"(?<![^\s,;(\[{{])({_KEY}){_EQUALS}(?:({_QUOTED})|({_WORD.pattern}))")
 # A string counts only where a value can start, so that the apostrophe in "can't" opens none. The length is bounded
@@ -41,6 +42,11 @@ _LITERALS = {"": None, "None": None, "null": None, "nil": None, "<nil>": None, "
 
 class DamagedLine(ValueError):
     """A line starts a JSON object or a quoted value, and does not finish it."""
+
+
+def may_have_open_quote(text: str) -> bool:
+    """Return whether a text has a quote after `=` that is not closed. `pairs_in` accepts every other text."""
+    return ('="' in text or "='" in text) and _OPEN_QUOTE.search(text) is not None
 
 
 def pairs_in(text: str, written: dict[str, str] | None = None) -> Iterator[tuple[str, str | None, bool, str]]:

@@ -22,7 +22,7 @@ from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
 _LEADER_WORDS = ("leader", "leading", "master", "primary")
 _LEADER = f"(?:{'|'.join(_LEADER_WORDS)})"
 _MENTIONS_LEADER = lazy_pattern(_LEADER, re.IGNORECASE)
-_CLAIM = KeywordPattern(
+CLAIM = KeywordPattern(
     [*_LEADER_WORDS, "won"],
     rf"""(?<![\w.-])(?<!not[ ])(?:
         (?:(?:new|next|to|raft|current|node|my|self)[_.-]?)?(?:role|state|status|mode){ASSIGNED}
@@ -61,7 +61,7 @@ def leader_claim(text: str, native: Mapping[str, Any]) -> str:
     if may_lead(role := str(native.get("role", ""))):
         return ""
     text = text.lower()
-    match = _CLAIM.search(text.replace(role.lower(), "?") if mentions_leader(role) else text)  # leader->follower
+    match = CLAIM.search(text.replace(role.lower(), "?") if mentions_leader(role) else text)  # leader->follower
     return match[0] if match else ""
 
 

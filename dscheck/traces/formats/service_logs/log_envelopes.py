@@ -1,7 +1,7 @@
 """Separates the text that a service wrote from what a container runtime or a log collector wrapped around it."""
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from functools import lru_cache
@@ -46,7 +46,7 @@ _SYSLOG_HEADER = (
     r"([^\s\[]+)(?:\[(\d++)\])?: "
 )
 _SYSLOG_PREFIX = re.compile(rf"{_SYSLOG_HEADER}(?(3)|(?=\d{{4}}-\d\d-\d\d \d|[IWEF]\d{{4}} \d|\d++:X ))")
-_SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
+SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
 NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
 _ERRORS = ("stderr P ", "stderr F ")
 _DOCKER_ERRORS = '"stream":"stderr"'
@@ -73,8 +73,23 @@ class FurtherLine(dict[str, Any]):
 
 def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     """Yield the lines of a log file, each of which may have the prefix of a container runtime."""
-    for number, line in source.lines(errors="backslashreplace"):
+    return unwrapped_lines(source.lines(errors="backslashreplace"), skipped)
+
+
+def unwrapped_lines(lines: Iterable[tuple[int, str]], skipped: SkippedLines) -> Iterator[LoggedLine]:
+    """Like `plain_lines`, for some of the lines of a file, with their numbers."""
+    for number, line in lines:
         yield _unwrapped(number, {}, line, skipped)
+
+
+def text_in_plain_envelope(line: str) -> str | None:
+    """Return the text of a line, unless its envelope has a custom field, a flaw or only a part of the text."""
+    prefix, text = split_prefix(line)
+    if TIME not in prefix:
+        return text
+    if line.startswith("{") and (len(prefix) > 1 or repeated_keys(line, object_or_none(line) or {})):
+        return None
+    return text if prefix[TIME] and not _is_part(line, text) else None
 
 
 def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: SkippedLines) -> LoggedLine:
@@ -89,8 +104,8 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
                 skipped.doubt(number, f"gives `{min(repeated)}` two values", Cause.AMBIGUOUS)
     if CONTAINER in prefix and ("| " in text or "[pod/" in text) and _has_prefix_like(prefix[CONTAINER], text):
         skipped.doubt(number, "names a second container, as if a line end was lost")
-    if "\x1b" in text or _SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
-        text = plain_text(text.replace(_SYSLOG_ESCAPE, "\x1b["))
+    if "\x1b" in text or SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
+        text = plain_text(text.replace(SYSLOG_ESCAPE, "\x1b["))
     if TIME in prefix and prefix[TIME] in (None, ""):  # An envelope without a time must not hide that of its line.
         del prefix[TIME]
         if not text.startswith("{") and TIME in split_prefix(text)[0]:

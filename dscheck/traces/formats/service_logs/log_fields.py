@@ -9,7 +9,7 @@ import re
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from contextlib import suppress
-from functools import lru_cache
+from functools import lru_cache, partial
 from typing import Any
 
 from dscheck.spelling import closest
@@ -33,20 +33,20 @@ ROLE_WORDS = "leader|leading|master|primary|follower|following|candidate|looking
 ROLE_PREFIX = r"<?(?:\w++(?:\.|::)){0,8}(?:(?:raft|node|state|role)_?){0,3}"
 TEXT_KEYS = ("msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
 
-_ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
+ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
 LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
 _NESTED_PATH = lazy_pattern(rf"\A(?:(?:{'|'.join(NESTED_FIELDS)})\.)++")
-_TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")
-_ALIASES = {
+TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")
+ALIASES = {
     "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
-    "term": ("term", "newterm", "currentterm", "raftterm", "leaderepoch", *_TERM_ONLY_WITH_ROLE),
+    "term": ("term", "newterm", "currentterm", "raftterm", "leaderepoch", *TERM_ONLY_WITH_ROLE),
     "timestamp": ("timestamp", "time", "asctime", "datetime", "@timestamp", "@t", "timemillis", "t", NESTED_TIME, TIME),
     "msg": ("msgid", "messageid"),
     "value": ("result",),
 }
 _OWN_KEYS = {"role": "role", "term": "term", "timestamp": "ts"}  # These take precedence, unless they are null.
-_DOTTED_FIELDS = (*SPEC_VALUES, "vc.", "vv.")
+DOTTED_FIELDS = (*SPEC_VALUES, "vc.", "vv.")
 _MESSAGE_KINDS = ("send", "recv")
 _ENDINGS = ("complet", "finish", "repl", "res", "ret", "succe")
 ZONE_KEYS = frozenset({"tz", "timezone"})
@@ -58,7 +58,7 @@ _typed_once = lru_cache(maxsize=1024, typed=True)(typed)
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
-_INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*_ALIASES.values()) - _COMMON_WORDS - {"time", "t"})
+_INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*ALIASES.values()) - _COMMON_WORDS - {"time", "t"})
 _DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")
 _YEAR_LAST = lazy_pattern(r" \d{4}\Z")  # ctime
 _DURATION = lazy_pattern(r"0?0:\d\d:[\d.]+")  # Python's timedelta and .NET's TimeSpan, or a time just after midnight
@@ -72,7 +72,7 @@ def normalized(key: str) -> str:
 
 def is_role(value: Any) -> bool:
     """Return whether a value is a common name of a replication role."""
-    return isinstance(value, str) and _ROLE.fullmatch(value) is not None
+    return isinstance(value, str) and ROLE.fullmatch(value) is not None
 
 
 def is_term(value: Any) -> bool:
@@ -94,7 +94,7 @@ def resembles_time(value: Any) -> bool:
 
 def is_time_key(key: str) -> bool:
     """Return whether a key is `ts` or one of its aliases."""
-    return normalized(key) in ("ts", *_ALIASES["timestamp"])
+    return normalized(key) in ("ts", *ALIASES["timestamp"])
 
 
 def _time_rank(value: Any) -> int:
@@ -105,7 +105,7 @@ def _time_rank(value: Any) -> int:
 def prefer_date_to_duration(record: LogRecord) -> None:
     """Resolve a key such as `time` that both the logger and its caller have set."""
     for key, values in record.conflicts.items():
-        if normalized(key) in _ALIASES["timestamp"] and len(set(map(_time_rank, values))) > 1:
+        if normalized(key) in ALIASES["timestamp"] and len(set(map(_time_rank, values))) > 1:
             record[key] = max(values, key=_time_rank)
 
 
@@ -136,7 +136,7 @@ def unread_kind(record: Mapping[str, Any], native: Mapping[str, Any]) -> str:
         return ""
     kind = str(record["kind"])
     if kind.lower().startswith("deliver"):
-        return kind if any(normalized(key) in _ALIASES["msg"] for key in record) else ""
+        return kind if any(normalized(key) in ALIASES["msg"] for key in record) else ""
     has_value = not record.keys().isdisjoint(("key", "value", "result", "op"))
     is_like_operation = KIND_SYNONYMS.get(kind.lower()) in OPERATION_KINDS or kind.lower().startswith(_ENDINGS)
     return kind if has_value and is_like_operation else ""
@@ -151,7 +151,7 @@ class Mapped(str):
 def add_mapped_context(record: dict[str, Any], text_of: Callable[..., str], mapped_keys: Container[str]) -> None:
     """Add the mapped `call`, `f`, `kind` and `role` to a record if the meaning of its other keys depends on them."""
     terms = _alias_candidates(tuple(record)).get("term", ())
-    has_epoch = any(key.lower() in _TERM_ONLY_WITH_ROLE for key in terms)
+    has_epoch = any(key.lower() in TERM_ONLY_WITH_ROLE for key in terms)
     if has_epoch and "role" not in record:
         logged = kind if (kind := _kind_of(record)) in KINDS else "internal"
         if role := text_of("role", record, text_of("kind", record, logged).lower() or logged):
@@ -172,12 +172,12 @@ def add_mapped_context(record: dict[str, Any], text_of: Callable[..., str], mapp
 
 def is_interpreted(key: str) -> bool:
     """Return whether a key may give an event one of its fields."""
-    return key in _INTERPRETED or normalized(key) in _INTERPRETED or key.startswith(_DOTTED_FIELDS)
+    return key in _INTERPRETED or normalized(key) in _INTERPRETED or key.startswith(DOTTED_FIELDS)
 
 
 def field_of_alias(key: str) -> str:
     """Return the field for which a key is an alias, or else the key in lower case."""
-    return next((field for field, aliases in _ALIASES.items() if normalized(key) in aliases), key.lower())
+    return next((field for field, aliases in ALIASES.items() if normalized(key) in aliases), key.lower())
 
 
 def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozenset()) -> bool:
@@ -309,7 +309,7 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
         case "term":
             has_role = "role" in record or "role" in aliases
             is_number = is_term(record[key]) if key.lower() == "epoch" else whole_number(record[key]) is not None
-            return is_number and (has_role or key.lower() not in _TERM_ONLY_WITH_ROLE)
+            return is_number and (has_role or key.lower() not in TERM_ONLY_WITH_ROLE)
         case "timestamp":
             return key.lower() != "t" or resembles_time(record[key])
         case "msg":
@@ -326,7 +326,7 @@ def _alias_candidates(keys: tuple[str, ...]) -> dict[str, list[str]]:
     others = [key for key in reversed(keys) if key not in _OWN_KEYS.values()]
     candidates = {
         field: [key for alias in aliases for key in others if normalized(key) == alias]
-        for field, aliases in _ALIASES.items()
+        for field, aliases in ALIASES.items()
     }
     return {field: names for field, names in candidates.items() if names}
 
@@ -355,7 +355,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         untyped = isinstance(written, str) and is_untyped is not None and is_untyped(aliases.get(key, key))
         if key == "group" or key not in native_keys:  # a group is typed like any other key
             fields = native if key == "group" else other
-            fields[key] = typed("value", written) if untyped and written.isdecimal() else written
+            fields[key] = _other_value(written, written_as_text=untyped)
             continue
         convert = _typed_once if key in _RECURRING else typed
         value = convert(key, written, written_as_text=untyped) if isinstance(written, str) else written
@@ -373,6 +373,34 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         _add_zone_to_timestamp(native, other)
     native["other"] = other
     return native
+
+
+def _other_value(written: Any, *, written_as_text: bool) -> Any:
+    return typed("value", written) if written_as_text and written.isdecimal() else written
+
+
+def conversion_of(key: str, value: Any, native: Mapping[str, Any]) -> tuple[bool, Callable[..., Any]] | None:
+    """Return whether `native_record` made a native field of a value, and how it converts a string there.
+
+    The answer holds for every value that differs only in its digits. None means that there is no such answer.
+    """
+    other = native["other"]
+    is_name = key in ("peer", "op", "msg") and isinstance(value, str | int)
+    has_entries = any(start.removesuffix(".") in native for start in DOTTED_FIELDS)
+    if key == "kind" or (key in _COMMON_WORDS and not is_name) or has_entries or "other" in other or key == "other":
+        return None
+    if _has_zone(tuple(other)):
+        return None
+    if key == "group" or key not in native:
+        return key == "group", _other_value
+    return True, partial(_typed_once if key in _RECURRING else typed, key)
+
+
+def has_fixed_aliases(record: Mapping[str, Any]) -> bool:
+    """Return whether a record has the same aliases with any other digits in its values."""
+    candidates = _alias_candidates(tuple(record))
+    times = candidates.get("timestamp", [])
+    return "term" not in candidates and len(times) <= 1 and "t" not in map(str.lower, times)
 
 
 @lru_cache(maxsize=1024)
@@ -422,7 +450,7 @@ def _is_native(key: str, keys: Container[str], kind: str) -> bool:
     if key == "kind":
         return "f" in keys or _resembles_kind(kind)
     if "." in key:
-        return key.startswith(_DOTTED_FIELDS)
+        return key.startswith(DOTTED_FIELDS)
     if key == "result" and "kind" in keys:  # without a kind, a mapping file may supply `call` and `return`
         return is_operation(keys)
     return key in FIELDS or key == "timestamp" or (key in FIELDS_OF_OPERATIONS and "f" in keys)

@@ -64,7 +64,7 @@ _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
 _PYTHON_COMMENT = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
 _MAY_BE_ROUNDED = lazy_pattern(r"[\d._]{16}|[\d.][eE][+-]?[\d_]{3}|0[xX]\w{16}")
 _MAX_BITS = 14_284  # Python reads a longer hexadecimal number, but refuses to print its more than 4,300 digits.
-_TRACEBACK_START = "Traceback (most recent call last):"
+TRACEBACK_START = "Traceback (most recent call last):"
 _EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
 _STACK_LINE = lazy_pattern(
     r"\s++(?:at \S|\.\.\. \d+ )|Caused by: |(?:\w++\.)++\w*(?:Exception|Error)\b"
@@ -90,6 +90,7 @@ class LogRecord(dict[str, Any]):
         repeated: the keys of several pairs, even if their values are equal.
         unparsed: the rest of that text from the start of an object that could not be parsed.
         label: the word with `=` or `:` before the object that ends the line, which may be the value of that word.
+        plan: the `Plan` for the shape of its line, if there is one.
     """
 
     conflicts: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - shared while it is empty, and then replaced
@@ -101,6 +102,7 @@ class LogRecord(dict[str, Any]):
     repeated: Collection[str] = ()
     unparsed = ""
     label = ""
+    plan: Any = None
 
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
@@ -200,9 +202,13 @@ class StackTraces:
     def __init__(self) -> None:
         self._in_traceback: set[str | None] = set()
 
+    def is_open(self) -> bool:
+        """Return whether the next line of some container may continue a traceback."""
+        return bool(self._in_traceback)
+
     def includes(self, line: str, container: str | None = None) -> bool:
         """Return whether the next line of a container is part of a stack trace."""
-        if line.lstrip(" +|").removeprefix("Exception Group ").startswith(_TRACEBACK_START):
+        if line.lstrip(" +|").removeprefix("Exception Group ").startswith(TRACEBACK_START):
             self._in_traceback.add(container)
             return True
         if container in self._in_traceback:

@@ -1,0 +1,202 @@
+"""CPU time and peak memory of `dscheck verify` on long service logs, beside a `json.loads` loop over the same lines.
+
+    python bench/traces_logs.py [--megabytes 100] [--only json,text] [--baseline OTHER/bin/dscheck] [--file LOG]
+
+Three workers take turns with a lock, or five nodes hold elections; the other lines are requests. `varied` has 2,000
+kinds of message with random names, and the node in every line. `draft` is a log that needs a mapping, timed without one
+and with the draft that dscheck prints. `linear` is the JSON log at ten times the size. `recorder` times one event.
+"""
+
+import json
+import random
+import re
+import string
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from datetime import datetime, timedelta
+from itertools import count
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from processes import measured
+from trace_commands import ROOT, compare, comparison_parser, dscheck_cost, formatted
+
+START = datetime(2026, 3, 14)
+DRAFT_LINES = 400_000
+MAPPING = "node = worker\nts = time\nlock = resource\nhold = msg\n  lock acquired -> true\n  lock released -> false\n"
+JSON_LOOP = "import json, sys\nfor line in open(sys.argv[1], encoding='utf-8'): json.loads(line[line.index('{'):])"
+RECORDING = """
+import sys, time, dscheck
+recorder, value = dscheck.TraceRecorder(stream_to=sys.argv[2] or None), eval("lambda n: " + sys.argv[1])
+start = time.process_time()
+for n in range(20_000):
+    with recorder.call(f"c{n % 5}", "write", value(n), key=f"k{n % 10}") as call:
+        call.ok(value(n))
+print((time.process_time() - start) / 40_000 * 1e6)
+"""
+
+Message = tuple[str, dict[str, Any]]
+
+
+def lock(number: int) -> Message:
+    """Return an event with native fields."""
+    return "lock", {"node": f"worker-{number // 2 % 3}", "lock": "invoices", "hold": number % 2 == 0}
+
+
+def lock_in_other_words(number: int) -> Message:
+    """Return an event that only a mapping can read."""
+    message = "lock released" if number % 2 else "lock acquired"
+    return message, {"worker": f"worker-{number // 2 % 3}", "resource": "invoices"}
+
+
+def role(number: int) -> Message:
+    """Return an event of an election, whose values do not repeat."""
+    term, node = divmod(number, 5)
+    return "role changed", {"node": f"n{node}", "role": "leader" if node == term % 5 else "follower", "term": term + 1}
+
+
+def request(generator: random.Random) -> Message:
+    """Return an irrelevant message of one shape."""
+    fields = {"method": "GET", "path": f"/api/orders/{generator.randrange(99999)}", "status": 200}
+    return "request completed", fields | {
+        "duration_ms": generator.randrange(120),
+        "request_id": f"{generator.getrandbits(64):016x}",
+    }
+
+
+def varied(generator: random.Random) -> Message:
+    """Return an irrelevant message of one of many shapes."""
+    kind = random.Random(generator.randrange(2000))
+    words = [_word(kind) for _ in range(kind.randrange(4, 9))]
+    fields = {key: _word(generator) for key in words[3:]}
+    return " ".join(words[:3]), {"node": f"worker-{generator.randrange(3)}", **fields, "n": generator.randrange(999)}
+
+
+def _word(generator: random.Random) -> str:
+    return "".join(generator.choices(string.ascii_lowercase, k=generator.randrange(4, 10)))
+
+
+def as_json(time: str, message: str, fields: dict[str, Any]) -> str:
+    """Format a line like slog's JSON handler."""
+    return json.dumps({"time": f"{time}Z", "level": "INFO", "msg": message, **fields}, separators=(",", ":"))
+
+
+def as_text(time: str, message: str, fields: dict[str, Any]) -> str:
+    """Format a line like Python's `logging`."""
+    pairs = " ".join(f"{key}={value}" for key, value in fields.items())
+    return f"{time.replace('T', ' ').replace('.', ',')} - shop - INFO - {message} {pairs}"
+
+
+def as_logfmt(time: str, message: str, fields: dict[str, Any]) -> str:
+    """Format a line like slog's text handler."""
+    return f'time={time}Z level=INFO msg="{message}" ' + " ".join(f"{key}={value}" for key, value in fields.items())
+
+
+class Log(NamedTuple):
+    """How to write a log in which one line in `period` is an event."""
+
+    layout: Callable[[str, str, dict[str, Any]], str]
+    period: int = 100
+    event: Callable[[int], Message] = lock
+    other: Callable[[random.Random], Message] = request
+    prefix: str = ""
+
+    def lines(self) -> Iterator[str]:
+        """Yield lines without end."""
+        generator = random.Random(1)
+        for number in count():
+            time = (START + timedelta(milliseconds=17 * number)).isoformat(timespec="milliseconds")
+            message = self.other(generator) if number % self.period else self.event(number // self.period)
+            yield f"{self.prefix.format(time)}{self.layout(time, *message)}\n"
+
+    def write(self, path: Path, *, size: float = float("inf"), line_count: int = 0) -> None:
+        """Write about this many bytes or lines, up to the release of the lock."""
+        with path.open("w", encoding="utf-8") as file:
+            for number, line in enumerate(self.lines()):
+                if number % (2 * self.period) == 0 and (size <= 0 or 0 < line_count <= number):
+                    return
+                size -= file.write(line)
+
+
+LOGS = {
+    "json": Log(as_json),
+    "text": Log(as_text),
+    "json-half": Log(as_json, 2),
+    "text-half": Log(as_text, 2),
+    "elections-half": Log(as_logfmt, 2, role),
+    "json-mapped": Log(as_json, event=lock_in_other_words),
+    "logfmt-mapped": Log(as_logfmt, event=lock_in_other_words),
+    "json-mapped-half": Log(as_json, 2, lock_in_other_words),
+    "compose": Log(as_json, prefix="shop-1  | "),
+    "kubectl": Log(as_text, prefix="[pod/shop-0/app] {}000000Z "),
+    "json-varied": Log(as_json, other=varied),
+    "text-varied": Log(as_text, other=varied),
+}
+
+
+def time_json_loop(path: Path) -> None:
+    """Print the cost of only decoding the lines of a log."""
+    print(f"{'  json.loads':40}{formatted([measured([sys.executable, '-c', JSON_LOOP, path], ROOT, {})])}", flush=True)
+
+
+def time_draft(path: Path) -> None:
+    """Print the cost of proposing a draft mapping, and that of checking the log with it."""
+    Log(as_json, event=lock_in_other_words).write(path, line_count=DRAFT_LINES)
+    command = [sys.executable, "-m", "dscheck", "verify", path]
+    report = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    draft = re.search(r"--mapping log\.map\n(( *)\S.*\n(?:.+\n)*)", report.stdout)
+    assert draft is not None, report.stdout
+    (mapping := path.with_suffix(".map")).write_text(re.sub(f"(?m)^{draft[2]}", "", draft[1]), "utf-8")
+    without, checked = (
+        dscheck_cost(command[3:], None, report.returncode),
+        dscheck_cost([*command[3:], "--mapping", mapping]),
+    )
+    print(f"{'draft':40}{formatted([without])}   {without.cpu / checked.cpu:.1f} times the check with it", flush=True)
+
+
+def time_recorder(folder: Path, baseline: Path | None, runs: int) -> None:
+    """Print the microseconds for one event of `TraceRecorder.call`, for some kinds of value."""
+    pythons = [(Path(sys.executable), ROOT), *([(baseline.with_name("python"), folder)] if baseline else [])]
+    for stream in ("", str(folder / "stream.jsonl")):
+        for value in ("n", "f'v{n}'", "[n, n + 1]", "{'id': n, 'name': f'v{n}'}"):
+            commands = [([python, "-c", RECORDING, value, stream], cwd) for python, cwd in pythons]
+            times = [[float(subprocess.check_output(one, cwd=cwd)) for one, cwd in commands] for _ in range(runs)]
+            own, *other = map(min, zip(*times, strict=True))
+            ratio = f"   {own / other[0]:.2f} times the baseline" if other else ""
+            print(f"{'streaming' if stream else 'recording'} {value:30}{own:7.1f} µs{ratio}", flush=True)
+
+
+def main() -> None:
+    """Print one row per workload."""
+    parser = comparison_parser(__doc__)
+    parser.add_argument("--megabytes", type=float, default=100)
+    parser.add_argument(
+        "--only", default=",".join([*LOGS, "draft", "linear", "recorder"]), help="workloads, with commas"
+    )
+    parser.add_argument("--file", type=Path, help="time this accepted log instead")
+    options = parser.parse_args()
+    if options.file:
+        compare(options.file.name, [options.file.resolve()], options)
+        return
+    with tempfile.TemporaryDirectory() as folder:
+        path, mapping = Path(folder, "service.log"), Path(folder, "lock.map")
+        mapping.write_text(MAPPING, "utf-8")
+        for name in options.only.split(","):
+            if name == "draft":
+                time_draft(path)
+            elif name == "recorder":
+                time_recorder(Path(folder), options.baseline, options.runs)
+            elif name == "linear":
+                LOGS["json"].write(path, size=options.megabytes * 1e7)
+                print(f"{'json, ten times the size':40}{formatted([dscheck_cost(['verify', path])])}", flush=True)
+            else:
+                LOGS[name].write(path, size=options.megabytes * 1e6)
+                compare(name, [path, "--mapping", mapping] if "mapped" in name else [path], options)
+                if LOGS[name].layout is as_json:
+                    time_json_loop(path)
+
+
+if __name__ == "__main__":
+    main()

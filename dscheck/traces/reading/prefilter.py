@@ -1,0 +1,124 @@
+"""Counts the irrelevant lines of a service log without interpreting them.
+
+A line is only counted if it has none of the words that `relevance` derives, spells no word with escapes, is not
+damaged, and does not continue a stack trace or a split line. Every other line goes to the reader.
+"""
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from functools import cached_property
+from string import ascii_letters, digits
+
+from dscheck.traces.formats.json_text import object_or_none
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.service_logs.key_values import DamagedLine, may_have_open_quote
+from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE, text_in_plain_envelope
+from dscheck.traces.formats.service_logs.log_fields import message_text, resembles_time
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TextRecord, parse_line, split_prefix
+from dscheck.traces.formats.skipped_lines import SkippedLines, repeats_previous_line
+from dscheck.traces.formats.sources import LineBlock
+from dscheck.traces.reading.relevance import Relevance, relevance_under
+from dscheck.traces.reading.thresholds import THRESHOLDS
+from dscheck.traces.reading.word_queries import WordIndex
+
+# The text of a line with one of these may have other words than its bytes: escapes, colours, Python's literals, tagged
+# values, and the characters that equal a letter of ASCII if case is ignored.
+_RESPELLINGS = ("\0", "\\u", "\\x", "\x1b", SYSLOG_ESCAPE, "{'", '"#', "\u0130", "\u0131", "\u017f", "\u212a")
+_ALPHANUMERIC = f"{ascii_letters}{digits}".encode()
+_MAX_SAMPLES = 2000  # lines
+
+
+class Prefilter:
+    """Selects the lines of one log that its reader must see.
+
+    Args:
+        skipped: counts the other lines.
+        needs_next_line: whether the reader is in a state that any line may change.
+    """
+
+    def __init__(self, mapping: FieldMapping, skipped: SkippedLines, needs_next_line: Callable[[], bool]) -> None:
+        self._mapping = mapping
+        self._skipped = skipped
+        self._needs_next_line = needs_next_line
+        self._thresholds = THRESHOLDS.get()
+        self._layouts: Counter[bytes] = Counter()
+        self._samples_left = _MAX_SAMPLES if self._thresholds.samples else 0
+
+    def lines(self, blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
+        """Yield the selected lines with their numbers."""
+        for whole in blocks:
+            unfiltered = self._thresholds.lines - whole.first_line + 1
+            if unfiltered >= whole.line_count or self._relevance is None:
+                yield from whole.lines()
+                continue
+            head, block = whole.split(max(unfiltered, 0))
+            yield from head.lines()
+            lines = block.data.decode().split("\n")[:-1]
+            at = 0
+            for selected in self._selected(block.data, lines, self._relevance):
+                while at < selected and self._needs_next_line():
+                    yield block.first_line + at, lines[at]
+                    at += 1
+                if at < selected:
+                    self._skipped.add(block.first_line + at, selected - at)
+                yield block.first_line + selected, lines[selected]
+                at = selected + 1
+
+    @cached_property
+    def _relevance(self) -> Relevance | None:
+        return relevance_under(self._mapping, has_spec=self._skipped.has_spec)
+
+    def _selected(self, data: bytes, lines: list[str], relevance: Relevance) -> list[int]:
+        """Return the indices of the lines to read, in order. The last line is always among them."""
+        index = WordIndex(data)
+        selected = {*index.selected(relevance.always, range(len(lines))), *self._samples(data), len(lines) - 1}
+        for mark in _RESPELLINGS:
+            if mark.encode()[:1] in data and mark.encode() in data:  # A single byte is found much faster.
+                selected.update(at for at, line in enumerate(lines) if mark in line)
+        for at in [at for at in selected if "repeated" in lines[at] and repeats_previous_line(lines[at])]:
+            selected.update(_up_to_previous_of_container(lines, at))
+        others = [at for at in range(len(lines)) if at not in selected]
+        if_json, if_no_message = (set(index.selected(query, others)) for query in relevance[1:])
+        selected.update([at for at in others if not _is_plain(lines[at], at in if_json, at in if_no_message)])
+        dated = (at for at in reversed(others) if at not in selected and resembles_time(lines[at]))
+        selected.add(next(dated, len(lines) - 1))  # It shows how long the service has run.
+        return sorted(selected)
+
+    def _samples(self, data: bytes) -> Iterator[int]:
+        """Yield the first lines of each layout, which is the punctuation of a line."""
+        if self._samples_left <= 0:
+            return
+        layouts, wanted = data.translate(None, _ALPHANUMERIC).split(b"\n")[:-1], self._thresholds.samples
+        rare = {layout for layout in set(layouts) if self._layouts[layout] < wanted}
+        for at, layout in enumerate(layouts) if rare else ():
+            if layout in rare and self._layouts[layout] < wanted and self._samples_left > 0:
+                self._layouts[layout] += 1
+                self._samples_left -= 1
+                yield at
+
+
+def _up_to_previous_of_container(lines: list[str], start: int) -> Iterator[int]:
+    """Yield the lines before one, back to the previous line of its container."""
+    container = split_prefix(lines[start])[0].get(CONTAINER)
+    for at in reversed(range(start)):
+        yield at
+        prefix, text = split_prefix(lines[at])
+        if prefix.get(CONTAINER) == container and text.strip():
+            return
+
+
+def _is_plain(line: str, must_be_text: bool, needs_message: bool) -> bool:
+    """Return whether a line is one whole record, which has no object and has a message if these are required."""
+    text = (text_in_plain_envelope(line) or "").strip()
+    if text.startswith("{"):
+        members = None if must_be_text else object_or_none(text)
+        return members is not None and (not needs_message or bool(message_text(members)))
+    has_message = not needs_message or ("=" in text and '=""' not in text and "=''" not in text)
+    if has_message and "{" not in text and "}" not in text:
+        return bool(text) and not may_have_open_quote(text)
+    try:
+        record = parse_line(text)
+    except DamagedLine:
+        return False
+    is_text = isinstance(record, TextRecord)
+    return bool((is_text or not must_be_text) and not (record.unparsed or record.label) and message_text(record))

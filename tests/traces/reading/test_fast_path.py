@@ -1,0 +1,69 @@
+"""The prefilter and the plans read a log exactly as the general reader does, and spare it most lines."""
+
+import gzip
+import random
+import re
+
+import pytest
+
+from dscheck.traces.formats.readers import read_source, service_log
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import Source
+from dscheck.traces.reading import plans
+from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, USUAL
+from dscheck.traces.reading.word_queries import WordIndex, pattern_query
+from tests.support.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log
+
+
+@pytest.mark.parametrize("seeds", [range(150), pytest.param(range(150, 5000), marks=pytest.mark.slow)], ids=str)
+def test_fast_path_agrees_with_general_reader(seeds: range) -> None:
+    with_events = 0
+    for seed in seeds:
+        data, options = random_log(random.Random(seed))
+        expected = outcome(data, options, NEVER)
+        assert outcome(data, options, AT_ONCE) == expected, seed
+        with_events += isinstance(expected, list)
+    assert with_events > len(seeds) / 4
+
+
+def test_query_selects_every_line_that_its_expression_matches() -> None:
+    generator = random.Random(1)
+    atoms = ["ab", "c", "Ab", " ", "-", "1", r"\b", r"\w", ".", "^", "(?<![a-z])", r"(?<!\w)", "(?<=c)", "(?!c)"]
+
+    def expression(depth: int) -> str:
+        parts = generator.choices(atoms, k=3)
+        if depth:
+            repeat = generator.choice(["", "", "?", "+", "*"])
+            parts.insert(generator.randrange(4), f"(?:{expression(depth - 1)}|{expression(0)}){repeat}")
+        return "".join(parts)
+
+    lines = ["".join(generator.choices(["ab", "c", "Ab", " ", "-", "1"], k=6)) for _ in range(500)]
+    index = WordIndex("".join(f"{line}\n" for line in lines).encode())
+    narrowed = 0
+    for _ in range(500):
+        pattern = re.compile(expression(generator.randrange(3)), generator.choice([0, re.IGNORECASE]))
+        selected = set(index.selected(pattern_query(pattern), range(len(lines))))
+        assert selected >= {at for at, line in enumerate(lines) if pattern.search(line)}, pattern
+        narrowed += len(selected) < len(lines)
+    assert narrowed > 100
+
+
+@pytest.mark.parametrize("mapping", [None, MAPPINGS[2]], ids=["native fields", "mapping"])
+@pytest.mark.parametrize("prefix", PREFIXES[:3], ids=["no prefix", "compose", "kubectl"])
+@pytest.mark.parametrize("layout", [LAYOUTS[0], LAYOUTS[2]], ids=["json", "logfmt"])
+def test_long_log_is_mostly_counted(layout, prefix, mapping, monkeypatch: pytest.MonkeyPatch) -> None:
+    def line(number: int) -> str:
+        time = f"2026-03-14T10:00:{number // 1000:02}.{number % 1000:03}"
+        if number % 50:
+            return layout(time, "served", {"path": f"/items/{number}", "id": f"{number * 7919:08x}"})
+        if mapping:
+            return layout(time, "lock released" if number % 100 else "lock acquired", {"worker": "a", "resource": "x"})
+        return layout(time, "lock", {"node": "a", "lock": "x", "hold": number % 100 == 0})
+
+    parsed = []
+    parse = plans.Plans.parse
+    monkeypatch.setattr(plans.Plans, "parse", lambda *arguments: parsed.append(1) or parse(*arguments))
+    data = gzip.compress("".join(f"{prefix(line(number), number)}\n" for number in range(2000)).encode())
+    (trace,) = read_source(Source("service.log.gz", [data]), service_log.NAME, ReadOptions(mapping=mapping))
+    assert (len(trace.events), trace.skipped) == (40, 1960)
+    assert len(parsed) < USUAL.lines + 100
