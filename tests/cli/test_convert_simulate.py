@@ -139,7 +139,7 @@ def test_convert_keeps_source_locations(folder, dscheck):
     assert code == 2
     assert "x.log:1: the regular expression does not match" in err
     code, out, err = dscheck(*command, "--skip-unmatched")
-    assert (code, err) == (0, "note: Skipped 1 line that is not an event: x.log:1.\n")
+    assert (code, err) == (0, "note: Skipped 1 line without an event, first x.log:1.\n")
     assert [json.loads(line).get("src") for line in out.splitlines()][1:] == [["x.log", 2], ["x.log", 3]]
 
 

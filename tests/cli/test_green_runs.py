@@ -380,7 +380,7 @@ def test_logs_of_a_restarted_process_are_one_run_by_a_stated_assumption(write):
     before = write("a.jsonl", json_lines(HEADER, *timed("a", "write", 1, 10)))
     after = write("b.jsonl", json_lines(HEADER, *timed("a", "read", 1, 20)))
     (result,) = api.assert_linearizable([before, after], "register", initial=0).traces
-    assert any("assumed to be one run" in text for text in result.assumptions)
+    assert any("assumed to be one run" in text for text in result.notes)
 
 
 @pytest.mark.parametrize("read", [api.read_trace, api.read_traces])
@@ -631,7 +631,7 @@ def test_any_remark_in_the_reason_of_an_acceptance_is_an_assumption_whatever_its
 
 @pytest.mark.parametrize(
     ("options", "note"),
-    [({"ignored": "ping"}, "skipped 1 event"), ({"ignored": "ping", "hidden": "toggle"}, "unrecorded")],
+    [({"ignored": "ping"}, "skip 1 event"), ({"ignored": "ping", "hidden": "toggle"}, "unrecorded")],
 )
 def test_the_assumptions_of_a_trace_include_skipped_events_and_hidden_steps(write, options, note):
     events = [HEADER, TOGGLE, {"node": "Lamp", "action": "ping"}]

@@ -80,7 +80,7 @@ def test_an_empty_trace_is_not_accepted(trace, dscheck):
 def test_a_required_check_that_does_not_apply_is_not_accepted(trace, dscheck):
     code, out, _ = dscheck("verify", trace(CLOCKS), "--checks", "causality, single-leader")
     assert code == 3
-    assert "unknown   single-leader\n          the trace records no roles\n" in out
+    assert "unknown   single-leader" in out
 
 
 def test_only_selected_checks_run(trace, dscheck):

@@ -498,4 +498,4 @@ def test_an_expected_rejection_names_a_setting_that_was_not_applied(run, pyteste
     (pytester.path / "a.trace.toml").write_text('expect = "rejected"\n[set]\nMAX = 2\n')
     result = run("a.trace.jsonl")
     result.assert_outcomes(passed=1)
-    result.stdout.fnmatch_lines(["dscheck: *MAX = 2, which the check `one` overrides"])
+    result.stdout.fnmatch_lines(["dscheck: *MAX = 2, which the check `one` overrides*"])

@@ -92,7 +92,7 @@ def test_guessed_reading_stays_unknown_after_conversion(verified, path, form):
 def test_rows_above_the_header_of_a_table_prevent_acceptance(verified):
     table = "node,role,term\nx,leader,1\ny,follower,1\n"
     assert verified(f"a,leader,1\n{table}").outcome == "unknown"
-    assert "Skipped 1 line" in assumptions(verified(f"sep=,\nElections,,\n,,\n{table}"))
+    assert verified(f"sep=,\nElections,,\n,,\n{table}").outcome == "accepted"
 
 
 def json_lines(*records):

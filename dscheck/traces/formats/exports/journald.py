@@ -10,7 +10,7 @@ from functools import lru_cache
 from itertools import chain
 from typing import Any
 
-from dscheck.traces.account import Assumption, AssumptionKind, Cause
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Fact, Place
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
@@ -50,7 +50,9 @@ _DOCUMENTED = lazy_pattern(
 _RESERVED = ("_", "@", "SYSLOG_", "CODE_", "CONTAINER_")  # No custom field starts like this.
 _TYPE_ID = lazy_pattern(r"[0-9a-fA-F]{32}")  # a `MESSAGE_ID` as the journal defines it, for a type of log message
 _CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
-_JOINED = Assumption(AssumptionKind.IDENTITY, "Writers whose cursors are out of order are assumed to share no node.")
+_JOINED = Assumption(
+    AssumptionKind.IDENTITY, "Writers whose cursors are out of order are assumed to share no node.", EVERY_SUBJECT
+)
 _RECORD_SEPARATOR = "\x1e"
 _SHOWN_CURSOR = "-- cursor: "  # starts the line that `--show-cursor` appends
 _SIZE_BYTES = 8

@@ -331,7 +331,7 @@ def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
     columns = [(name, field) for name, field in zip(table.names, table.fields, strict=True) if name]
     sources = {field: name for name, field in columns if field not in mapping.replaced}
     if aliases := [f"`{name}` as `{field}`" for field, name in sources.items() if _is_renamed(name, field)]:
-        yield detail(f"Read {', '.join(aliases)}.")
+        yield f"Read {', '.join(aliases)}."
     if ignored := [name for name, _ in columns if name.startswith("@") and name not in mapping.source_paths]:
         yield f"`{ignored[0]}` is not read, like any column whose name starts with @."
     read = mapping.source_paths.union(sources.values())

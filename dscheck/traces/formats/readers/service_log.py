@@ -30,6 +30,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     VECTOR_CLOCKS,
     add_known_spellings,
+    has_only_times_renamed,
     is_from_logger,
     lift_nested_fields,
     native_record,
@@ -80,13 +81,13 @@ def has_logger_records(head: str) -> bool:
         with suppress(TraceError):  # The head may end within the array.
             for _, element, _ in objects_in_array(head, ""):
                 records.append(element)
-        return any(map(is_from_logger, records))
-    for line in head.split("\n"):
-        if (record := object_or_none(line)) is not None:
-            records.append(record)
-        elif not line.startswith("{") and resembles_event(line):
-            return True
-    return any(map(is_from_logger, records))
+    else:
+        for line in head.split("\n"):
+            if (record := object_or_none(line)) is not None:
+                records.append(record)
+            elif not line.startswith("{") and resembles_event(line):
+                return True
+    return any(map(is_from_logger, records)) or has_only_times_renamed(records)
 
 
 def read(

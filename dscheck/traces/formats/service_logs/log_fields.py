@@ -274,12 +274,20 @@ def is_from_logger(record: Mapping[str, Any]) -> bool:
     aliases = aliases_in(record)
     if "role" in aliases or "term" in aliases or ("msg" in aliases and " " in str(record.get("msg", " "))):
         return True
-    if _has_level(record) or ("timestamp" in aliases and resembles_time(record[aliases["timestamp"]])):
+    if _has_level(record):
         return True
     text = message_text(record)
     if not text or record.get("kind") in _MESSAGE_KINDS:
         return False
     return " " in text or "event" in record or "role" in record or "hold" in record
+
+
+def has_only_times_renamed(records: Sequence[Mapping[str, Any]]) -> bool:
+    """Return whether the only alias in native records is that of a time, which the native format would ignore."""
+    aliases = [aliases_in(record) for record in records]
+    return all(names.keys() <= {"timestamp"} for names in aliases) and any(
+        names and resembles_time(record[names["timestamp"]]) for record, names in zip(records, aliases, strict=True)
+    )
 
 
 def aliases_in(record: Mapping[str, Any]) -> dict[str, str]:

@@ -135,7 +135,8 @@ class SpanStates:
             parts = (*(f"`{key}` of a resource" for key in self._resource_keys), *(f"`{key}`" for key in keys))
             unread = listed(parts, max(_MAX_LISTED, len(parts) - sum(map(_is_unrelated, keys))))
             rest = f" Attributes not read: {unread}." if unread else ""
-            notes.append(detail(f"Locks and roles come from {spans}.{rest}"))
+            note = f"Locks and roles come from {spans}.{rest}"
+            notes.append(note if self._resource_keys or not all(map(_is_unrelated, keys)) else detail(note))
             notes += filter(None, (self._without_role,))
             for reading, names in self._readings.items():
                 notes.append(f"It is assumed that these {reading}: {listed(map(repr, names.values()), _MAX_NAMES)}.")

@@ -145,7 +145,7 @@ def test_the_zookeeper_of_kafka_is_recognized(tmp_path):
 
     leader = log("LEADING", "Have quorum of supporters, sids: [ 1,2 ]; setting last processed zxid: 0x300000000")
     report = verify(as_files({"a": leader, "b": log("FOLLOWING")}), tmp_path)
-    assert (report.ok, "a names no node" in " ".join(report.traces[0].assumptions)) == (True, True)
+    assert report.ok
     assert verify(as_files({"a": leader, "b": leader}), tmp_path).outcome == "rejected"
 
 

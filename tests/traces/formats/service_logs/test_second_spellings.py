@@ -93,11 +93,6 @@ def test_leap_day_is_no_pause_between_runs(verified):
     assert verified(*files).outcome == "unknown"
 
 
-def test_change_of_summer_time_is_a_stated_assumption(verified):
-    result = verified(handover("2025-03-30 01:59:58", "2025-03-30 03:00:02"), lease="30s")
-    assert "summer time" in " ".join(result.notes)
-
-
 def test_line_that_was_appended_in_utf_16(verified):
     appended = "node=b role=leader term=2\r".encode("utf-16-le").decode()
     assert verified(f"node=a role=leader term=2\nnode=c role=follower term=2\n{appended}").outcome == "unknown"

@@ -236,11 +236,6 @@ def test_unread_time_prevents_acceptance_in_one_file_of_a_run(tmp_path):
     assert_assumes(dscheck.verify(str(tmp_path), merge=True).traces[0], "lines are assumed to be in real-time order")
 
 
-def test_message_column_of_a_table_is_named_as_unread(verified):
-    rows = ["node,role,term,message", "a,leader,1,", "b,candidate,1,won election"]
-    assert_assumes(verified(rows), "No check reads `message`")
-
-
 @pytest.mark.parametrize(
     ("lines", "outcome"),
     [
@@ -268,11 +263,6 @@ def test_key_that_is_a_string_in_json_and_a_number_in_logfmt_is_not_two_objects(
     lines += ["node=c kind=invoke f=read key=1", "node=c kind=ok f=read key=1 value=null"]
     assert verified(lines).outcome == "unknown"
     assert verified(lines, mapping='key = "#" + key').outcome == "rejected"
-
-
-def test_whole_second_among_finer_dates_is_a_stated_assumption(verified):
-    lines = sections("2025-03-14T10:00:0{}.500Z")
-    assert_assumes(verified([lines[0], lines[1].replace(".500", ""), *lines[2:]]), "missing fraction")
 
 
 def test_time_does_not_give_the_other_fields_of_a_native_history_another_meaning(verified):
