@@ -9,6 +9,7 @@ from pathlib import Path
 from dscheck.diagnostics import Diagnostic, SpecError, UserError
 from dscheck.host.files import files_below
 from dscheck.language import syntax
+from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.parser import is_another_tools, is_spec
 from dscheck.source import SourceFile, examples_folder
 from dscheck.spelling import closest
@@ -47,17 +48,18 @@ def split_check_names(arguments: Sequence[str]) -> tuple[tuple[str, ...], dict[s
     return tuple(paths), names
 
 
-def find_specs(paths: Sequence[Path | str]) -> tuple[list[Path | str], tuple[str, ...]]:
+def find_specs(paths: Sequence[Path | str], *, with_rules: bool = False) -> tuple[list[Path | str], tuple[str, ...]]:
     """Replace each directory with the specs below it, in name order, and list the skipped files of other tools.
 
     A directory that has no spec or cannot be listed is kept, so that `sources` reports it. An installed copy of
-    dscheck is not searched, because it contains the examples.
+    dscheck is not searched, because it contains the examples. Rule files are omitted, unless `with_rules` is set.
     """
     found: list[Path | str] = []
     skipped: list[str] = []
     for path in paths:
         files, unreadable = files_below(Path(path), is_excluded=_is_our_package) if _is_directory(path) else ([], [])
-        is_ours = {file: is_spec_file(file) for file in files if file.name.lower().endswith(SUFFIX)}
+        named = (file for file in files if file.name.lower().endswith(SUFFIX))
+        is_ours = {file: is_spec_file(file) for file in named if with_rules or not holds_rules(file)}
         found += [*filter(is_ours.get, is_ours), *unreadable] or [path]
         skipped += [str(file) for file in is_ours if not is_ours[file]]
     return found, tuple(skipped)
@@ -95,6 +97,12 @@ def is_spec_file(path: Path) -> bool:
     A damaged or unreadable spec is therefore reported instead of silently skipped.
     """
     return not is_another_tools(_head(path))
+
+
+def holds_rules(path: Path) -> bool:
+    """Return whether a `*.dsc` file is a rule file, which has nothing to model-check."""
+    head = _head(path)
+    return len(head) < _MAX_HEADER_LENGTH and is_rule_file(head)
 
 
 def begins_like_spec(path: Path) -> bool:

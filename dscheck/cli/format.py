@@ -35,7 +35,7 @@ def format_specs(files: tuple[str, ...], only_check: bool, diff: bool) -> int:
     FILE is a spec, a directory to search for *.dsc files, or - to format standard input to standard output.
     """
     code = EXIT_MET
-    found, skipped = find_specs(files)
+    found, skipped = find_specs(files, with_rules=True)
     if skipped:
         write_stderr(f"{counted(len(skipped), 'file')} of other tools skipped")
     for name in map(str, found):

@@ -49,6 +49,9 @@ TOKEN_CLASSES = (
     TokenClass(OPERATORS, "Operator.Word", "keyword.operator.word.dscheck"),
     TokenClass(frozenset({"final"}), "Keyword.Declaration", "storage.type.dscheck", r"(?=:)"),
     TokenClass((DECLARATIONS | MEMBERS) - {"final"}, "Keyword.Declaration", "storage.type.dscheck", _OPERAND),
+    TokenClass(frozenset({"rule"}), "Keyword.Declaration", "storage.type.dscheck", r"(?=[ \t]+\w+[ \t]*:)"),
+    TokenClass(frozenset({"optional"}), "Keyword.Declaration", "storage.type.dscheck", r"(?=[ \t]+event\b)"),
+    TokenClass(frozenset({"elapsed", "remaining"}), "Name.Builtin", "support.function.dscheck", _PARENTHESIS),
     TokenClass(HARD_KEYWORDS - OPERATORS, "Keyword", "keyword.control.dscheck"),
     TokenClass(frozenset({"count"}), "Keyword", "keyword.control.dscheck", _PARENTHESIS),
     TokenClass(_ALONE, "Keyword", "keyword.control.dscheck", _END_OF_LINE),
@@ -99,7 +102,7 @@ NAMING_VALUES = frozenset(
 """Keywords that are followed by the name that they declare."""
 
 NAME = r"[A-Za-z_][A-Za-z0-9_]*"
-NUMBER = r"[0-9]+(?:\.[0-9]+)?\b"
+NUMBER = r"(?:0x[0-9A-Fa-f]+|[0-9]+(?:\.[0-9]+)?(?:[num]?s|min|h|d)?)\b"
 STRING = r'"[^"\n]*"'
 COMMENT = r"#.*"
 PUNCTUATION = r"[][(){}:,.]"

@@ -13,6 +13,7 @@ from dscheck.language.checked import CheckedSpec, Tables
 from dscheck.language.configuration import check_checks, check_options
 from dscheck.language.declarations import collect
 from dscheck.language.findings import Findings
+from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.message_flow import Sends, check_flow, sender_of
 from dscheck.language.parser import parse
 from dscheck.language.restrictions import check_timers
@@ -74,6 +75,8 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
     """
     findings = Findings()
     symbols = collect(spec, findings)
+    if is_rule_file(source.text):
+        raise SpecError(source, tuple(error for error in findings.errors() if error.code == "DS0790")[:1])
     declared = Context(
         source, symbols, DeclaredTypes(), findings, Usage(), infer_expression, check_block, CONSTANT, Tables()
     )

@@ -157,6 +157,9 @@ def collect(spec: syntax.Spec, findings: Findings) -> Declarations:
             case syntax.Schedule(name) | syntax.Schedules(name) | syntax.Timing(name):
                 if checks.is_new(name, "a block"):
                     symbols.blocks[name.name] = declaration
+            case syntax.Rule(name) | syntax.EventTemplate(name):
+                advice = "keep rules in a file of their own, and run `dscheck verify LOG --rules FILE`"
+                findings.error("DS0790", "rules and templates describe a log, not a model", name.span, advice=advice)
             case syntax.Assume():
                 symbols.assumes.append(declaration)
             case syntax.Tight():

@@ -7,7 +7,15 @@ from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.host.interpreter import gc_paused
 from dscheck.language import syntax
 from dscheck.language.grammar.indentation import MAX_BLOCKS, DedentError, DepthError, Indenter
-from dscheck.language.grammar.layout import WORD, Chunk, chunks, find_mixed_indentation, member_at, skip_blank
+from dscheck.language.grammar.layout import (
+    WORD,
+    Chunk,
+    chunks,
+    find_mixed_indentation,
+    is_rule_file,
+    member_at,
+    skip_blank,
+)
 from dscheck.language.grammar.shift_reduce import read
 from dscheck.language.grammar.table_file import tables
 from dscheck.language.grammar.tokens import ParseError
@@ -50,7 +58,8 @@ def parse(source: SourceFile) -> syntax.Spec:
             problems.extend(text_errors.reserved(name) for name in reserved_names(result))
         if len(problems) >= MAX_DIAGNOSTICS:
             break
-    problems.extend(text_errors.protocol_problems(source.text, words))
+    if not is_rule_file(text):
+        problems.extend(text_errors.protocol_problems(source.text, words))
     if problems:
         problems.sort(key=lambda problem: problem.span or Span(0, 0))
         raise SpecError(source, tuple(problems[:MAX_DIAGNOSTICS]))

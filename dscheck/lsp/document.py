@@ -7,8 +7,9 @@ from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec, Expansion, Tables
-from dscheck.language.grammar.layout import comments
+from dscheck.language.grammar.layout import comments, is_rule_file
 from dscheck.language.parser import parse
+from dscheck.language.rules.lowering import read_rules
 from dscheck.lsp.symbols import Symbol, symbols_of
 from dscheck.model.domains import Domain
 from dscheck.model.lower import lower
@@ -103,6 +104,9 @@ class Document:
 def analyse_document(source: SourceFile, before: Document | None = None) -> Document:
     """Analyse `source`. If it does not parse, keep the parsed version from `before`, the previous analysis."""
     try:
+        if is_rule_file(source.text):
+            read_rules(source)
+            return Document(source, (), _parse_only(source))
         checked = read_spec(source)
     except SpecError as error:
         return Document(source, error.diagnostics, _parse_only(source) or (before.parsed if before else None))

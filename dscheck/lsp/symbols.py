@@ -45,6 +45,10 @@ def _symbols(declaration: syntax.Declaration, source: SourceFile) -> Iterator[Sy
             yield _symbol(name, "protocol", title or "", span)
         case syntax.Constant(name, value):
             yield _symbol(name, "constant", f"= {source.words(value.span)}", span)
+        case syntax.EventTemplate(name, text):
+            yield _symbol(name, "message", text or "", span)
+        case syntax.Rule(name):
+            yield _symbol(name, "property", "rule", span)
         case syntax.EnumType(name, literals):
             inner = tuple(_symbol(literal, "literal", "", literal.span) for literal in literals)
             yield _symbol(name, "enumeration", "", span, inner)

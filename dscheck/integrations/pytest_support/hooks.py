@@ -60,8 +60,10 @@ def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Fil
     if not is_collectable(file_path) or not selection.includes(file_path):
         return None
     if has_spec_suffix(file_path):
-        from dscheck.inputs import is_spec_file
+        from dscheck.inputs import holds_rules, is_spec_file
 
+        if holds_rules(file_path):
+            return None
         if is_spec_file(file_path):
             from dscheck.integrations.pytest_support.spec_items import SpecFile
 

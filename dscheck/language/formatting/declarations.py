@@ -9,7 +9,7 @@ from dscheck.language.formatting.nodes import HEADS, fill, format_node, joined_l
 from dscheck.record import record
 
 Gap = Literal["none", "kept", "one"]
-Property = syntax.FormulaProperty | syntax.Final
+Property = syntax.FormulaProperty | syntax.Final | syntax.Rule
 MAX_WIDTH = 110
 """If a property is wider than this, its condition moves to a separate line. No other single line is wrapped."""
 

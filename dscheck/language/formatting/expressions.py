@@ -60,7 +60,7 @@ def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
     match expression:
         case syntax.Number(value):
             return str(value), ATOM
-        case syntax.Decimal(text):
+        case syntax.Decimal(text) | syntax.Quantity(text):
             return text, ATOM
         case syntax.Placeholder():
             return "?", ATOM

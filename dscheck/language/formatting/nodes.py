@@ -152,6 +152,7 @@ HEADS: Mapping[type, str] = {
     syntax.TemporalProperty: "progress {name}{binders: for ·}:",
     syntax.Eventually: "{form} {name}{binders: for ·}:",
     syntax.Final: "final:",
+    syntax.Rule: "rule {name}:",
 }
 """Templates for the part of a property before its condition."""
 
@@ -159,6 +160,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     # declarations
     syntax.Protocol: 'protocol {name}{title: "·"}',
     syntax.Constant: _constant,
+    syntax.EventTemplate: _either("is_optional", "optional ", "", 'event {name}{text: = "·"}'),
     syntax.EnumType: lambda node: f"enum {node.name.name} = {_names(node.literals, ' | ')}",
     syntax.RecordType: _either("ordered", "record {name}({fields}) ordered", "record {name}({fields})"),
     syntax.TypeAlias: "type {name} = {type}",

@@ -6,6 +6,7 @@ declaration separately, and reject deep nesting before it can overflow the stack
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 from typing import Literal
 
 from dscheck.language.keywords import DECLARATIONS
@@ -16,6 +17,7 @@ PIECE = re.compile(r'"[^"\n]*"?|#[^\n]*|[()\[\]{}]|\n')
 BLANK = re.compile(r"(?:[ \t\n]|#[^\n]*)*")
 WORD = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 LINE = re.compile(r"^(?P<indent>[ \t]*)(?P<code>[^\s#])?.*\n?", re.MULTILINE)
+RULE_DECLARATION = re.compile(r"^(?:rule\b|optional[ \t]+event\b|event[ \t]+\w+[ \t]*=)", re.MULTILINE)
 
 CLOSER = {"(": ")", "[": "]", "{": "}"}
 
@@ -87,6 +89,16 @@ def chunks(text: str, max_brackets: int) -> Iterator[Chunk]:
             else:
                 stack.pop()
     yield _chunk(text, start, len(text), problem, stack)
+
+
+@lru_cache(maxsize=1)
+def is_rule_file(text: str) -> bool:
+    """Return whether a file declares a rule or an event, and nothing that only a spec can have."""
+    if not RULE_DECLARATION.search(text):
+        return False
+    found = list(chunks(text, len(text)))
+    has_rules = any(RULE_DECLARATION.match(text, chunk.span.start) for chunk in found)
+    return has_rules and (DECLARATIONS - {"protocol", "const", "def"}).isdisjoint(chunk.word for chunk in found)
 
 
 def _chunk(text: str, start: int, end: int, problem: BracketProblem | None, stack: list[int]) -> Chunk:

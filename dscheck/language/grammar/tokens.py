@@ -6,6 +6,7 @@ from functools import lru_cache
 from typing import Protocol
 
 from dscheck.language.grammar.indentation import NEWLINE
+from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.grammar.trees import Token
 from dscheck.language.keywords import HARD_KEYWORDS
 
@@ -20,6 +21,7 @@ TERMINAL_SPELLINGS = {"ASSIGN": ("=", "+=", "-="), "COMPARE": ("==", "!=", "<=",
 
 _LINE_TEXT = re.compile(r"[ \t]*(?!(?:expect|refused|given)\b)([^\s#](?:[^\n#]*[^\s#])?)")
 _FAIR_TIMEOUT = re.compile(r"[ \t]*(?:strong[ \t]+)?fair[ \t]+on[ \t]+(?P<word>timeout)[ \t]+(?P<name>\w+)")
+_UNIT = re.compile(r"[A-Za-z]\w*", re.ASCII)
 _TEMPORAL_WORDS = ("always", "eventually")
 # Evidence that a word is a name: a declaration, a binder, a membership test or an enum value.
 _DECLARATION = (
@@ -68,6 +70,7 @@ def tokens(
     """
     is_scenario = text.startswith("scenario", start)
     is_progress = text.startswith("progress", start)
+    has_units = text.startswith(("rule", "const", "def"), start) and is_rule_file(text)
     while start < end:
         if is_scenario and "LINE_TEXT" in parser.accepted() and (line := _LINE_TEXT.match(text, start, end)):
             start = line.end()
@@ -102,6 +105,8 @@ def tokens(
                     or (lexeme == "timeout" and _is_quorum_size(text, start - len(lexeme)))
                 ):
                     kind = "NAME"
+        elif has_units and kind in ("NUMBER", "DECIMAL") and (unit := _UNIT.match(text, start, end)):
+            kind, lexeme, start = "QUANTITY", lexeme + unit[0], unit.end()
         elif kind == "sign":
             kind = _operator_terminal(lexeme, terminals, parser.accepted(), start - len(lexeme))
         yield Token(kind, lexeme, start - len(lexeme), start)

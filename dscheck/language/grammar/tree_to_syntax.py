@@ -430,6 +430,11 @@ BUILDERS: dict[str, Builder] = {
     "predecessor": build(syntax.Predecessor, identifier, _node),
     "let": build(syntax.Let, identifier, _node),
     "query": build(syntax.Query, identifier, _node, _node, identifier),
+    # rule files
+    "template": build(syntax.EventTemplate, identifier, quoted, False),
+    "optional_template": build(syntax.EventTemplate, identifier, quoted, True),
+    "rule": build(syntax.Rule, identifier, _node),
+    "quantity": build(syntax.Quantity, digits),
     # types
     "named_type": build(syntax.NamedType, str),
     "range": build(syntax.RangeType, _node, ..., _node),

@@ -4,14 +4,14 @@
     declaration = Protocol | Constant | EnumType | RecordType | Messages | Function | Process | SharedVariable
                 | Network | Faults | Invariant | StepProperty | Reachable | Bound | Progress | Eventually | Tight
                 | Chance | Mean | Final | Assume | Check | Schedule | Schedules | Timing | TypeAlias | Refines
-                | Linearizable | Scenario | TemporalProperty
+                | Linearizable | Scenario | TemporalProperty | EventTemplate | Rule
     member      = Clock | Timer | Variable | Action | Handler | Hook | Timeout | Helper | Function
     statement   = Assignments | Send | StartTimer | StopTimer | EmitEvent | Assert | Require | Defer | CallHelper
                 | Pass | Return | If | For | Choose | LocalValue | InvokeOperation | Respond
     expression  = Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf
                 | Interval | MapOf | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count
                 | Aggregate | Binary | Comparison | EventOrder | Unary | IfElse | NamedArgument | Temporal
-                | ActionCall | LetBlock
+                | ActionCall | LetBlock | Quantity
     type        = NamedType | RangeType | InlineEnum | OptionalType | SetType | MapType | ListType | VectorType
 
 The lines of schedules and timing blocks are in `syntax.blocks`.
@@ -393,6 +393,23 @@ class Scenario(Node):
     lines: tuple[ScenarioLine, ...]
 
 
+@record
+class EventTemplate(Node):
+    """`event done = "Task {id} succeeded"` or `optional event lost`, in a rule file"""
+
+    name: Identifier
+    text: str | None
+    is_optional: bool
+
+
+@record
+class Rule(Node):
+    """`rule once: …`: true of the events of a log, in every order in which they may have happened"""
+
+    name: Identifier
+    condition: Expression
+
+
 FormulaProperty = (
     Invariant | StepProperty | Reachable | Chance | Mean | Bound | Progress | Eventually | TemporalProperty
 )
@@ -400,6 +417,7 @@ Property = FormulaProperty | Refines | Linearizable
 Declaration = (
     Protocol | Constant | EnumType | RecordType | Messages | Function | Process | SharedVariable | Network
     | Faults | Property | Tight | Final | Assume | Check | Schedule | Schedules | Timing | TypeAlias | Scenario
+    | EventTemplate | Rule
 )  # fmt: skip
 
 

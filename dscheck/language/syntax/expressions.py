@@ -38,13 +38,20 @@ class Decimal(Node):
 
 
 @record
+class Quantity(Node):
+    """`5min` or `0x1f`, as written; only in rule files"""
+
+    text: str
+
+
+@record
 class Placeholder(Node):
     """`?`, the value that `expect L(c) == ?` asks for"""
 
 
 @record
 class Text(Node):
-    """A string literal, allowed only in titles and assertion messages."""
+    """A string literal, allowed only in titles, assertion messages and rules."""
 
     value: str
 
@@ -291,7 +298,7 @@ class LetBlock(Node):
 Expression = (
     Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf | Interval | MapOf
     | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count | Aggregate | Binary | Comparison
-    | EventOrder | Unary | IfElse | NamedArgument | Temporal | ActionCall | LetBlock
+    | EventOrder | Unary | IfElse | NamedArgument | Temporal | ActionCall | LetBlock | Quantity
 )  # fmt: skip
 
 

@@ -6,7 +6,7 @@ from dataclasses import replace
 from dscheck.diagnostics import Diagnostic, Fix, Label
 from dscheck.language import syntax
 from dscheck.language.grammar.indentation import DedentError
-from dscheck.language.grammar.layout import WORD, Chunk, skip_blank
+from dscheck.language.grammar.layout import RULE_DECLARATION, WORD, Chunk, is_rule_file, skip_blank
 from dscheck.language.grammar.node_builders import MAX_DIGITS
 from dscheck.language.grammar.trees import RejectedError
 from dscheck.language.keywords import DECLARATIONS, MEMBERS, RESERVED_MESSAGES, STATEMENTS
@@ -142,9 +142,12 @@ def not_a_declaration(text: str, chunk: Chunk) -> Diagnostic | None:
             "declarations start in column 1",
             fix=Fix(Span(start, code), "", "remove the indentation"),
         )
-    if chunk.word in DECLARATIONS:
+    if chunk.word in DECLARATIONS or RULE_DECLARATION.match(text, start):
         return None
     span = Span(start, start + max(len(chunk.word), 1))
+    if is_rule_file(text):
+        advice = 'write `event NAME = "its words in the log"` or `rule NAME: FORMULA`'
+        return Diagnostic("DS0116", "expected an event or a rule", span, "not a declaration", help=advice)
     if feature := AS_DECLARATIONS.get(chunk.word.lower()):
         return located(feature, span)
     fix = None

@@ -78,6 +78,8 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             return infer_event_order(ctx, node)
         case syntax.Decimal() | syntax.Placeholder() | syntax.EventQuantifier():
             return refuse_outside_blocks(ctx, node)
+        case syntax.Quantity():
+            raise AssertionError("only a rule file has quantities")
         case syntax.Unary(operator, operand):
             wanted = Bool() if operator == "not" else Int()
             check(ctx, operand, wanted)

@@ -1,0 +1,1 @@
+"""Rule files: templates that find events in a log, and formulas over those events."""

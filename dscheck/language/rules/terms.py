@@ -1,0 +1,152 @@
+"""A checked rule file. Its formulas are reduced to a few operators, and all durations to nanoseconds."""
+
+from collections.abc import Iterator, Mapping
+
+from dscheck.language.rules.templates import Template
+from dscheck.record import record
+
+ALL_EVENTS = "events"
+TIMESTAMP = "ts"
+
+
+@record
+class Value:
+    """A literal, as it would be written in a log. The text of `none` is None."""
+
+    text: str | None
+    is_number: bool = False
+
+
+@record
+class Variable:
+    """A bound name, which ranges over the events called `over`. `number` tells apart the binders of one name."""
+
+    name: str
+    over: str
+    number: int
+
+
+@record
+class Field:
+    """`e.x`, or `e.x.y` with the name `x.y`. As a duration, its values must have units."""
+
+    variable: Variable
+    name: str
+    is_duration: bool = False
+
+
+@record
+class Operation:
+    """One of `not and == < + - * -> ||`; `since`, the difference of two timestamps; `elapsed` or `remaining`."""
+
+    operator: str
+    operands: tuple["Term", ...]
+
+
+@record
+class Quantified:
+    """`exists` or `count` over the events that satisfy a condition, or the `sum` or `distinct` count of an element."""
+
+    kind: str
+    variable: Variable
+    condition: "Term"
+    element: "Term | None" = None
+
+
+Term = Value | Variable | Field | Operation | Quantified
+TRUE, FALSE, NONE, ZERO = Value("true"), Value("false"), Value(None), Value("0", is_number=True)
+
+
+@record
+class Claim:
+    """A conjunct of a rule.
+
+    Attributes:
+        violation: its negation. That of a `forall` is stated for one event, `variable`.
+        selection: the filter on the set of that variable.
+        premise: true of the events that the left side of `implies` does not exempt.
+    """
+
+    violation: Term
+    variable: Variable | None = None
+    selection: Term = TRUE
+    premise: Term = TRUE
+
+
+@record
+class RuleFile:
+    """The declarations of a rule file.
+
+    Attributes:
+        templates: the wordings of all events. If there are none, events are named by the actions of the trace.
+        optional: the events that need not occur.
+        rules: the claims of each rule, by its name.
+    """
+
+    path: str
+    templates: tuple[Template, ...]
+    optional: frozenset[str]
+    rules: Mapping[str, tuple[Claim, ...]]
+
+    def terms(self) -> list[Term]:
+        """Return the terms of all rules, and their subterms."""
+        return [term for claims in self.rules.values() for claim in claims for term in terms_of(claim)]
+
+
+def terms_of(claim: Claim) -> list[Term]:
+    """Return the variable of a claim and all its subterms."""
+    return [*filter(None, (claim.variable,)), *subterms(claim.violation)]
+
+
+def subterms(term: Term) -> Iterator[Term]:
+    """Yield a term and all terms within it."""
+    yield term
+    match term:
+        case Field(variable):
+            yield variable
+        case Operation(_, operands):
+            for operand in operands:
+                yield from subterms(operand)
+        case Quantified(_, variable, condition, element):
+            for part in filter(None, (variable, condition, element)):
+                yield from subterms(part)
+
+
+def free_variables(term: Term) -> set[Variable]:
+    """Return the variables of a term that it does not bind."""
+    parts = list(subterms(term))
+    bound = {part.variable for part in parts if isinstance(part, Quantified)}
+    return {part for part in parts if isinstance(part, Variable)} - bound
+
+
+def uses(terms: list[Term], *operators: str) -> bool:
+    """Return whether one of the terms applies one of the operators."""
+    return any(isinstance(term, Operation) and term.operator in operators for term in terms)
+
+
+def negation(term: Term) -> Term:
+    """Return `not term`, without a double negation."""
+    return term.operands[0] if isinstance(term, Operation) and term.operator == "not" else Operation("not", (term,))
+
+
+def conjuncts(term: Term) -> tuple[Term, ...]:
+    """Return the operands of a conjunction, or else the term alone."""
+    return term.operands if isinstance(term, Operation) and term.operator == "and" else (term,) * (term != TRUE)
+
+
+def conjunction(*terms: Term) -> Term:
+    """Return a flat conjunction."""
+    parts = tuple(part for term in terms for part in conjuncts(term))
+    return Operation("and", parts) if len(parts) > 1 else parts[0] if parts else TRUE
+
+
+def disjunction(*terms: Term) -> Term:
+    """Return a disjunction, by De Morgan's law."""
+    return negation(conjunction(*map(negation, terms)))
+
+
+def exists(variable: Variable, condition: Term) -> Term:
+    """Quantify a condition. Conjuncts without the variable move outwards, where they may become joins."""
+    inside = [part for part in conjuncts(condition) if variable in free_variables(part)]
+    outside = [part for part in conjuncts(condition) if part not in inside]
+    return conjunction(*outside, Quantified("exists", variable, conjunction(*inside)))
