@@ -1,0 +1,454 @@
+"""Decides each rule of a rule file on a trace, and explains the result."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property
+
+from dscheck.language.findings import nearest
+from dscheck.language.rules.terms import (
+    ALL_EVENTS,
+    NONE,
+    TIMESTAMP,
+    TRUE,
+    Claim,
+    Field,
+    Operation,
+    Quantified,
+    RuleFile,
+    Term,
+    Value,
+    Variable,
+    conjunction,
+    conjuncts,
+    free_variables,
+    subterms,
+    terms_of,
+    uses,
+)
+from dscheck.record import record
+from dscheck.spelling import closest
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
+from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total
+from dscheck.traces.event_descriptions import listed_values, shortened
+from dscheck.traces.events.arrays import Numbers, np
+from dscheck.traces.events.event import Trace
+from dscheck.traces.events.packed_events import marks_of, packed, times_of
+from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, Witness, accepted, assuming, rejected, unknown
+from dscheck.traces.formats.time_bases import MIXED_AT, has_plain_times, scale_name, time_bases_of
+from dscheck.traces.rules.columns import MISSING, Log
+from dscheck.traces.rules.evaluation import UNBOUNDED, Bindings, Evaluation, TooMuchWork, rows_of
+from dscheck.wording import counted, listed
+
+_ORDERING = ("->", "||")
+_TIMING = ("since", "elapsed", "remaining")
+_MAX_SHOWN = 3  # of the events that a count or a sum includes
+_MAX_VALUES = 8
+_SIMILAR = 0.75
+_WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
+
+
+@record
+class Surroundings:
+    """What the reader knows about the lines that are not events.
+
+    Attributes:
+        doubts: for each event, the first line that may be one although it was not read as one.
+        ends: the least and the greatest timestamp of each file, in nanoseconds.
+        nearest: returns the message of the log that is most similar to a template, or an empty string.
+        file_nodes: the nodes that are named after their file, for lack of anything better.
+        knows_unit: the user has given the unit of timestamps that are plain numbers.
+    """
+
+    doubts: Mapping[str, Doubt]
+    ends: Sequence[int]
+    nearest: Callable[[str], str]
+    file_nodes: frozenset[str]
+    knows_unit: bool
+
+
+class RuleChecker:
+    """Checks the rules of one file on one trace."""
+
+    def __init__(self, rules: RuleFile, trace: Trace, surroundings: Surroundings) -> None:
+        self.rules, self.trace, self.surroundings = rules, trace, surroundings
+
+    @cached_property
+    def log(self) -> Log:
+        """The columns of the trace."""
+        return Log(self.trace, has_templates=bool(self.rules.templates), ends=self.surroundings.ends)
+
+    @cached_property
+    def counts(self) -> dict[str, int]:
+        """The number of events with each name that the rule file declares or uses."""
+        used = (term.over for term in self.rules.terms() if isinstance(term, Variable))
+        names = (*(template.event for template in self.rules.templates), *used, *sorted(self.rules.optional))
+        return {name: len(self.log.members(name)) for name in names}
+
+    def suggestion(self, name: str) -> str:
+        """Return a sentence about what the log has instead of an event."""
+        texts = [template.text for template in self.rules.templates if template.event == name]
+        if texts:
+            near = next(filter(None, map(self.surroundings.nearest, texts)), "")
+            return f'The nearest template of the log is "{near}".' if near else "No line is similar."
+        names = self.log.names()
+        if near := nearest(name, names) or "":
+            return f"The trace has `{near}`."
+        return f"The trace has {listed_values(sorted(names))}." if names else "The trace has no actions."
+
+    def check(self, name: str) -> TraceFinding:
+        """Decide a rule. The worst result of its claims is its own."""
+        findings = [self._check_in_both_orders(name, claim) for claim in self.rules.rules[name]]
+        worst = min(findings, key=lambda finding: _WORST_FIRST.index(finding.outcome))
+        if worst.outcome is TraceOutcome.ACCEPTED and len(findings) > 1:
+            worst = accepted(name, "; ".join(dict.fromkeys(finding.unconditional for finding in findings)))
+            notes = (note for finding in findings for note in finding.assumptions if isinstance(note, Assumption))
+            worst = assuming(worst, *notes)
+        return replace(worst, data={**worst.data, "events": self.counts})
+
+    def _check_in_both_orders(self, name: str, claim: Claim) -> TraceFinding:
+        """Decide a claim. If a file may mix several writers, its lines and its timestamps must give one verdict."""
+        finding = _ClaimCheck(self, self.log, name, claim).finding()
+        if not uses(terms_of(claim), *_ORDERING) or self._by_time is None:
+            return finding
+        log, at = self._by_time
+        event = self.trace.events[at]
+        problem = f"The time runs backwards at {event.place}, so the file may mix several nodes."
+        remedy = "Capture `{node}` in the templates, log a `node` field, or pass --order total to trust the lines."
+        if _ClaimCheck(self, log, name, claim).finding().outcome is finding.outcome:
+            note = f"{problem} The order of the lines and that of the timestamps give the same result."
+            return assuming(finding, Assumption(AssumptionKind.ORDER, note))
+        doubt = Doubt(Cause.ORDER, f"{problem} The result depends on the order of its lines.", remedy, event.place)
+        return unknown(name, "undecided", doubt, events=finding.events)
+
+    @cached_property
+    def _by_time(self) -> tuple[Log, int] | None:
+        """The log with each file's events in the order of their timestamps, and the first event that this moves."""
+        events = packed(self.trace.events).copied() if self.surroundings.file_nodes else None
+        if events is None or is_declared_total(self.trace):
+            return None
+        (names, node), seq, times = events.nodes(), events.numbers("seq"), times_of(events)
+        backwards = []
+        for code in (code for code, name in enumerate(names) if name in self.surroundings.file_nodes):
+            own = np.flatnonzero((node == code) & marks_of(events, "time"))
+            own = own[np.argsort(seq[own], kind="stable")]
+            backwards += own[1:][np.diff(times[own]) < 0][:1].tolist()
+            seq[own[np.argsort(times[own], kind="stable")]] = seq[own]
+        if not backwards:
+            return None
+        trace = replace(self.trace, events=events)
+        return Log(trace, has_templates=bool(self.rules.templates), ends=self.surroundings.ends), backwards[0]
+
+
+class _ClaimCheck:
+    """The check of one claim in one order."""
+
+    def __init__(self, checker: RuleChecker, log: Log, name: str, claim: Claim) -> None:
+        self._checker, self._log, self._name, self._claim = checker, log, name, claim
+        self._rules, self._trace = checker.rules, checker.trace
+        self._terms = terms_of(claim)
+        self._variables = list(dict.fromkeys(term for term in self._terms if isinstance(term, Variable)))
+        self._run = Evaluation(log, self._terms)
+
+    def finding(self) -> TraceFinding:
+        """Decide the claim."""
+        try:
+            return assuming(self._decided(), *self._assumptions())
+        except TooMuchWork as error:
+            term = error.args[0]
+            problem = f"The quantifier `{term.variable.name} in {term.variable.over}` has too many combinations to try."
+            remedy = "Relate its events to the others by a field, as in `a.id == b.id`, or record their order."
+            return unknown(self._name, "too much work", Doubt(Cause.UNFINISHED, problem, remedy))
+
+    def _decided(self) -> TraceFinding:
+        run, (variable, violation) = self._run, (self._claim.variable, self._claim.violation)
+        bindings: Bindings = {}
+        size = 1
+        if variable is not None:
+            members, violation = run.candidates(variable, violation)
+            bindings, size = run.each(variable, members), len(members)
+        sure, possible = run.truth(violation, bindings, size)
+        for term in self._terms:  # A quantifier that no row has reached may still range over incomplete events.
+            if isinstance(term, Quantified):
+                run.plan(term)
+        gaps = [*self._reading_doubts(), *self._field_doubts()]
+        if fatal := [*self._misspelt_fields(), *self._order_doubts()]:
+            return self._unknown([*fatal, *(doubt for doubt, _ in gaps)])
+        if not possible.any():
+            return self._unknown([doubt for doubt, _ in gaps]) if gaps else self._acceptance()
+        is_violated = sure.any()
+        run.open = frozenset(one for _, own in gaps for one in own)
+        run.open = frozenset(self._variables) if self._trace.header.gaps else run.open
+        certain = run.truth(violation, bindings, size)[0] if run.open and is_violated else sure
+        run.open, run.budget = frozenset(), run.budget + 100 * self._log.size
+        failing = np.flatnonzero(certain if certain.any() else sure if is_violated else possible)
+        explanation = _Explanation(run, self._claim, rows_of(bindings, failing[:1]))
+        summary = "violated" if certain.any() else "undecided"
+        if variable is not None:
+            summary += f" for {len(failing):,} of {self._counted(len(self._log.members(variable.over)), variable)}"
+        summary = "; ".join((summary, *explanation.remarks))
+        if certain.any():
+            hint = self._hint(bindings[variable].least("position")[failing]) if variable and explanation.is_short else ""
+            finding = rejected(self._name, Fault("violated", summary + hint, explanation.witnesses))
+            return replace(finding, events=explanation.offending_first())
+        doubts = [doubt for doubt, _ in gaps]
+        if not is_violated:
+            doubts.append(self._why_undecided())
+        elif not gaps:
+            problem = "The trace declares gaps, and a missing event could satisfy the rule."
+            doubts.append(Doubt(Cause.INCOMPLETE, problem, "Check a complete log."))
+        first, *others = doubts
+        first = Doubt(first.cause, f"{summary}\n{first.problem}", first.remedy, first.place)
+        witnesses = {"events": explanation.offending_first(), "core": explanation.witnesses}
+        return unknown(self._name, "undecided", first, *others, **witnesses)
+
+    def _unknown(self, doubts: list[Doubt]) -> TraceFinding:
+        first = doubts[0]
+        events = (Witness(first.place, "the first line concerned"),) if first.place and first.place.line else ()
+        return unknown(self._name, first.cause.value, *dict.fromkeys(doubts), events=events)
+
+    @staticmethod
+    def _counted(number: int, variable: Variable) -> str:
+        return counted(number, "event" if variable.over == ALL_EVENTS else f"`{variable.over}` event")
+
+    def _acceptance(self) -> TraceFinding:
+        """Count the events that the claim was tested on. It is vacuous if there are none."""
+        claim, log = self._claim, self._log
+        if (variable := claim.variable) is None:
+            sizes = dict.fromkeys(self._counted(len(log.members(one.over)), one) for one in self._variables)
+            if not sizes:
+                return self._unknown([Doubt(Cause.VACUOUS, "The rule mentions no event.", "Quantify over an event.")])
+            return accepted(self._name, f"holds for {' and '.join(sizes)}")
+        run = Evaluation(log, [*self._terms, *subterms(claim.premise)])
+        selected = tested = log.members(variable.over)
+        if claim.selection != TRUE:
+            selected = tested = tested[run.truth(claim.selection, run.each(variable, tested), len(tested))[1]]
+        if claim.premise != TRUE:
+            tested = tested[run.truth(claim.premise, run.each(variable, tested), len(tested))[1]]
+        exempt = len(selected) - len(tested)
+        bound = (variable, *(term for term in subterms(claim.premise) if isinstance(term, Variable)))
+        if not len(tested) and self._rules.optional.isdisjoint(one.over for one in bound):
+            problem = f"The rule is vacuous: no `{variable.over}` is in its set."
+            if exempt:
+                problem = f"The rule is vacuous: its premise exempts all {self._counted(exempt, variable)}."
+            remedy = "Correct the condition, or check a log in which it occurs."
+            remedy += f" If it need not occur, declare `optional event {variable.over}`." * (variable.over != ALL_EVENTS)
+            return self._unknown([Doubt(Cause.VACUOUS, problem, remedy)])
+        phrase = f"holds for {self._counted(len(tested), variable)}"
+        phrase += f"; the premise exempts {exempt:,} more" * bool(exempt)
+        return accepted(self._name, phrase, counts={"tested events": len(tested), "exempt events": exempt})
+
+    # --- Doubts. Those about the completeness of a set come with the variables that range over it. ---
+
+    def _reading_doubts(self) -> Iterator[tuple[Doubt, list[Variable]]]:
+        checker = self._checker
+        for doubt in map(as_doubt, self._trace.unparsed):
+            if Subject.STEPS in doubt.subjects:
+                yield doubt, self._variables
+        for name, count in checker.counts.items():
+            covers = (name, ALL_EVENTS) if self._rules.templates else (name,)
+            if not (variables := [variable for variable in self._variables if variable.over in covers]):
+                continue
+            if name in checker.surroundings.doubts:
+                yield checker.surroundings.doubts[name], variables
+            elif not count and name not in self._rules.optional and (name != ALL_EVENTS or not self._rules.templates):
+                lines = [template.line for template in self._rules.templates if template.event == name]
+                declared = f" ({self._rules.path}:{lines[0]})" if lines else ""
+                problem = f"No event matches `{name}`{declared}. {checker.suggestion(name)}"
+                remedy = f"Correct it (see `dscheck events`), or declare `optional event {name}` if it need not occur."
+                yield Doubt(Cause.SETUP, problem, remedy), variables
+
+    def _field_doubts(self) -> Iterator[tuple[Doubt, list[Variable]]]:
+        for field, positions in self._run.lacking.items():
+            variable, place = field.variable, self._log.event(positions[0]).place
+            total = self._counted(len(self._log.members(variable.over)), variable)
+            problem = f"`{field.name}` is missing in {len(positions):,} of {total}, first at {place}."
+            remedy = f"Log or capture it, or exempt them with `{variable.name}.{field.name} != none implies …`."
+            first = next(one for one in self._variables if one.over == variable.over)
+            is_repeated = variable != first and replace(field, variable=first) in self._run.lacking
+            yield Doubt(Cause.INCOMPLETE, problem, remedy, place), [variable] if is_repeated else [variable]
+
+    def _misspelt_fields(self) -> Iterator[Doubt]:
+        """Yield a doubt for each field that no event has, unless it is optional and no similar one occurs."""
+        log = self._log
+        for over, name in dict.fromkeys((field.variable.over, field.name) for field in self._run.fields):
+            if not len(members := log.members(over)) or log.codes(over, name).any():
+                continue
+            names = log.field_names(over)
+            alike = [one for one in names if name.lower() in one.lower().replace(".", "_").split("_")]
+            near = closest(name.lower(), names, _SIMILAR) or min(alike, default="")
+            near = near or next((one for one in names if one.lower() == name.lower()), "")
+            if near or name not in self._run.optional:
+                place = log.event(members[0]).place
+                remedy = f"Did you mean `{near}`?" if near else f"Log or capture it. The fields are {listed_values(sorted(names))}."
+                yield Doubt(Cause.INCOMPLETE, f"No `{over}` has the field `{name}`, as at {place}.", remedy, place)
+
+    def _order_doubts(self) -> Iterator[Doubt]:
+        trace, order = self._trace, self._log.order
+        orders, measures = uses(self._terms, *_ORDERING), uses(self._terms, *_TIMING)
+        if orders and self._log.no_order:
+            yield Doubt(Cause.ORDER, f"The events have no order: {self._log.no_order}.", "Run --checks causality.")
+        if orders and trace.overlap:
+            yield Doubt(Cause.ORDER, trace.overlap, "")
+        if not measures and not (orders and order.times is not None and not is_declared_total(trace)):
+            return
+        scales = {base.scale: node for node, base in (time_bases_of(trace) if trace.time_bases else {}).items()}
+        if len(scales) > 1 or (measures and any(MIXED_AT in scale for scale in scales)):
+            used = "; ".join(f"{node} uses {scale_name(scale)}" for scale, node in sorted(scales.items()))
+            remedy = "Log the date, zone and unit in the same way at every node, or pass --time-zone or --year."
+            yield Doubt(Cause.ORDER, f"The timestamps cannot be compared: {used}.", remedy)
+        if trace.unit_doubt:
+            yield Doubt(Cause.ORDER, trace.unit_doubt, "")
+        knows_unit = trace.has_header or trace.header.unit != "ns" or self._checker.surroundings.knows_unit
+        has_duration = any(isinstance(term, Value) and term.is_number and float(term.text or 0) for term in self._terms)
+        if measures and has_duration and has_plain_times(trace) and not knows_unit:
+            yield Doubt(Cause.ORDER, "The timestamps are numbers of an unknown unit.", "Pass --time-unit.")
+        if order.contradiction and trace.header.skew is not None:
+            cause, effect = (trace.events[at] for at in order.contradiction)
+            if cause.node != effect.node:
+                problem = f"The timestamps contradict the declared skew: {order.describe_contradiction()}."
+                yield Doubt(Cause.ORDER, problem, "Pass a larger --skew.", effect.place)
+
+    def _why_undecided(self) -> Doubt:
+        log = self._log
+        for term in self._terms:
+            operands = term.operands if isinstance(term, Operation) else (getattr(term, "element", None),)
+            for field in (one for one in operands if isinstance(one, Field) and one.name != TIMESTAMP):
+                kind = term.operator if isinstance(term, Operation) else getattr(term, "kind", "")
+                codes, wanted = log.field_codes(field), "a duration with a unit" if field.is_duration else "a number"
+                if kind in ("not", "and"):
+                    invalid, wanted = ~np.isin(codes, (log.values["true"], log.values["false"])), "true or false"
+                elif kind != "distinct" and (kind != "==" or field.is_duration):
+                    invalid = np.isnan(log.column(("number", field)))
+                else:
+                    continue
+                if (invalid := invalid & (codes != MISSING)).any():
+                    place, text = log.event(invalid.argmax()).place, log.values.texts[codes[invalid.argmax()]]
+                    problem = f"`{field.name}` is `{shortened(text)}` at {place}, which is not {wanted}."
+                    remedy = f"Give it a unit, as in `{field.variable.name}.{field.name} * 1ms`."
+                    remedy = remedy if field.is_duration else "Capture only that part of the value, or compare it with `==`."
+                    return Doubt(Cause.SETUP, problem, remedy, place)
+        if uses(self._terms, "->"):
+            remedy = "Log message ids (`kind=send msg=…`), or excuse unordered events by writing `a -> b or a || b`."
+            return Doubt(Cause.ORDER, "It depends on an order that the log does not show.", remedy)
+        if uses(self._terms, "since"):
+            remedy = "Allow for that in the bound, or log finer timestamps."
+            return Doubt(Cause.ORDER, "It depends on the skew or the resolution of the timestamps.", remedy)
+        problem = "It depends on a number that is missing, or too long for arithmetic."
+        return Doubt(Cause.SETUP, problem, "Test for `none` first, and compare long numbers directly.")
+
+    def _assumptions(self) -> Iterator[Assumption]:
+        trace, log = self._trace, self._log
+        by_time = uses(self._terms, *_ORDERING) and log.order.assumes_clocks_agree
+        if uses(self._terms, "since") and trace.header.skew is None and log.size:
+            by_time |= bool(np.ptp(log.column(("node",)))) and not marks_of(trace.events, "time_error").all()
+        if by_time:
+            yield Assumption(AssumptionKind.CLOCKS, f"The clocks of the nodes are assumed to agree. {DECLARE_SKEW}")
+        if trace.header.gaps:
+            yield Assumption(AssumptionKind.COMPLETENESS, "The trace declares gaps; missing events are not checked.")
+        for term in self._terms:
+            match term:
+                case Operation("==", (Field() as field, Value() as value) | (Value() as value, Field() as field)):
+                    codes = log.field_codes(field)
+                    if value != NONE and not value.is_number and codes.any() and log.values[value.text] not in codes:
+                        texts = [log.values.texts[code] for code in np.unique(codes[codes != MISSING])[:1000].tolist()]
+                        found = listed((f'"{shortened(text)}"' for text in texts), _MAX_VALUES)
+                        note = f'`{field.name}` is never "{value.text}"; its values are {found}.'
+                        yield Assumption(AssumptionKind.SCOPE, note)
+
+    def _hint(self, failing: Numbers) -> str:
+        """Suggest an exemption if only events near an end of the log lack their partners."""
+        variable, margin = self._claim.variable, self._log.size // 20
+        if variable is None or uses(self._terms, "elapsed", "remaining"):
+            return ""
+        members = self._log.members(variable.over)
+        for is_near, end, function in (
+            (failing[0] >= min(members[-1], self._log.size - 1 - margin), "ends", "remaining"),
+            (failing[-1] <= max(members[0], margin), "begins", "elapsed"),
+        ):
+            if is_near and marks_of(self._trace.events, "time").any():
+                exemption = f"{function}({variable.name}) > 5s implies …"
+                return f"\nIf the log {end} in the middle of the run, exempt such events with `{exemption}`."
+        return ""
+
+
+class _Explanation:
+    """The events that show why a claim fails, or may fail, for one binding of its variable.
+
+    Attributes:
+        remarks: the value of each count and sum, and each partner that is missing.
+        is_short: an event has no partner at all.
+    """
+
+    def __init__(self, run: Evaluation, claim: Claim, bindings: Bindings) -> None:
+        self._run = run
+        self._shown: dict[int, tuple[Variable, list[str]]] = {}
+        self._involved: list[int] = []
+        self.remarks: list[str] = []
+        self.is_short = False
+        for variable, blocks in bindings.items():
+            self._show(variable, int(blocks.least("position")[0]), "")
+        self._explain(claim.violation, bindings, wanted=True)
+
+    def _show(self, variable: Variable, position: int, role: str) -> None:
+        roles = self._shown.setdefault(position, (variable, []))[1]
+        roles.append(f"{role} {variable.name}".strip())
+        self._involved += [] if role else [position]
+
+    def _explain(self, term: Term, bindings: Bindings, *, wanted: bool | None) -> None:
+        """Show the events that give a formula the value `wanted`, or that make up a number if that is None."""
+        if isinstance(term, Operation):
+            is_logical = term.operator in ("not", "and") and wanted is not None
+            wanted = (wanted != (term.operator == "not")) if is_logical else None
+            for part in term.operands:
+                # A conjunction is false because of its false operands only.
+                if term.operator != "and" or wanted is not False or not self._run.truth(part, bindings, 1)[0][0]:
+                    self._explain(part, bindings, wanted=wanted)
+        if not isinstance(term, Quantified):
+            return
+        run, variable = self._run, term.variable
+        members = run.plan(term)[0].members
+        inner = rows_of(bindings, np.zeros(len(members), np.int64)) | run.each(variable, members := np.sort(members))
+        sure, possible = run.truth(term.condition, inner, len(members))
+        rows, role = np.flatnonzero(sure if sure.any() else possible), "" if sure.any() else "possible"
+        if term.kind != "exists":
+            low, high = (float(np.ravel(bound)[0]) for bound in run.bounds(term, bindings, 1))
+            value = f"{low:.15g}" + (f" to {high:.15g}" if high > low else "") if high < UNBOUNDED else "unknown"
+            what = f"number of distinct `{getattr(term.element, 'name', '')}`" if term.kind == "distinct" else term.kind
+            self.remarks.append(f"the {what} over `{variable.over}` is {value}")
+            rows, role = rows[-_MAX_SHOWN:], f"{role} counted".strip() if bindings or role else ""
+        elif len(rows):
+            rows = rows[:1]
+        else:
+            self.remarks.append(f"no `{variable.over}` fits")
+            keys = [part for part in conjuncts(term.condition) if isinstance(part, Operation) and part.operator == "=="]
+            rows = np.flatnonzero(run.truth(conjunction(*keys), inner, len(members))[0]) if keys else rows
+            anchor = self._involved[0] if self._involved else 0
+            earlier = rows[members[rows] < anchor] if uses(list(subterms(term)), "->") else rows[:0]
+            rows = earlier[-1:] if len(earlier) else rows[np.argsort(abs(members[rows] - anchor))[:1]]
+            role, self.is_short = "nearest", self.is_short or not len(rows)
+        for row in rows.tolist():
+            self._show(variable, int(members[row]), role)
+            if term.kind == "exists":
+                self._explain(term.condition, rows_of(inner, np.array([row])), wanted=role != "nearest")
+
+    def _witness(self, position: int) -> Witness:
+        log, (variable, roles) = self._run.log, self._shown[position]
+        event = log.event(position)
+        fields = {one.name: log.field_codes(one)[position] for one in self._run.fields if one.variable == variable}
+        words = [event.node, variable.over if variable.over != ALL_EVENTS else event.action or event.kind]
+        for name, code in fields.items():
+            if name == TIMESTAMP and code != MISSING:
+                words.append(f"at +{log.column(('elapsed',))[position] / 1e9:.9f}".rstrip("0").rstrip(".") + "s")
+            elif name not in ("node", "action"):
+                words.append(f"{name}={shortened(log.values.texts[code])}")
+        return Witness(event.place, " ".join(words), ", ".join(dict.fromkeys(roles)))
+
+    @cached_property
+    def witnesses(self) -> tuple[Witness, ...]:
+        """The events, oldest first."""
+        return tuple(map(self._witness, sorted(self._shown)))
+
+    def offending_first(self) -> tuple[Witness, ...]:
+        """The events, beginning with the one that completes the violation."""
+        last = max(self._involved, default=-1)
+        return tuple(map(self._witness, sorted(self._shown, key=lambda position: (position != last, position))))

@@ -1,0 +1,327 @@
+"""Reads logs for rules. Templates, or else the `action` or `event` of a record, say which lines are events.
+
+No heuristic applies, and only `node`, `ts` and the fields that order events have a meaning. Other formats, and mapped
+logs without templates, are left to their usual readers.
+"""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from functools import lru_cache, partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from dscheck.host.interpreter import gc_paused
+from dscheck.language.rules.templates import Template
+from dscheck.language.rules.terms import Field, RuleFile, Variable, uses
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.durations import NANOSECONDS
+from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.events.event import Place, Trace, TraceHeader
+from dscheck.traces.events.packed_events import EventList, nodes_in, packed
+from dscheck.traces.facts import with_facts
+from dscheck.traces.formats.clock_parsing import with_names
+from dscheck.traces.formats.exports import cloudwatch, journald
+from dscheck.traces.formats.fields import EventBuilder, is_valid
+from dscheck.traces.formats.file_names import node_of_file
+from dscheck.traces.formats.json_text import objects_in_array, starts_array_of_objects
+from dscheck.traces.formats.line_order import in_order_of_time
+from dscheck.traces.formats.mapping.log_pattern import compiled, matched_groups
+from dscheck.traces.formats.mapping.mapping_parser import mapping_of, with_mapped_settings
+from dscheck.traces.formats.readers import choose, read_source, service_log, text_log
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.key_values import DamagedLine
+from dscheck.traces.formats.service_logs.log_envelopes import LoggedLine, plain_lines
+from dscheck.traces.formats.service_logs.log_fields import (
+    TEXT_KEYS,
+    lift_nested_fields,
+    native_record,
+    normalized,
+    prefer_date_to_duration,
+)
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    FILE,
+    TEXT,
+    TIME,
+    LogRecord,
+    StackTraces,
+    TextRecord,
+    leading_time,
+    parse_line,
+)
+from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, NODE_KEYS
+from dscheck.traces.formats.service_logs.system_logs import recognized_mappings
+from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated, repeats_previous_line, with_doubts_of_source
+from dscheck.traces.formats.sources import Source, open_source
+from dscheck.traces.formats.time_bases import timing_of
+from dscheck.traces.formats.timestamps import DATE_PATTERN, TimestampParser
+from dscheck.traces.lazy_pattern import lazy_pattern
+
+LOG_FORMATS = (service_log.NAME, service_log.JSON, text_log.NAME, journald.NAME, cloudwatch.NAME)
+_MESSAGE_KEYS = (*(key for key in TEXT_KEYS if key != TEXT), "@m", "short_message", "body", "Body", "Message", "text")
+_RECORD = re.compile(r"""\s*(?:\{\s*["']|[\w.@-]+=)""")
+_ORDER_WORDS = ("send", "recv")
+_DATE = lazy_pattern(rf"(?<![\w.:-])(?:{DATE_PATTERN})", re.ASCII)
+_VARYING = str.maketrans("", "", "0123456789abcdefABCDEF")
+_MAX_EXAMPLES = 20_000
+
+
+def log_lines(source: Source, form: str, options: ReadOptions, skipped: SkippedLines) -> Iterator[LoggedLine]:
+    """Yield the lines of a log without their envelopes, except blank ones and the frames of stack traces."""
+    if form in (journald.NAME, cloudwatch.NAME):
+        read = journald.lines if form == journald.NAME else partial(cloudwatch.lines, defaults=options.times)
+        lines = read(source, skipped)
+    elif starts_array_of_objects(source.head):
+        lines = ((number, {}, text) for number, _, text in objects_in_array(source.text(), source.name))
+    else:
+        lines = plain_lines(source, skipped)
+    stack_traces = StackTraces()
+    for line in lines:
+        number, envelope, text = line
+        # A frame quotes source code, which may be the very statement that logs an event.
+        if stack_traces.includes(text, envelope.get(CONTAINER)) and text[0] in " \t":
+            skipped.add(number)
+        elif text and not text.isspace():
+            yield line
+
+
+def record_of(text: str) -> LogRecord:
+    """Parse a line. Prose may end anywhere, so only a line that is a record can be damaged.
+
+    Raises:
+        DamagedLine: the record is incomplete.
+    """
+    try:
+        record = parse_line(text)
+    except DamagedLine:
+        if _RECORD.match(text):
+            raise
+        return TextRecord({TEXT: text, TIME: leading_time(text)})
+    if isinstance(inner := record.get("record"), dict) and isinstance(inner.get("time"), dict):  # loguru
+        record = LogRecord({**inner, "time": inner["time"].get("repr")})
+    lift_nested_fields(record)
+    prefer_date_to_duration(record)
+    return record
+
+
+def messages_of(text: str, record: LogRecord) -> list[str]:
+    """Return the texts in which templates are searched: the message of a record, or else the whole line."""
+    messages = [message for key in _MESSAGE_KEYS if isinstance(message := record.get(key), str)]
+    is_record = messages and _RECORD.match(text) and not "".join(record.prose).strip()
+    return messages if is_record else [*messages, text]
+
+
+@lru_cache(maxsize=1024)
+def _keys_among(keys: tuple[str, ...], wanted: tuple[str, ...]) -> list[str]:
+    return [key for name in wanted for key in keys if normalized(key) == name]
+
+
+def _first_name(record: Mapping[str, Any], wanted: tuple[str, ...]) -> str | None:
+    values = (record[key] for key in _keys_among(tuple(record), wanted))
+    return next((str(value) for value in values if isinstance(value, str | int) and value != ""), None)
+
+
+class _Entry(NamedTuple):
+    """An event whose node is not settled: `native` has none if its line names none, except perhaps a `host`."""
+
+    line: int
+    native: dict[str, Any]
+    host: str | None
+    time: Any
+
+
+class RuleReader:
+    """Reads the files of one verification, and collects what it sees beside the events.
+
+    Attributes:
+        doubts: for each event, the first line that may be one although it was not read as one.
+        ends: the least and the greatest timestamp of the other lines of each file, in nanoseconds, if a rule needs it.
+        unmatched: the templates that no line has matched.
+        examples: a line of each shape, for as long as a template is unmatched.
+        file_nodes: the nodes that are named after their file.
+    """
+
+    def __init__(self, rules: RuleFile) -> None:
+        self.doubts: dict[str, Doubt] = {}
+        self.ends: dict[str, list[int]] = {}
+        self.unmatched = set(rules.templates)
+        self.examples: dict[str, str] = {}
+        self.file_nodes: set[str] = set()
+        terms = rules.terms()
+        self._templates = rules.templates
+        self._needs_ends = uses(terms, "elapsed", "remaining")
+        self._needs_order = uses(terms, "->", "||")
+        self._fields = {term.name for term in terms if isinstance(term, Field)}
+        self._names = {term.over for term in terms if isinstance(term, Variable)}
+        self._literals = [(max(one.words, key=len, default=""), one) for one in rules.templates]
+
+    def read(self, paths: Sequence[str], form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
+        """Read files, like `read_traces`."""
+        return tuple(trace for path in paths for trace in self._read(path, form, options))
+
+    def _read(self, path: str, form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
+        source = open_source(path)
+        is_quiet = options.among_others and not source.head.strip()
+        reader, why = choose(source, service_log.NAME if is_quiet else form, options)
+        mapping = mapping_of(options)
+        is_mapped = mapping.rules or mapping.pattern or options.pattern or recognized_mappings(source.head)
+        if self._templates or is_quiet or (reader.name in LOG_FORMATS and not is_mapped):
+            form = reader.name if reader.name in LOG_FORMATS else service_log.NAME
+            with gc_paused():
+                return (self._trace(source, form, why, with_mapped_settings(options)),)
+        traces = read_source(source, form, options)
+        if self._needs_ends and reader.name in LOG_FORMATS and Path(path).is_file():
+            ends = RuleReader(RuleFile("", (), frozenset(), {}))
+            ends._needs_ends = True
+            with suppress(TraceError):
+                whole = ends._trace(open_source(path), reader.name, why, with_mapped_settings(options))
+                scales = [{base.scale for base in trace.time_bases.values()} for trace in (whole, *traces)]
+                self.ends |= ends.ends if scales[0] <= scales[-1] else {}
+        return traces
+
+    def candidates(self, text: str) -> list[Template]:
+        """Return the templates that may match a line. This is much cheaper than parsing it."""
+        return [template for literal, template in self._literals if literal in text]
+
+    def _trace(self, source: Source, form: str, why: str, options: ReadOptions) -> Trace:
+        skipped = SkippedLines(source.name, permitted=options.unmatched == "skip")
+        skipped.is_event = lambda text: any(template.loose.match(text) for template in self.candidates(text))
+        mapping, file_node = mapping_of(options), node_of_file(source.name, options.files)
+        entries = list(self._entries(source, form, options, skipped))
+        skipped.settle()
+        has_hosts = len({entry.host for entry in entries if "other" in entry.native} - {None}) > 1
+        numbers = [(entry.native.get("node"), entry.native.get("seq")) for entry in entries if "other" in entry.native]
+        is_numbered = all(seq is not None for _, seq in numbers) and len(set(numbers)) == len(numbers)
+        times, builder, events, others = TimestampParser(".", options.times), EventBuilder(), EventList(), []
+        for line, native, host, time in entries:
+            place = Place(source.name, line)
+            if "node" not in native:
+                native["node"] = host if has_hosts and host else file_node
+                self.file_nodes |= {file_node} if native["node"] is file_node else set()
+            if time is not None and (time := times.optional(time, place, native["node"])) is not None:
+                native["ts"] = time
+                others += [time] if self._needs_ends else []
+            if not is_numbered:
+                native.pop("seq", None)
+            if "other" in native:
+                events.append(builder.event(native, place))
+        # The unit of plain numbers is inferred from the events, so a file without any has none.
+        timing = timing_of(events.events(), times, mapping.unit)
+        if others and (timing.bases or not times.are_whole):
+            size = NANOSECONDS[timing.unit] if times.are_whole else 1
+            self.ends[source.name] = [min(others) * size, max(others) * size]
+        header = mapping.header(TraceHeader(options.order or "per-node", unit=timing.unit), None, options.order)
+        ordered, _, facts = in_order_of_time(timing.events, builder, header, keeps_direction=form == journald.NAME)
+        ordered, notes = with_names(ordered, header.nodes, source.name, among_others=options.among_others)
+        header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(ordered)))))
+        trace = Trace(source.name, form, why, header, packed(ordered), (*timing.notes, *notes), time_bases=timing.bases)
+        edges = replace(skipped.edges(), is_mapped=True, numbered=builder.numbered_nodes)
+        trace = skipped.attach_to(with_facts(replace(trace, edges=edges), *timing.facts, *facts))
+        return with_doubts_of_source([trace], source, permitted=skipped.permitted)[0]
+
+    def _entries(self, source: Source, form: str, options: ReadOptions, skipped: SkippedLines) -> Iterator[_Entry]:
+        """Yield the events, the lines that order them, and, if a rule needs the ends of the log, all other lines."""
+        mapping, file_node = mapping_of(options), node_of_file(source.name, options.files)
+        pattern = options.pattern or mapping.pattern
+        layout = compiled(pattern, Place(source.name, 0), ()) if pattern else None
+        reads_all = self._needs_ends or not self._templates or (self._needs_order and bool(mapping.rules))
+        previous: Sequence[str] = ()
+        for number, envelope, text in log_lines(source, form, options, skipped):
+            place = Place(source.name, number)
+            skipped.watch_for_loss(number, text, envelope.get(CONTAINER, ""))
+            if self.unmatched and len(self.examples) < _MAX_EXAMPLES:
+                self.examples.setdefault(text.translate(_VARYING), text)
+            is_repetition = "message repeated" in text
+            repeated, previous = previous if is_repetition and repeats_previous_line(text) else (), ()
+            templates = self.candidates(text)
+            may_order = self._needs_order and "kind" in text and any(word in text for word in _ORDER_WORDS)
+            if not (templates or reads_all or may_order or repeated or _may_be_damaged(text)):
+                skipped.add(number)
+                continue
+            try:
+                record = record_of(text)
+            except DamagedLine:
+                is_cut_off = number == source.unterminated_line and is_truncated(text)
+                (skipped.add_truncated if is_cut_off else skipped.add_damaged)(number, text)
+                continue
+            messages = messages_of(text, record) if templates else []
+            record.update((key, value) for key, value in envelope.items() if key == TIME or record.get(key) is None)
+            record.update(matched_groups(match) if layout and (match := layout.search(text)) else ())
+            record[FILE] = file_node
+            native = mapping.record(record, place, native_record(record))
+            found = self._matches(templates, messages, place, permitted=skipped.permitted)
+            previous = list(found) if self._templates else _names_in(native, record)
+            for name in (*repeated, *(previous if is_repetition else ())):
+                self._doubt(name, place, "stands for several lines", "Switch off syslog's reduction of repeated lines.")
+            entries = list(self._entries_of(place, record, native, found, is_mapped=bool(mapping.rules or layout)))
+            if not entries or "other" not in entries[0].native:
+                skipped.add(number)
+            yield from entries
+
+    def _doubt(self, name: str, place: Place, problem: str, remedy: str) -> None:
+        self.doubts.setdefault(name, Doubt(Cause.UNREADABLE, f"{place} {problem}.", remedy, place, lines=1))
+
+    def _matches(
+        self, templates: list[Template], messages: list[str], place: Place, *, permitted: bool
+    ) -> dict[str, dict[str, str]]:
+        """Return the captures of each event that a line matches. Doubt those that it nearly matches."""
+        found: dict[str, dict[str, str]] = {}
+        matched, missed = [], []
+        for template in templates:
+            if match := next(filter(None, map(template.exact.search, messages)), None):
+                found.setdefault(template.event, match.groupdict())
+                matched.append(template)
+                self.unmatched.discard(template)
+            elif not permitted and any(map(template.loose.match, messages)):
+                missed.append(template)
+        for template in missed:
+            # A more specific template says what else the line is.
+            if template.event not in found and not any({*template.words} < {*other.words} for other in matched):
+                problem = f"has the words of `{template.event}`, but a value is not one word: {shortened(messages[0])}"
+                remedy = "Add a wording for it, skip words with `...`, or declare it as an event with a longer template."
+                self._doubt(template.event, place, problem, remedy)
+        return found
+
+    def _entries_of(
+        self, place: Place, record: LogRecord, native: dict[str, Any], found: Mapping[str, Any], *, is_mapped: bool
+    ) -> Iterator[_Entry]:
+        """Yield an entry for each event that a line is. It has no `other` fields if only its time matters."""
+        fields = {key: value for key, value in record.items() if not key.startswith("@")}
+        node = native.get("node") if is_mapped else None
+        node = str(node) if node is not None else _first_name(record, (*NODE_KEYS, CONTAINER))
+        time = native.get("ts", native.get("timestamp"))
+        if time is None and isinstance(record, TextRecord) and (date := _DATE.search(record[TEXT])):
+            time = date[0]  # as in an access log
+        if is_mapped:
+            fields |= {key: value for key, value in native.items() if key != "other"} | native.get("other", {})
+        order = {key: native[key] for key in ("ts_err", "vc", "seq") if key in native and is_valid(key, native[key])}
+        if "seq" in self._fields:  # A rule about these numbers must not be made true by sorting.
+            order.pop("seq", None)
+        if native.get("kind") in _ORDER_WORDS and is_valid("msg", native.get("msg")):
+            order |= {key: native[key] for key in ("kind", "msg", "peer") if is_valid(key, native.get(key))}
+        order |= {key: native[key] for key in ("args", "vars") if isinstance(native.get(key), dict)}
+        events: list[tuple[str | None, dict[str, Any]]] = list(found.items())
+        if not events and ("kind" in order or (fields and not self._templates)):
+            events = [(None if self._templates else next(iter(_names_in(native, record)), None), {})]
+        node = next((captures["node"] for _, captures in events if "node" in captures), node)
+        time = next((captures["ts"] for _, captures in events if "ts" in captures), time)
+        located, host = {} if node is None else {"node": node}, _first_name(record, HOST_KEYS)
+        if not events and self._needs_ends:
+            yield _Entry(place.line, located, host, time)
+        for at, (name, captures) in enumerate(events):
+            for key in self._fields.intersection(record.conflicts).difference(captures):
+                self._doubt(name or "events", place, f"gives `{key}` two values", "Capture the right one in a template.")
+            own = {key: value for key, value in (fields | captures).items() if key not in ("node", "ts")}
+            carries_order = at == (len(events) - 1 if order.get("kind") == "send" else 0)
+            yield _Entry(place.line, {**located, **(order if carries_order else {}), "action": name, "other": own}, host, time)
+
+
+def _names_in(native: Mapping[str, Any], record: LogRecord) -> list[str]:
+    return [name for name in (native.get("action"), record.get("event")) if isinstance(name, str)]
+
+
+def _may_be_damaged(text: str) -> bool:
+    """Return whether the braces or quotes of a line do not pair up."""
+    return text.count('"') % 2 == 1 or text.count("{") != text.count("}")
