@@ -35,6 +35,7 @@ if TYPE_CHECKING:
         assert_holds,
         assert_isolated,
         assert_linearizable,
+        assert_rules,
         assert_violates,
     )
     from dscheck.integrations.model_based.driver import Deviation, PropertyBroken, drive
@@ -105,6 +106,7 @@ __all__ = [
     "assert_holds",
     "assert_isolated",
     "assert_linearizable",
+    "assert_rules",
     "assert_violates",
     "check",
     "check_text",
@@ -123,6 +125,7 @@ _EXPORT_MODULES = {
     "check_text": "dscheck.api.checks",
     "assert_causal": "dscheck.integrations.assertions",
     "assert_conforms": "dscheck.integrations.assertions",
+    "assert_rules": "dscheck.integrations.assertions",
     "assert_holds": "dscheck.integrations.assertions",
     "assert_isolated": "dscheck.integrations.assertions",
     "assert_linearizable": "dscheck.integrations.assertions",

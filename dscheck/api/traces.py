@@ -160,6 +160,7 @@ def verify(
     spec: str | PathLike[str] | None = None,
     checks: str | Iterable[str] | None = None,
     *,
+    rules: FileName | None = None,
     check: str | None = None,
     constants: Mapping[str, int | bool | str] | None = None,
     hidden: Iterable[str] = (),
@@ -208,6 +209,7 @@ def verify(
             fields of the native format.
         spec: the spec to validate against; by default the one that the header names, if any.
         checks: the names of the checks to run; by default all that apply.
+        rules: a rule file to check, on all inputs as one run. Other checks then run only if they are asked for.
         check: the check of the spec whose settings to use.
         constants: overrides of constants and settings of the spec.
         hidden: actions of the spec that may occur without an event.
@@ -265,6 +267,7 @@ def verify(
             _reading(mapping, pattern, delimiter, times, skip_unmatched=skip_unmatched, merge=merge), order=order
         ),
         spec=None if spec is None else fspath(spec),
+        rules=None if rules is None else fspath(rules),
         spec_check=check,
         constants=setting_texts(constants),
         hidden=names_in(hidden),

@@ -26,6 +26,7 @@ COMMANDS = {
     "explore": ("dscheck.cli.explore:explore", "Step through a protocol interactively."),
     "schedule": ("dscheck.cli.schedule:schedule", "Evaluate and draw schedules and timing blocks."),
     "verify": ("dscheck.cli.verify:verify", "Verify traces recorded from a running system."),
+    "events": ("dscheck.cli.events:events", "List the kinds of lines in a log."),
     "simulate": ("dscheck.cli.simulate:simulate", "Simulate random runs of a spec."),
     "generate": ("dscheck.cli.generate:generate", "Generate pytest cases that cover a spec."),
     "convert": ("dscheck.cli.convert:convert", "Convert a trace to another format."),
@@ -51,6 +52,7 @@ Start with the first two commands:
   dscheck explore FILE               {explore}
   dscheck schedule FILE              {schedule}
   dscheck verify TRACE               {verify}
+  dscheck events LOG                 {events}
   dscheck simulate FILE              {simulate}
   dscheck generate FILE              {generate}
   dscheck show FILE                  {show}

@@ -64,6 +64,7 @@ _SPEC_OPTIONS = (
     ),
 )
 _CHECK_OPTIONS = (
+    single_option("--rules", metavar="FILE", help="Check the rules in this file, on all traces as one run."),
     single_option(
         "--checks", metavar="NAME,…", help=f"Run only these checks: {', '.join(NAMES)}.  [default: all that apply]"
     ),
@@ -138,7 +139,7 @@ _BOUNDS = ("skew", "drift_ppm", "delay_min", "delay_max", "lease")
     cls=GroupedCommand,
     headings={
         "--spec": "Conformance to a spec",
-        "--checks": "Checks",
+        "--rules": "Checks",
         "--from": "Reading",
         "--timeout": "Limits",
         "--format": "Output",
@@ -154,7 +155,8 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
     dscheck verify run.jsonl -o run.html
 
     Check the clocks, messages, locks, leaders, operations and timestamps of recorded traces. If --spec or the trace
-    header names a spec, also check that the trace is one of its behaviours.
+    header names a spec, also check that the trace is one of its behaviours. With --rules, check your own
+    properties instead.
 
     TRACE is a plain or gzipped file, a directory, or - for standard input. DURATION is a number with a unit, such as
     50ms, or an integer in the time unit of the trace.
@@ -173,7 +175,13 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
         flags,
         traces_as_text,
         summary_of_traces,
-        inputs=(*traces, options.spec, flags["mapping"], model.rpartition(":")[0]),  # A model may be FILE.py:CLASS.
+        inputs=(
+            *traces,
+            options.spec,
+            options.rules,
+            flags["mapping"],
+            model.rpartition(":")[0],
+        ),  # A model may be FILE.py:CLASS.
     )
 
 
@@ -186,6 +194,7 @@ def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
         format=flags["source_format"],
         reading=reading_from(flags),
         spec=flags["spec"],
+        rules=flags["rules"],
         spec_check=flags["spec_check"],
         constants=flags["constants"],
         sends_only=flags["sends_only"],

@@ -20,6 +20,7 @@ from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
 from dscheck.source import SourceFile, contents_with_references
+from dscheck.traces.durations import Duration
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner import verification as trace_verification
@@ -219,6 +220,7 @@ def assert_conforms(
     ignored: Iterable[str] = (),
     words: Mapping[str, str] | None = None,
     processes: Mapping[str, str] | None = None,
+    rules: str | PathLike[str] | Setting | None = None,
     timeout: float | None = None,
     **constants: Setting,
 ) -> TraceReport:
@@ -236,6 +238,7 @@ def assert_conforms(
         ignored: trace actions to skip.
         words: maps action and message names in the trace to those in the spec.
         processes: maps node names in the trace to process names in the spec.
+        rules: a rule file that the trace must satisfy. Without `spec`, only the rules are checked.
         timeout: time limit in seconds. Reaching it fails the assertion.
         constants: overrides of the spec's constants.
 
@@ -243,8 +246,12 @@ def assert_conforms(
         AssertionError: the trace is rejected or the result is unknown.
     """
     __tracebackhide__ = True
+    # A spec may have a constant named `rules`, whose value is never a path.
+    if isinstance(rules, int) or (isinstance(rules, str) and not {".", "/"} & {*rules} and not Path(rules).is_file()):
+        constants, rules = {**constants, "rules": rules}, None
     options = VerifyOptions(
-        checks=("conformance",),
+        checks=("conformance",) if rules is None or spec is not None else (),
+        rules=None if rules is None else fspath(rules),
         spec=None if spec is None else fspath(spec),
         spec_check=check,
         constants=setting_texts(constants, settings),
@@ -256,6 +263,26 @@ def assert_conforms(
         timeout=timeout,
     )
     return _assert_accepted(trace, options)
+
+
+def assert_rules(
+    trace: TraceLike, rules: str | PathLike[str], *, skew: Duration | None = None, timeout: float | None = None
+) -> TraceReport:
+    """Assert that a log or a recorded trace satisfies the rules of a rule file.
+
+    >>> assert_rules(["web.log", "worker.log"], rules="jobs.dsc")  # doctest: +SKIP
+
+    Args:
+        trace: a file, trace or recorder; a list of those, which are one run; or event records.
+        rules: the rule file.
+        skew: the maximum offset of a clock from real time, such as `"50ms"`.
+        timeout: time limit in seconds. Reaching it fails the assertion.
+
+    Raises:
+        AssertionError: a rule is violated or its result is unknown.
+    """
+    __tracebackhide__ = True
+    return _assert_accepted(trace, VerifyOptions(rules=fspath(rules), skew=skew, timeout=timeout))
 
 
 def assert_causal(trace: TraceLike) -> TraceReport:

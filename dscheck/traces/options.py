@@ -28,6 +28,7 @@ class VerifyOptions:
         format: the name of the input format; None to detect it.
         reading: the mapping file, patterns and other options of the readers.
         spec: the spec file that the traces must conform to; None for the one in the trace header.
+        rules: the rule file to check. Other checks then run only if another option asks for them.
         spec_check: the check of the spec whose settings apply.
         constants: overrides of the spec's constants and settings, in command-line syntax.
         hidden: spec actions that may occur without a trace event.
@@ -63,6 +64,7 @@ class VerifyOptions:
     format: str | None = None
     reading: ReadOptions = field(default_factory=ReadOptions)
     spec: str | None = None
+    rules: str | None = None
     spec_check: str | None = None
     constants: Mapping[str, str] = field(default_factory=dict)
     hidden: tuple[str, ...] = ()

@@ -7,6 +7,8 @@ import pytest
 
 from dscheck.diagnostics import SpecError
 from dscheck.language.analysis import read_spec
+from dscheck.language.grammar.layout import is_rule_file
+from dscheck.language.rules.lowering import read_rules
 from dscheck.source import SourceFile
 
 ROOT = Path(__file__).parents[2]
@@ -19,6 +21,9 @@ def codes_of(text: str, *, warnings: bool = True) -> list[str]:
     """The codes of all errors of a spec, or of its warnings when it has none."""
     source = SourceFile("<page>", text)
     try:
+        if is_rule_file(text):
+            read_rules(source)
+            return []
         found = read_spec(source).warnings
         return [warning.code for warning in found] if warnings else []
     except SpecError as error:

@@ -2,7 +2,7 @@
 
     spec = "lock.dsc"           # relative to the sidecar
     expect = "rejected"         # accepted (the default) or rejected
-    by = "mutual-exclusion"     # the check that must reject it
+    by = "mutual-exclusion"     # the check or the rule that must reject it
     line = 6                    # the line of the offending event
 
 Other keys are options of `dscheck verify`. A sidecar may name a trace in another format, `trace = "n1.log"`, or
@@ -44,7 +44,7 @@ from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.wording import listed
 
 _OUTCOMES = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
-_TEXTS = ("spec", "check", "expect", "by", "model", "format", "mapping", "trace", "time_zone", "time_unit")
+_TEXTS = ("spec", "rules", "check", "expect", "by", "model", "format", "mapping", "trace", "time_zone", "time_unit")
 _DURATIONS = ("skew", "delay_min", "delay_max", "lease")
 _NUMBERS = ("line", "drift_ppm", *_DURATIONS)
 _LISTS = ("checks", "hidden", "ignored", "delivery")
@@ -231,6 +231,9 @@ def _expected(
         raise WrongSidecar(f'{shown}: `by` and `line` say what rejects the trace, so they need `expect = "rejected"`')
     spec = None if "spec" not in table else str(shown.parent / table["spec"])
     mapping = _mapping_in(table, shown)
+    if "rules" in table:
+        other_files += (shown.parent / table["rules"],)
+        table = {**table, "rules": str(other_files[-1])}
     if "model" in table:
         table = {**table, "model": _model_beside(shown, table["model"])}
     numbers: dict[str, Any] = {name: table.get(name) for name in _NUMBERS if name != "line"}
@@ -239,6 +242,7 @@ def _expected(
         format=table.get("format"),
         reading=reading,
         spec=spec,
+        rules=table.get("rules"),
         spec_check=table.get("check"),
         constants=setting_texts(table.get("set")),
         hidden=tuple(table.get("hidden", ())),
@@ -414,6 +418,8 @@ def _options(table: Mapping[str, Any], spec: str | None, mapping: Path | str | N
     """Yield the equivalent command-line options."""
     if spec is not None:
         yield from ("--spec", spec)
+    if "rules" in table:
+        yield from ("--rules", table["rules"])
     if "check" in table:
         yield from ("--check", table["check"])
     for name, value in table.get("set", {}).items():

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from decimal import Decimal
 from itertools import count
-from typing import NamedTuple, NoReturn
+from typing import NamedTuple
 
 from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax
@@ -99,22 +99,22 @@ class _Lowering:
         self._scope = _BUILT_IN
         self._numbers = count()
 
-    def _fail(self, code: str, message: str, span: Span, remedy: str) -> NoReturn:
-        raise SpecError(self._source, (Diagnostic(code, message, span, help=remedy),))
+    def _error(self, code: str, message: str, span: Span, remedy: str) -> SpecError:
+        return SpecError(self._source, (Diagnostic(code, message, span, help=remedy),))
 
     def _require_new(self, name: syntax.Identifier, *, is_taken: bool) -> None:
         if is_taken:
-            self._fail("DS0791", f"the name `{name.name}` is already in use", name.span, "choose another name")
+            raise self._error("DS0791", f"the name `{name.name}` is already in use", name.span, "choose another name")
 
     def declare(self, declaration: syntax.Declaration) -> None:
         """Add an event, a constant or a function."""
         match declaration:
             case syntax.EventTemplate(name, None) if self._events and name.name not in self._events:
-                self._undeclared_event(name.name, name.span)
+                raise self._undeclared_event(name.name, name.span)
             case syntax.EventTemplate(name, str(text)):
                 self._require_new(name, is_taken=name.name == ALL_EVENTS)
                 if problem := problem_of(text):
-                    self._fail("DS0792", problem[0], declaration.span, problem[1])
+                    raise self._error("DS0792", problem[0], declaration.span, problem[1])
                 self.templates.append(template_of(name.name, text, self._source.line_of(declaration.span)))
             case syntax.Constant(name, _, None, None) | syntax.Function(name):
                 self._require_new(name, is_taken=name.name in (*self._scope, *self._events, ALL_EVENTS))
@@ -126,7 +126,7 @@ class _Lowering:
                 pass
             case _:
                 message = "a rule file holds only events, rules, functions and constants without a range"
-                self._fail(
+                raise self._error(
                     "DS0790", message, declaration.span, "keep specs in their own files, and pass them with --spec"
                 )
 
@@ -155,7 +155,7 @@ class _Lowering:
     # --- Names and sets ---
 
     def _resolved(self, node: syntax.Expression, scope: _Scope) -> _Closure:
-        """Replace a constant, a parameter or the call of a function by its definition, and spell out `all` and `any`."""
+        """Expand a constant, a parameter, the call of a function, `all` or `any`."""
         match node:
             case syntax.Name(name) if isinstance(closure := scope.get(name), _Closure):
                 return self._resolved(*closure)
@@ -164,7 +164,7 @@ class _Lowering:
                     case (syntax.Function(_, parameters, body), outer):
                         if len(parameters) != len(arguments):
                             names = ", ".join(parameter.name.name for parameter in parameters)
-                            self._fail(
+                            raise self._error(
                                 "DS0793", "wrong number of arguments", node.span, f"write `{name.name}({names})`"
                             )
                         given = {one.name.name: _Closure(arguments[at], scope) for at, one in enumerate(parameters)}
@@ -183,10 +183,10 @@ class _Lowering:
                 return _Closure(body, scope)
         return _Closure(node, scope)
 
-    def _undeclared_event(self, name: str, span: Span) -> NoReturn:
+    def _undeclared_event(self, name: str, span: Span) -> SpecError:
         near = nearest(name, (*self._events, *self._scope.keys() - _BUILT_IN.keys(), ALL_EVENTS))
         remedy = f"did you mean `{near}`?" if near else f'declare it: `event {name} = "its words in the log"`'
-        self._fail("DS0791", f"the event `{name}` is not declared", span, remedy)
+        return self._error("DS0791", f"the event `{name}` is not declared", span, remedy)
 
     def _members(self, name: str, node: syntax.Expression, scope: _Scope) -> tuple[Variable, Term, _Typed]:
         """Return a new variable for a set, the condition on it, and the member of the set that it yields."""
@@ -195,7 +195,7 @@ class _Lowering:
         match node:
             case syntax.Name(over) if over not in scope:
                 if self._events and over not in (*self._events, ALL_EVENTS):
-                    self._undeclared_event(over, node.span)
+                    raise self._undeclared_event(over, node.span)
                 variable = Variable(name, over, next(self._numbers))
                 return variable, TRUE, _Typed(variable, _EVENT)
             case syntax.Comprehension("set", element, binder, condition, ()):
@@ -203,12 +203,14 @@ class _Lowering:
                 wanted = TRUE if condition is None else self._as(_BOOLEAN, condition, scope)
                 return variable, conjunction(selection, wanted), self._typed(element, scope)
         remedy = "name an event, or `events`, or write `{e for e in events if …}`"
-        self._fail("DS0793", "expected a set of events", span, remedy)
+        raise self._error("DS0793", "expected a set of events", span, remedy)
 
     def _bind(self, binder: syntax.Binder, scope: _Scope, name: str = "") -> tuple[Variable, Term, _Scope]:
         variable, selection, member = self._members(name or binder.name.name, binder.over, scope)
         if member.term != variable:
-            self._fail("DS0793", "expected a set of events", binder.over.span, "bind the events, and read their fields")
+            raise self._error(
+                "DS0793", "expected a set of events", binder.over.span, "bind the events, and read their fields"
+            )
         return variable, selection, {**scope, binder.name.name: member}
 
     def _exists(self, binders: Sequence[syntax.Binder], body: syntax.Expression, scope: _Scope) -> Term:
@@ -245,10 +247,10 @@ class _Lowering:
         if {found, wanted} == {_NUMBER, _DURATION}:
             number = term.text if isinstance(term, Value) and found == _NUMBER else "5"
             remedy = f"write a unit, as in `{number}s` or `{number}ms`; for a field, `e.seconds * 1s`"
-            self._fail("DS0794", "a duration needs a unit", span, remedy)
+            raise self._error("DS0794", "a duration needs a unit", span, remedy)
         remedy = "compare two timestamps, as in `b.ts - a.ts <= 5s`" if _INSTANT in (found, wanted) else _AVAILABLE
         remedy = "read one of its fields, as in `e.id`" if found == _EVENT else remedy
-        self._fail("DS0793", f"expected {wanted}, found {found}", span, remedy)
+        raise self._error("DS0793", f"expected {wanted}, found {found}", span, remedy)
 
     def _typed(self, node: syntax.Expression, scope: _Scope) -> _Typed:
         node, scope = self._resolved(node, scope)
@@ -264,7 +266,7 @@ class _Lowering:
             case syntax.Name(name):
                 near = nearest(name, scope)
                 remedy = f'a string needs quotes, as in "{name}", and a field its event, as in `e.{name}`'
-                self._fail(
+                raise self._error(
                     "DS0791", f"unknown name `{name}`", node.span, f"did you mean `{near}`? " * bool(near) + remedy
                 )
             case syntax.Attribute(base, name):
@@ -290,7 +292,7 @@ class _Lowering:
                     return _Typed(Quantified("count", variable, condition), _NUMBER)
                 if member.type != _FIELD or not isinstance(member.term, Field) or member.term.variable != variable:
                     remedy = f"collect one field, as in `{{{variable_name}.node for {variable_name} in …}}`"
-                    self._fail("DS0793", "`len` counts events, or the values of a field", members.span, remedy)
+                    raise self._error("DS0793", "`len` counts events, or the values of a field", members.span, remedy)
                 return _Typed(Quantified("distinct", variable, condition, member.term), _NUMBER)
             case syntax.Count((*outer, last), condition):
                 return self._sum(
@@ -310,7 +312,7 @@ class _Lowering:
             return _Typed(Value(str(int(text, 16)), is_number=True), _NUMBER)
         unit = text.lstrip("0123456789.")
         if unit not in UNITS:
-            self._fail("DS0794", f"`{unit}` is not a unit of time", span, f"the units are {', '.join(UNITS)}")
+            raise self._error("DS0794", f"`{unit}` is not a unit of time", span, f"the units are {', '.join(UNITS)}")
         return _Typed(Value(f"{Decimal(text.removesuffix(unit)) * UNITS[unit]:f}", is_number=True), _DURATION)
 
     def _formula(self, node: syntax.Expression, scope: _Scope) -> Term:
@@ -342,8 +344,10 @@ class _Lowering:
             case syntax.Quantifier("forall", binders, body):
                 return negation(self._exists(binders, syntax.Unary("not", body), scope))
             case syntax.EventQuantifier(kind, names):
-                self._fail("DS0793", "the set is missing", node.span, f"write `{kind} {names[-1].name} in events:`")
-        self._fail("DS0793", "this expression is not available here", node.span, _AVAILABLE)
+                raise self._error(
+                    "DS0793", "the set is missing", node.span, f"write `{kind} {names[-1].name} in events:`"
+                )
+        raise self._error("DS0793", "this expression is not available here", node.span, _AVAILABLE)
 
     def _membership(self, left: syntax.Expression, right: syntax.Expression, scope: _Scope) -> Term:
         value = self._typed(left, scope)
@@ -369,6 +373,7 @@ class _Lowering:
         types, is_equality = {left.type, right.type}, operator in ("==", "!=")
         are_atoms = isinstance(left.term, Field | Value) and isinstance(right.term, Field | Value)
         term: Term
+        other: Term
         if types == {_INSTANT}:
             one, other = _difference(left, right), ZERO
         elif (is_equality and (types == {_EVENT} or (are_atoms and types.isdisjoint((_DURATION, _INSTANT))))) or (

@@ -47,21 +47,15 @@ def problem_of(text: str) -> tuple[str, str] | None:
 def template_of(event: str, text: str, line: int) -> Template:
     """Compile a template that has no problem."""
     parts = [part for part in re.split(rf"\s*(\.\.\.)\s*|{HOLE.pattern}", text.strip(), flags=re.ASCII) if part]
-    spaced = re.findall(r"(\s?)\.\.\.(\s?)", text.strip())
     exact, loose = [], []
     for at, part in enumerate(parts):
-        is_first, is_last = at == 0, at == len(parts) - 1
+        starts, ends = at == 0 or parts[at - 1] == _SKIP, at == len(parts) - 1 or parts[at + 1] == _SKIP
         if part == _SKIP:
-            before, after = spaced.pop(0)  # Both spaces may be one, since `...` may skip nothing.
-            exact.append("" if is_first or is_last else r"(?=\s)" * len(before) + ".*?" + r"(?<=\s)" * len(after))
+            exact.append("" if starts or ends else ".*?")
         elif HOLE.fullmatch(part):
             group = r"\S+?" if part == _DISCARD else rf"(?P<{part[1:-1]}>\S+?)"
-            starts = is_first or (at == 1 and parts[0] == _SKIP)
-            ends = is_last or parts[at + 1] == _SKIP
             exact.append(r"(?<!\S)" * starts + f"{_QUOTE}?{group}{_QUOTE}?" + _END_OF_VALUE * ends)
         else:
-            starts = is_first or parts[at - 1] == _SKIP
-            ends = is_last or parts[at + 1] == _SKIP
             literal = _literal(part, starts=starts, ends=ends)
             exact.append(literal)
             loose.append(f"(?>.*?{literal})" if starts else f"(?>.+?{literal})")  # Atomic groups keep the time linear.

@@ -153,7 +153,8 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
         case syntax.LetBlock():
             return _let_block(lowering, expression, scope)
         case (
-            syntax.Text() | syntax.Decimal() | syntax.Quantity() | syntax.Placeholder() | syntax.EventQuantifier() | syntax.NamedArgument()
+            syntax.Text() | syntax.Decimal() | syntax.Quantity() | syntax.Placeholder()
+            | syntax.EventQuantifier() | syntax.NamedArgument()
             | syntax.Temporal() | syntax.ActionCall()
         ):  # fmt: skip
             raise AssertionError(f"the type checker allows no {type(expression).__name__} here")

@@ -20,7 +20,6 @@ from dscheck.language.rules.terms import (
     Variable,
     conjunction,
     conjuncts,
-    free_variables,
     subterms,
     terms_of,
     uses,
@@ -71,6 +70,7 @@ class RuleChecker:
 
     def __init__(self, rules: RuleFile, trace: Trace, surroundings: Surroundings) -> None:
         self.rules, self.trace, self.surroundings = rules, trace, surroundings
+        self.used = [term.over for term in rules.terms() if isinstance(term, Variable)]
 
     @cached_property
     def log(self) -> Log:
@@ -80,8 +80,7 @@ class RuleChecker:
     @cached_property
     def counts(self) -> dict[str, int]:
         """The number of events with each name that the rule file declares or uses."""
-        used = (term.over for term in self.rules.terms() if isinstance(term, Variable))
-        names = (*(template.event for template in self.rules.templates), *used, *sorted(self.rules.optional))
+        names = (*(template.event for template in self.rules.templates), *self.used, *sorted(self.rules.optional))
         return {name: len(self.log.members(name)) for name in names}
 
     def suggestion(self, name: str) -> str:
@@ -187,7 +186,9 @@ class _ClaimCheck:
             summary += f" for {len(failing):,} of {self._counted(len(self._log.members(variable.over)), variable)}"
         summary = "; ".join((summary, *explanation.remarks))
         if certain.any():
-            hint = self._hint(bindings[variable].least("position")[failing]) if variable and explanation.is_short else ""
+            hint = (
+                self._hint(bindings[variable].least("position")[failing]) if variable and explanation.is_short else ""
+            )
             finding = rejected(self._name, Fault("violated", summary + hint, explanation.witnesses))
             return replace(finding, events=explanation.offending_first())
         doubts = [doubt for doubt, _ in gaps]
@@ -196,7 +197,7 @@ class _ClaimCheck:
         elif not gaps:
             problem = "The trace declares gaps, and a missing event could satisfy the rule."
             doubts.append(Doubt(Cause.INCOMPLETE, problem, "Check a complete log."))
-        first, *others = doubts
+        first, *others = dict.fromkeys(doubts)
         first = Doubt(first.cause, f"{summary}\n{first.problem}", first.remedy, first.place)
         witnesses = {"events": explanation.offending_first(), "core": explanation.witnesses}
         return unknown(self._name, "undecided", first, *others, **witnesses)
@@ -231,7 +232,9 @@ class _ClaimCheck:
             if exempt:
                 problem = f"The rule is vacuous: its premise exempts all {self._counted(exempt, variable)}."
             remedy = "Correct the condition, or check a log in which it occurs."
-            remedy += f" If it need not occur, declare `optional event {variable.over}`." * (variable.over != ALL_EVENTS)
+            remedy += f" If it need not occur, declare `optional event {variable.over}`." * (
+                variable.over != ALL_EVENTS
+            )
             return self._unknown([Doubt(Cause.VACUOUS, problem, remedy)])
         phrase = f"holds for {self._counted(len(tested), variable)}"
         phrase += f"; the premise exempts {exempt:,} more" * bool(exempt)
@@ -253,7 +256,7 @@ class _ClaimCheck:
             elif not count and name not in self._rules.optional and (name != ALL_EVENTS or not self._rules.templates):
                 lines = [template.line for template in self._rules.templates if template.event == name]
                 declared = f" ({self._rules.path}:{lines[0]})" if lines else ""
-                problem = f"No event matches `{name}`{declared}. {checker.suggestion(name)}"
+                problem = f"No event matches `{name}`{declared}.\n{checker.suggestion(name)}"
                 remedy = f"Correct it (see `dscheck events`), or declare `optional event {name}` if it need not occur."
                 yield Doubt(Cause.SETUP, problem, remedy), variables
 
@@ -262,10 +265,8 @@ class _ClaimCheck:
             variable, place = field.variable, self._log.event(positions[0]).place
             total = self._counted(len(self._log.members(variable.over)), variable)
             problem = f"`{field.name}` is missing in {len(positions):,} of {total}, first at {place}."
-            remedy = f"Log or capture it, or exempt them with `{variable.name}.{field.name} != none implies …`."
-            first = next(one for one in self._variables if one.over == variable.over)
-            is_repeated = variable != first and replace(field, variable=first) in self._run.lacking
-            yield Doubt(Cause.INCOMPLETE, problem, remedy, place), [variable] if is_repeated else [variable]
+            remedy = f"Log or capture it, or exempt such events by comparing `{field.name}` with `none`."
+            yield Doubt(Cause.INCOMPLETE, problem, remedy, place), [variable]
 
     def _misspelt_fields(self) -> Iterator[Doubt]:
         """Yield a doubt for each field that no event has, unless it is optional and no similar one occurs."""
@@ -279,7 +280,11 @@ class _ClaimCheck:
             near = near or next((one for one in names if one.lower() == name.lower()), "")
             if near or name not in self._run.optional:
                 place = log.event(members[0]).place
-                remedy = f"Did you mean `{near}`?" if near else f"Log or capture it. The fields are {listed_values(sorted(names))}."
+                remedy = (
+                    f"Did you mean `{near}`?"
+                    if near
+                    else f"Log or capture it. The fields are {listed_values(sorted(names))}."
+                )
                 yield Doubt(Cause.INCOMPLETE, f"No `{over}` has the field `{name}`, as at {place}.", remedy, place)
 
     def _order_doubts(self) -> Iterator[Doubt]:
@@ -325,7 +330,9 @@ class _ClaimCheck:
                     place, text = log.event(invalid.argmax()).place, log.values.texts[codes[invalid.argmax()]]
                     problem = f"`{field.name}` is `{shortened(text)}` at {place}, which is not {wanted}."
                     remedy = f"Give it a unit, as in `{field.variable.name}.{field.name} * 1ms`."
-                    remedy = remedy if field.is_duration else "Capture only that part of the value, or compare it with `==`."
+                    remedy = (
+                        remedy if field.is_duration else "Capture only that part of the value, or compare it with `==`."
+                    )
                     return Doubt(Cause.SETUP, problem, remedy, place)
         if uses(self._terms, "->"):
             remedy = "Log message ids (`kind=send msg=…`), or excuse unordered events by writing `a -> b or a || b`."

@@ -237,7 +237,8 @@ class Log:
 
     def _floor(self) -> Numbers:
         """Return for each event a position below which all events are known to precede it."""
-        order, floor = self.order, np.arange(self.size)
+        order = self.order
+        floor: Column = np.arange(self.size)
         spans = order.columns.spans()
         if order.causal.matrix is None and order.times is not None and len(spans) > 1:
             floor = np.searchsorted(np.maximum.accumulate(self.column(("ends",))), self.column(("begins",)))

@@ -76,7 +76,7 @@ class Evaluation:
         self.open: frozenset[Variable] = frozenset()
         self.budget = float(BASE_WORK + WORK_PER_EVENT * log.size)
         self._work: dict[Quantified, int] = {}
-        self._plan, self._ranks = cache(self._make_plan), cache(self._make_ranks)
+        self.plan, self._ranks = cache(self._make_plan), cache(self._make_ranks)
         self._decimals, self._free = cache(self._count_decimals), cache(free_variables)
         self._closed = cache(lambda term, _open: self._quantified(term, {}, 1))
 
@@ -297,7 +297,7 @@ class Evaluation:
     # --- Quantifiers ---
 
     def _quantified(self, term: Quantified, bindings: Bindings, size: int) -> Bounds:
-        tree, joins, condition = self._plan(term)
+        tree, joins, condition = self.plan(term)
         bindings = {variable: bindings[variable] for variable in self._free(term)}
         coarsest = max((blocks.level for blocks in bindings.values()), default=0)
         group, found, vague = self._groups(tree, joins, bindings, size)
@@ -306,7 +306,7 @@ class Evaluation:
         needs_events = term.kind == "sum" and not (isinstance(element, Field) and element.variable == term.variable)
         if coarsest and (needs_events or term.kind == "distinct"):
             found, vague = found & False, vague | True
-        totals = np.zeros(size), np.zeros(size)
+        totals: Bounds = np.zeros(size), np.zeros(size)
         seen: tuple[list[Numbers], list[Numbers]] = [], []
         stack = [(len(tree.children) - 1, np.flatnonzero(found), group[found])]
         while stack:
@@ -375,16 +375,16 @@ class Evaluation:
             seen[1].append(keys)
             return
         if term.element is None:
-            high = own.total("one")
+            high, size = own.total("one"), None
             low = high * sure
         elif needs_events:
             low, high = self.bounds(term.element, rows_of(inner, chosen), len(rows))
             low, high = np.where(sure, low, np.minimum(low, 0)), np.where(sure, high, np.maximum(high, 0))
+            size = np.maximum(abs(low), abs(high))
         else:
             gain, loss = own.total("gain", term.element), own.total("loss", term.element)
-            low, high = loss + gain * sure, gain + loss * sure
-        if term.element is not None:  # Rounding errors must not cancel: they are those of the largest addends.
-            size = np.maximum(abs(low), abs(high)) if needs_events else gain - loss
+            low, high, size = loss + gain * sure, gain + loss * sure, gain - loss
+        if size is not None:  # Rounding errors must not cancel: they are those of the largest addends.
             error = size * _RELATIVE_ERROR * (size * 10.0 ** self._decimals(term) >= _EXACT_DECIMALS)
             low, high = low - error, high + error
         np.add.at(totals[0], rows, low)

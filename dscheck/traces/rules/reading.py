@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from dscheck.host.interpreter import gc_paused
 from dscheck.language.rules.templates import Template
-from dscheck.language.rules.terms import Field, RuleFile, Variable, uses
+from dscheck.language.rules.terms import Field, RuleFile, uses
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
@@ -53,7 +53,12 @@ from dscheck.traces.formats.service_logs.log_lines import (
 )
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, NODE_KEYS
 from dscheck.traces.formats.service_logs.system_logs import recognized_mappings
-from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated, repeats_previous_line, with_doubts_of_source
+from dscheck.traces.formats.skipped_lines import (
+    SkippedLines,
+    is_truncated,
+    repeats_previous_line,
+    with_doubts_of_source,
+)
 from dscheck.traces.formats.sources import Source, open_source
 from dscheck.traces.formats.time_bases import timing_of
 from dscheck.traces.formats.timestamps import DATE_PATTERN, TimestampParser
@@ -63,6 +68,7 @@ LOG_FORMATS = (service_log.NAME, service_log.JSON, text_log.NAME, journald.NAME,
 _MESSAGE_KEYS = (*(key for key in TEXT_KEYS if key != TEXT), "@m", "short_message", "body", "Body", "Message", "text")
 _RECORD = re.compile(r"""\s*(?:\{\s*["']|[\w.@-]+=)""")
 _ORDER_WORDS = ("send", "recv")
+_CLOCKS: tuple[str, ...] = ("ts_err", "vc", "seq")
 _DATE = lazy_pattern(rf"(?<![\w.:-])(?:{DATE_PATTERN})", re.ASCII)
 _VARYING = str.maketrans("", "", "0123456789abcdefABCDEF")
 _MAX_EXAMPLES = 20_000
@@ -154,7 +160,6 @@ class RuleReader:
         self._needs_ends = uses(terms, "elapsed", "remaining")
         self._needs_order = uses(terms, "->", "||")
         self._fields = {term.name for term in terms if isinstance(term, Field)}
-        self._names = {term.over for term in terms if isinstance(term, Variable)}
         self._literals = [(max(one.words, key=len, default=""), one) for one in rules.templates]
 
     def read(self, paths: Sequence[str], form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
@@ -280,7 +285,9 @@ class RuleReader:
             # A more specific template says what else the line is.
             if template.event not in found and not any({*template.words} < {*other.words} for other in matched):
                 problem = f"has the words of `{template.event}`, but a value is not one word: {shortened(messages[0])}"
-                remedy = "Add a wording for it, skip words with `...`, or declare it as an event with a longer template."
+                remedy = (
+                    "Add a wording for it, skip words with `...`, or declare it as an event with a longer template."
+                )
                 self._doubt(template.event, place, problem, remedy)
         return found
 
@@ -296,7 +303,7 @@ class RuleReader:
             time = date[0]  # as in an access log
         if is_mapped:
             fields |= {key: value for key, value in native.items() if key != "other"} | native.get("other", {})
-        order = {key: native[key] for key in ("ts_err", "vc", "seq") if key in native and is_valid(key, native[key])}
+        order = {key: native[key] for key in _CLOCKS if key in native and is_valid(key, native[key])}
         if "seq" in self._fields:  # A rule about these numbers must not be made true by sorting.
             order.pop("seq", None)
         if native.get("kind") in _ORDER_WORDS and is_valid("msg", native.get("msg")):
@@ -312,10 +319,14 @@ class RuleReader:
             yield _Entry(place.line, located, host, time)
         for at, (name, captures) in enumerate(events):
             for key in self._fields.intersection(record.conflicts).difference(captures):
-                self._doubt(name or "events", place, f"gives `{key}` two values", "Capture the right one in a template.")
+                self._doubt(
+                    name or "events", place, f"gives `{key}` two values", "Capture the right one in a template."
+                )
             own = {key: value for key, value in (fields | captures).items() if key not in ("node", "ts")}
             carries_order = at == (len(events) - 1 if order.get("kind") == "send" else 0)
-            yield _Entry(place.line, {**located, **(order if carries_order else {}), "action": name, "other": own}, host, time)
+            yield _Entry(
+                place.line, {**located, **(order if carries_order else {}), "action": name, "other": own}, host, time
+            )
 
 
 def _names_in(native: Mapping[str, Any], record: LogRecord) -> list[str]:

@@ -1,20 +1,64 @@
 """Connects a rule file to the runner: reads the traces for its rules, and checks those."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
+from time import perf_counter
 
 from dscheck.language.rules.lowering import read_rules
 from dscheck.source import SourceFile
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding
+from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules.checker import RuleChecker, Surroundings
 from dscheck.traces.rules.listing import nearest_template
 from dscheck.traces.rules.reading import RuleReader
+from dscheck.traces.verdict import TraceReport, TraceResult
 
 Supervisor = Callable[[str, Callable[[], TraceFinding]], TraceFinding]
+
+# Each of these options is about a check other than the rules.
+_OF_OTHER_CHECKS = ("checks", "spec", "model", "object", "isolation", "workload", "delivery", "lease", "could_precede")
+_ONLY_RULES = "Only the rules are checked; --checks and --spec add other checks."
+
+
+def verify_with_rules(
+    sources: Sequence[str | Trace], options: VerifyOptions, verify: Callable[[VerifyOptions], TraceReport]
+) -> TraceReport:
+    """Check the rules on all sources as one run. Other checks read the sources again, in their own way.
+
+    Raises:
+        WrongQuestion: standard input would have to be read twice.
+    """
+    options = replace(options, reading=replace(options.reading, presumes_one_run=True))
+    asks_for_more = any(map(options.is_set, _OF_OTHER_CHECKS))
+    if asks_for_more and any(
+        isinstance(one, str) and (one == STANDARD_INPUT or Path(one).is_fifo()) for one in sources
+    ):
+        raise WrongQuestion("rules and other checks cannot share a pipe", "save the log to a file")
+    start_time = perf_counter()
+    report = verify(replace(options, checks=(), spec=None, model=None))
+    if not asks_for_more:
+        return replace(report, traces=tuple(replace(one, notes=(*one.notes, _ONLY_RULES)) for one in report.traces))
+    if report.errors or report.interrupted:
+        return report
+    timeout = options.timeout and max(options.timeout - (perf_counter() - start_time), 1e-9)
+    others = verify(replace(options, rules=None, timeout=timeout))
+    if [one.name for one in report.traces] != [one.name for one in others.traces]:
+        return replace(others, traces=(*report.traces, *others.traces))
+    return replace(others, traces=tuple(map(_combined, report.traces, others.traces)))
+
+
+def _combined(of_rules: TraceResult, others: TraceResult) -> TraceResult:
+    """Add the findings of the rules to those of the other checks. If none of those applies, the result is unknown."""
+    asked = others.asked if others.answered else tuple(finding.check for finding in others.findings)
+    notes = tuple(dict.fromkeys((*of_rules.notes, *others.notes)))
+    routine = tuple(dict.fromkeys((*of_rules.routine_notes, *others.routine_notes)))
+    findings = (*of_rules.findings, *others.findings)
+    return replace(others, findings=findings, asked=asked, notes=notes, routine_notes=routine)
 
 
 class RuleRun:
@@ -23,32 +67,33 @@ class RuleRun:
     Raises:
         OSError: the rule file cannot be read.
         SpecError: it is invalid.
+        WrongQuestion: it has no rule.
     """
 
     def __init__(self, options: VerifyOptions) -> None:
         self.rules = read_rules(SourceFile.read(Path(str(options.rules))))
+        if not self.rules.rules:
+            raise WrongQuestion(f"{options.rules} has no rule", "add one, as in `rule never: count(e in lost) == 0`")
         self.reader = RuleReader(self.rules)
         self._options = options
 
-    def require_rules(self) -> None:
-        """Raise `WrongQuestion` if the file has only events."""
-        if not self.rules.rules:
-            raise WrongQuestion(f"{self.rules.path} has no rule", "add one, such as `rule none_lost: count(e in lost) == 0`")
-
-    def check(self, trace: Trace, file: str, supervised: Supervisor) -> tuple[tuple[TraceFinding, ...], tuple[str, ...]]:
+    def check(
+        self, trace: Trace, file: str, supervised: Supervisor
+    ) -> tuple[tuple[TraceFinding, ...], tuple[str, ...]]:
         """Return the finding of each rule, and the notes on the events."""
         reader = self.reader
         ends = [end for name in trace.files or (file,) for end in reader.ends.get(name, ())]
         nearest = partial(nearest_template, lines=reader.examples.values())
         knows_unit = self._options.reading.times.unit is not None
-        checker = RuleChecker(self.rules, trace, Surroundings(reader.doubts, ends, nearest, frozenset(reader.file_nodes), knows_unit))
+        checker = RuleChecker(
+            self.rules, trace, Surroundings(reader.doubts, ends, nearest, frozenset(reader.file_nodes), knows_unit)
+        )
         findings = tuple(supervised(name, partial(checker.check, name)) for name in self.rules.rules)
         return findings, tuple(self._notes(checker)) if any("events" in one.data for one in findings) else ()
 
     def _notes(self, checker: RuleChecker) -> Iterator[str]:
         counts = ", ".join(f"{name} {count:,}" for name, count in checker.counts.items())
-        others = "" if self._options.asks_for_checks() else " Only the rules are checked; --checks and --spec add others."
-        yield f"Events: {counts or 'none'}.{others}"
+        yield f"Events: {counts or 'none'}."
         for template in self.rules.templates:
             # The rules that need an event without any match are unknown, and say so themselves.
             is_needed = template.event not in self.rules.optional and not checker.counts[template.event]

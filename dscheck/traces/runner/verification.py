@@ -78,6 +78,7 @@ from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 from dscheck.version import version
 
 if TYPE_CHECKING:
+    from dscheck.traces.runner.rule_runs import RuleRun
     from dscheck.traces.runner.specs import TraceSpecs
 
 _CONFORMANCE_FIELDS = frozenset({"variables", "before", "other"})
@@ -99,11 +100,17 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
         WrongQuestion: an option is invalid.
     """
     start_time = perf_counter()
+    options = with_python_model(options)
     expanded: list[str | Trace] = []
     skipped: list[str] = []
     for source in sources:
         expanded += trace_files([source], skipped) if isinstance(source, str) else [source]
-    report = _Verification(with_python_model(options), observer).run(expanded)
+    if options.rules is not None:
+        from dscheck.traces.runner.rule_runs import verify_with_rules
+
+        report = verify_with_rules(expanded, options, lambda given: _Verification(given, observer).run(expanded))
+    else:
+        report = _Verification(options, observer).run(expanded)
     if not expanded:
         report = replace(
             report,
@@ -131,6 +138,8 @@ class _Verification:
         self._uses_model = any("model" in check.options for check in self._checks)
         self._limits = VerificationLimits(options.timeout, options.max_memory)
         self._specs: TraceSpecs | None = None
+        self._rules: RuleRun | None = None
+        self._read_traces: Callable[[list[str], str | None, ReadOptions], Sequence[Trace]] = read_traces
         self._results: list[TraceResult] = []
         self._separate_logs: dict[str | int, list[SeparateRun]] = {}
         self._errors: list[Unreadable] = []
@@ -142,10 +151,11 @@ class _Verification:
         options = self._options
         # Only conformance reads these fields. A reader keeps them anyway if the header names a spec.
         unread = frozenset[str]() if CONFORMANCE in options.checks or options.spec is not None else _CONFORMANCE_FIELDS
-        reading = replace(options.reading, unread=unread)
+        reading = replace(options.reading, unread=unread if options.rules is None else frozenset())
         runs = Runs(reading, len(sources), self._report_unreadable, options.format)
         try:
             self._load_named_spec()
+            self._load_rules()
             if not self._errors:
                 self._verify_runs(runs, sources)
                 self._review_separate_runs(runs.reading)
@@ -200,7 +210,7 @@ class _Verification:
         def read(source: str | Trace) -> Sequence[Trace]:
             if isinstance(source, Trace):
                 return (_to_join(source),)
-            return read_traces([source], self._options.format, reading)
+            return self._read_traces([source], self._options.format, reading)
 
         with self._limits.enforced():
             sources = with_empty_rotations(sources, reading.files)
@@ -277,7 +287,7 @@ class _Verification:
             return ()
         try:
             with self._limits.enforced(), self._reporting(source, "reading"):
-                traces = read_traces([source], self._options.format, reading)
+                traces = self._read_traces([source], self._options.format, reading)
             if reading.unread and any(trace.format != "native" and trace.header.spec is None for trace in traces):
                 self._read_without_spec.add(source)
             return traces
@@ -327,6 +337,31 @@ class _Verification:
             except (OSError, SpecError) as error:
                 self._errors += spec_errors(error, path)
 
+    def _load_rules(self) -> None:
+        """Report errors in the rule file before any trace is read."""
+        if self._options.rules is not None:
+            from dscheck.traces.runner.rule_runs import RuleRun
+
+            try:
+                self._rules = RuleRun(self._options)
+                self._read_traces = self._rules.reader.read
+            except (OSError, SpecError) as error:
+                from dscheck.traces.runner.specs import spec_errors
+
+                self._errors += spec_errors(error, self._options.rules)
+
+    def _verify_rules(self, rules: "RuleRun", trace: Trace, file: str) -> TraceResult:
+        with self._limits.enforced():
+            trace = with_clock_options(trace, self._options)
+        findings, notes = rules.check(trace, file, partial(self._supervised, trace))
+        return self._with_diagrams(replace(_result(trace, file, findings), notes=(*notes, *trace.notes)), trace)
+
+    def _with_diagrams(self, result: TraceResult, trace: Trace) -> TraceResult:
+        if not self._interrupted:
+            with suppress(LimitReached, MemoryError), self._limits.enforced():
+                return with_diagrams(result, trace, self._options.drawn_from)
+        return result
+
     def _loaded_specs(self) -> "TraceSpecs":
         from dscheck.traces.runner.specs import TraceSpecs
 
@@ -338,6 +373,8 @@ class _Verification:
         start_time = perf_counter()
         options = self._options
         require_valid_header(trace, file, options)
+        if self._rules is not None:
+            return replace(self._verify_rules(self._rules, trace, file), seconds=perf_counter() - start_time)
         spec = self._spec_of(trace, file)
         with self._limits.enforced():
             trace = with_known_facts(with_clock_options(trace, options), options)
@@ -387,10 +424,7 @@ class _Verification:
             result = replace(result, notes=(*result.notes, *reading_notes(trace)))
         if _is_uninterpreted(result):
             result = replace(result, advice=trace.advice)
-        if not self._interrupted:
-            with suppress(LimitReached, MemoryError), self._limits.enforced():
-                result = with_diagrams(result, trace, options.drawn_from)
-        return replace(result, seconds=perf_counter() - start_time)
+        return replace(self._with_diagrams(result, trace), seconds=perf_counter() - start_time)
 
     def _spec_of(self, trace: Trace, file: str) -> str | None:
         """Return the spec that the options name, or else the one that the header names."""

@@ -294,7 +294,11 @@ class MappedReader:
         elif self._header_record is not None:
             raise no_event(self._file, "the mapping keeps no record")
         elif self._sample.records:
-            raise NothingRecognized(Place(self._file, 0), "no line was recognized as an event", self._advice())
+            raise NothingRecognized(
+                Place(self._file, 0),
+                "no line was recognized as an event; `dscheck events` lists the kinds of lines",
+                self._advice(),
+            )
         else:
             raise self.skipped.cut_off() or no_event(self._file, self.skipped.first_problem or "no record was found")
 

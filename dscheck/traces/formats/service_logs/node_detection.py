@@ -13,11 +13,11 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 
 Records = Sequence[Mapping[str, Any]]
 
-_NODE_KEYS = ("node", "nodeid", "nodename", "localmemberid", "memberid", "serverid", "replicaid", "myid")
+NODE_KEYS = ("node", "nodeid", "nodename", "localmemberid", "memberid", "serverid", "replicaid", "myid")
 _CLIENT_KEYS = ("client", "clientid", "process")
 # Nodes may share these, as when they run on one host.
 HOST_KEYS = ("pod", "podname", "instance", "instanceid", "hostname", "host")
-IDENTIFYING_KEYS = frozenset({*_NODE_KEYS, *_CLIENT_KEYS})
+IDENTIFYING_KEYS = frozenset({*NODE_KEYS, *_CLIENT_KEYS})
 LOGGER_KEYS = ("logger", "name", LOGGER)
 SHARED_KEYS = (CONTAINER, FILE, *HOST_KEYS, *LOGGER_KEYS)  # Several threads or processes may write under one of these.
 _NEVER_THE_NODE = lazy_pattern(
@@ -37,7 +37,7 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
         among_others: the log is one of several files, each of which may belong to one node.
     """
     spelling = {normalized(key): key for record in events for key in record}
-    explicit = [spelling[key] for key in (*_NODE_KEYS, CONTAINER) if key in spelling]
+    explicit = [spelling[key] for key in (*NODE_KEYS, CONTAINER) if key in spelling]
     clients = [spelling[key] for key in _CLIENT_KEYS if key in spelling and "node" not in spelling]
     if all("f" in record or "lock" in record for record in events):
         explicit = clients + explicit

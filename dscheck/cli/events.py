@@ -1,0 +1,100 @@
+"""`dscheck events`: lists the templates of a log, or shows what each line becomes."""
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import click
+
+from dscheck.cli.check_runner import single_option, with_options
+from dscheck.cli.console import os_error_text, write_stderr, write_stdout
+from dscheck.cli.trace_options import READING_OPTIONS, reading_from, reject_specs
+from dscheck.diagnostics import UserError
+from dscheck.language.rules.lowering import read_rules
+from dscheck.report.text.columns import printable
+from dscheck.report.text.traces_as_text import unreadable_as_text
+from dscheck.results.verdict import EXIT_INVALID_INPUT, EXIT_MET
+from dscheck.source import SourceFile
+from dscheck.traces.errors import TraceError
+from dscheck.traces.events.event import Event, Place
+from dscheck.traces.formats.fields import FIELDS
+from dscheck.traces.formats.readers import read_traces
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import open_source
+from dscheck.traces.input_files import trace_files
+from dscheck.traces.rules.listing import listing
+from dscheck.traces.rules.reading import RuleReader
+from dscheck.traces.runner.verification import unreadable
+from dscheck.wording import listed
+
+_MAX_FIELDS = 12
+_MAX_TEXT = 100  # characters of a line that is not an event
+
+
+@click.command()
+@click.argument("logs", nargs=-1, required=True, metavar="LOG...", type=click.Path())
+@with_options(single_option("--rules", metavar="FILE", help="Read the lines as the events of this rule file."))
+@with_options(*READING_OPTIONS)
+def events(logs: tuple[str, ...], rules: str | None, **given: Any) -> int:
+    """\b
+    echo "Task 17 succeeded" > worker.log
+    dscheck events worker.log
+
+    List the kinds of lines in a log with their counts, as `event` declarations to copy into a rule file. Replace each
+    {_} that a rule needs by a name. With --rules, --mapping or --pattern, show the event that each line becomes.
+    """
+    reject_specs(logs)
+    files = trace_files(logs, [])
+    options = replace(reading_from(given), files=tuple(files), among_others=len(files) > 1)
+    shows_lines = rules is not None or options.mapping is not None or options.pattern is not None
+    try:
+        form = given["source_format"]
+        lines = _lines(files, form, options, rules) if shows_lines else _templates(files, form, options)
+        write_stdout("".join(f"{printable(line)}\n" for line in lines), document=True)
+    except TraceError as error:
+        write_stderr(unreadable_as_text(unreadable(error)))
+        return EXIT_INVALID_INPUT
+    return EXIT_MET
+
+
+def _templates(files: Sequence[str], form: str | None, options: ReadOptions) -> Iterator[str]:
+    found = listing(files, form, options)
+    if not found:
+        raise UserError(f"there is no line in {listed(files, 3)}")
+    for kind in found:
+        declaration = f'event {kind.name} = "{kind.template}"' if kind.template else kind.name
+        fields = f"  # fields: {listed(kind.fields, _MAX_FIELDS)}" if kind.fields else ""
+        yield f"{kind.count:>{len(f'{found[0].count:,}')},}  {declaration}{fields}"
+
+
+def _lines(files: Sequence[str], form: str | None, options: ReadOptions, rules: str | None) -> Iterator[str]:
+    try:
+        reader = None if rules is None else RuleReader(read_rules(SourceFile.read(Path(rules))))
+    except OSError as error:
+        raise UserError(f"cannot read {rules}: {os_error_text(error)}") from error
+    for file in files:
+        traces = (reader.read if reader else read_traces)([file], form, options)
+        shown: dict[Place, list[str]] = {}
+        for event in (event for trace in traces for event in trace.events):
+            shown.setdefault(event.place, []).append(_described(event))
+        # Standard input cannot be read again, so only its events are shown.
+        for number, text in open_source(file).lines("backslashreplace") if Path(file).is_file() else ():
+            if text.strip():
+                shown.setdefault(Place(file, number), [f"-  {text[:_MAX_TEXT]}"])
+        for place in sorted(shown, key=lambda place: (place.file, place.line)):
+            yield from (f"{place}  {text}" for text in shown[place])
+        yield from (f"unreadable: {doubt}" for trace in traces for doubt in trace.unparsed)
+    yield from (f"unreadable: {doubt}" for doubt in (reader.doubts.values() if reader else ()))
+
+
+def _described(event: Event) -> str:
+    native = {name: getattr(event, FIELDS[name][0]) for name in FIELDS if name not in ("seq", "src", "ts", "action")}
+    fields: Mapping[str, Any] = native | {"kind": None if event.kind == "internal" else event.kind} | dict(event.other)
+    pairs = (
+        f"{name}={value if isinstance(value, str) and ' ' not in value else json.dumps(value, default=str)}"
+        for name, value in fields.items()
+        if value not in (None, {}) and (name, value) != ("action", event.action)
+    )
+    return " ".join((f"{event.action or 'event'} ", *pairs))

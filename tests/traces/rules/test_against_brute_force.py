@@ -1,0 +1,163 @@
+"""Compares the verdicts of generated rules with their truth in every interleaving of a generated trace."""
+
+import random
+from collections import Counter
+from collections.abc import Iterator
+from fractions import Fraction
+from itertools import islice
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import dscheck
+from dscheck.traces.rules import columns
+
+MAX_ORDERS = 200
+Record = dict[str, Any]
+
+
+def generated_trace(chance: random.Random) -> tuple[list[Record], int]:
+    """Return events and their skew: a few that are mostly concurrent, or many that are mostly ordered."""
+    is_long = chance.random() < 0.4
+    skew, is_timed = chance.choice([0, 0, 1, 2]), is_long or chance.random() < 0.7
+    offsets = {node: chance.randint(-skew, skew) for node in "abc"[: chance.choice([1, 2, 3, 3])]}
+    events: list[Record] = []
+    in_flight: list[Record] = []
+    time = 10
+    for at in range(chance.randint(10, 24) if is_long else chance.randint(2, 7)):
+        time += chance.choice([0, 5, 6, 7, 8, 9, 10, 11] if is_long else [0, 1, 2, 5])
+        node = chance.choice(list(offsets))
+        event = {"node": node, "action": chance.choice("pq"), "k": chance.choice([1, "1", 2, "x"]), "at": at}
+        event["n"] = chance.choice([at, at, chance.randint(-2, 3), 0.1, 0.2, "0.30"])
+        event |= {"ts": time + offsets[node]} if is_timed else {}
+        event |= {"o": chance.randint(1, 2)} if chance.random() < 0.5 else {}
+        if in_flight and in_flight[0]["node"] != node and chance.random() < 0.6:
+            event |= {"kind": "recv", "msg": in_flight.pop(0)["msg"]}
+        elif chance.random() < 0.25:
+            event |= {"kind": "send", "msg": f"m{at}"}
+            in_flight.append(event)
+        events.append(event)
+    return events, skew
+
+
+def interleavings(rest: list[Record], skew: int) -> Iterator[list[int]]:
+    """Yield each order that respects the nodes, the messages and the timestamps."""
+
+    def forces(one: Record, other: Record) -> bool:
+        is_cause = one["node"] == other["node"] or one.get("msg", 0) == other.get("msg", 1)
+        return (is_cause and one["at"] < other["at"]) or ("ts" in one and one["ts"] + skew < other["ts"] - skew)
+
+    if not rest:
+        yield []
+    for first in rest:
+        if not any(forces(other, first) for other in rest):
+            for tail in interleavings([other for other in rest if other is not first], skew):
+                yield [first["at"], *tail]
+
+
+class Formulas:
+    """Generates a formula both as a rule and as a Python expression."""
+
+    def __init__(self, chance: random.Random, *, is_timed: bool) -> None:
+        self.chance, self.is_timed = chance, is_timed
+
+    def quantified(self, bound: list[str], depth: int) -> tuple[str, str]:
+        name, over = f"e{len(bound)}", self.chance.choice(["p", "q", "events"])
+        body, code = self.formula([*bound, name], depth - 1)
+        if bound and self.chance.random() < 0.5:
+            other, field = self.chance.choice(bound), self.chance.choice(["k", "node"])
+            body, code = f"{name}.{field} == {other}.{field} and {body}", f"same({name}, {other}, '{field}') and {code}"
+        loop, limit = f"for {name} in {over}", self.chance.choice(["0", "1", "2", "0.3"])
+        test = f"{self.chance.choice(['<', '==', '>='])} "
+        rule, code, is_number = self.chance.choice([
+            (f"forall {name} in {over}: {body}", f"all({code} {loop})", False),
+            (f"forall {name} in {over}: not ({body})", f"all(not ({code}) {loop})", False),
+            (f"exists {name} in {over}: {body}", f"any({code} {loop})", False),
+            (f"count({name} in {over} if {body})", f"sum(1 {loop} if {code})", True),
+            (f"sum({name}.n {loop} if {body})", f"sum(n({name}) {loop} if {code})", True),
+            (f"sum({name}.n * 2 - 1 {loop} if {body})", f"sum(n({name}) * 2 - 1 {loop} if {code})", True),
+            (f"len({{{name}.k {loop} if {body}}})", f"len({{str({name}['k']) {loop} if {code}}})", True),
+        ])  # fmt: skip
+        return (f"({rule} {test}{limit})", f"({code} {test}F('{limit}'))") if is_number else (f"({rule})", code)
+
+    def formula(self, bound: list[str], depth: int) -> tuple[str, str]:
+        roll = self.chance.random()
+        if roll < 0.45 and depth > 0 and len(bound) < 3:
+            return self.quantified(bound, depth)
+        if roll < 0.7 and depth > -1:
+            (left, one), (right, other) = self.formula(bound, depth - 1), self.formula(bound, depth - 1)
+            word = self.chance.choice(["and", "or", "implies", "iff"])
+            code = {"implies": f"not {one} or {other}", "iff": f"{one} == {other}"}.get(word, f"{one} {word} {other}")
+            return f"({left} {word} {right})", f"({code})"
+        a, b = self.chance.sample([bound[-1], self.chance.choice(bound[:-1] or bound)], 2)
+        atoms = [
+            *[(f"{a} -> {b}", f"position[{a}['at']] < position[{b}['at']]")] * 4,
+            (f"{a} || {b}", f"unordered({a}['at'], {b}['at'])"),
+            (f"{a} != {b}", f"{a} is not {b}"),
+            (f"{a}.k == {b}.k", f"same({a}, {b}, 'k')"),
+            (f'{a}.k in {{1, "x"}}', f"str({a}['k']) in '1x'"),
+            (f"{a}.o == none or {a}.o == {b}.o", f"'o' not in {a} or same({a}, {b}, 'o')"),
+            (f"{a}.n <= {b}.n", f"n({a}) <= n({b})"),
+            (f"{a}.n + {b}.n != 0.3", f"n({a}) + n({b}) != F('0.3')"),
+        ]
+        if self.is_timed:
+            atoms.append((f"{a}.ts <= {b}.ts + 6ms", f"real({a}) - real({b}) <= 6"))
+            atoms.append((f"remaining({a}) > 4ms", f"max(one['ts'] for one in events) - {a}['ts'] > 4"))
+        rule, code = self.chance.choice(atoms)
+        return f"({rule})", f"({code})"
+
+
+def truths(code: str, events: list[Record], orders: list[list[int]], skew: int, chance: random.Random) -> set[bool]:
+    """Evaluate a Python expression in every order, each with other errors of the clocks."""
+    positions = [{at: place for place, at in enumerate(order)} for order in orders]
+    errors: dict[str, int] = {}
+    names = {
+        "events": events,
+        **{name: [event for event in events if event["action"] == name] for name in "pq"},
+        "F": Fraction,
+        "n": lambda event: Fraction(str(event["n"])),
+        "same": lambda one, other, field: str(one.get(field)) == str(other.get(field)),
+        "real": lambda event: event["ts"] + errors[event["node"]],
+        "unordered": lambda one, other: len({order[one] < order[other] for order in positions}) > 1,
+    }
+    found, compiled = set(), compile(code, "<rule>", "eval")
+    for position in positions:
+        errors.update({node: chance.choice([-skew, skew]) for node in "abc"})
+        found.add(eval(compiled, {**names, "position": position}))  # noqa: S307  (our own text)
+    return found
+
+
+def compare(seed: int, folder: Path) -> str:
+    chance = random.Random(seed)
+    while True:
+        events, skew = generated_trace(chance)
+        orders = list(islice(interleavings(events, skew), MAX_ORDERS + 1))
+        if len(orders) * len(events) <= 2 * MAX_ORDERS:
+            break
+    rule, code = Formulas(chance, is_timed="ts" in events[0]).quantified([], 3)
+    (folder / "rules.dsc").write_text(f"optional event p\noptional event q\nrule generated: {rule}\n", "utf-8")
+    header = {"format": "dscheck-trace/1", "clock": {"unit": "ms", "skew": skew}}
+    report = dscheck.verify([header, *events], rules=folder / "rules.dsc")
+    assert not report.errors, (seed, rule, report.errors)
+    (finding,) = report.traces[0].findings
+    expected = truths(code, events, orders, skew, chance)
+    if finding.cause == "vacuous" or finding.outcome == "accepted":
+        assert expected == {True}, (seed, rule)
+    elif finding.outcome == "rejected":
+        assert expected == {False}, (seed, rule)
+    else:
+        assert len(orders) > 1 or (skew and ".ts" in rule), (seed, rule, finding.reason)
+        return "unknown" if len(expected) > 1 else "unknown without need"
+    return finding.outcome.value
+
+
+@pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 3060), marks=pytest.mark.slow)], ids=len)
+def test_verdicts_agree_with_all_interleavings(seeds: range, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    outcomes: Counter[str] = Counter()
+    for seed in seeds:
+        monkeypatch.setattr(columns, "FANOUT", 2 + seed % 3)  # Short traces then have trees of several levels.
+        outcomes[compare(seed, tmp_path)] += 1
+    print(outcomes)
+    assert min(outcomes["accepted"], outcomes["rejected"]) > len(seeds) // 5
+    assert outcomes["unknown without need"] < len(seeds) // 10

@@ -1,0 +1,6 @@
+event queued = "Queued task {id}"
+event done = "Task {_}[{id}] succeeded"
+
+rule once: forall a, b in done: a.id == b.id implies a == b
+rule in_time:
+    forall q in queued: remaining(q) > 1min implies exists d in done: d.id == q.id and d.ts - q.ts <= 1min
