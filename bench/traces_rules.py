@@ -41,8 +41,10 @@ CASES: dict[str, tuple[str, Round]] = {
         lambda i, bad: [f"action=request id=q{i}", f"action=reply id=q{i - bad}"],
     ),
     "only_while_open": (
-        "rule r: forall u in used: exists o in opened: (o.session == u.session and o -> u\n"
-        "    and not exists c in closed: c.session == u.session and o -> c and c -> u)",
+        (
+            "rule r: forall u in used: exists o in opened: (o.session == u.session and o -> u\n"
+            "    and not exists c in closed: c.session == u.session and o -> c and c -> u)"
+        ),
         lambda i, bad: [f"action={name} session=s{i // 4}" for name in ["opened", "used", "closed"] + ["used"] * bad],
     ),
     "at_most_two": (
@@ -54,14 +56,18 @@ CASES: dict[str, tuple[str, Round]] = {
         lambda i, bad: [f"Job renew[{i - bad:x}] billed 12.50 EUR"],
     ),
     "backup_ends": (
-        'event begun = "Backup of {volume} begun"\nevent ended = "Backup of {volume} ... written to {path}"\n'
-        "rule r: forall b in begun: remaining(b) > 1s implies exists e in ended: "
-        "e.volume == b.volume and b -> e and e.ts - b.ts <= 1s",
+        (
+            'event begun = "Backup of {volume} begun"\nevent ended = "Backup of {volume} ... written to {path}"\n'
+            "rule r: forall b in begun: remaining(b) > 1s implies exists e in ended: "
+            "e.volume == b.volume and b -> e and e.ts - b.ts <= 1s"
+        ),
         lambda i, bad: [f"Backup of v{i % 500} begun", f"Backup of v{i % 500 + bad} (80 MB) written to /b/{i}.tar"],
     ),
     "paid_kept": (
-        'event paid = "payment settled"\nevent purged = "order purged"\n'
-        "rule r: forall x in purged: count(p in paid if p.order == x.order) == 0",
+        (
+            'event paid = "payment settled"\nevent purged = "order purged"\n'
+            "rule r: forall x in purged: count(p in paid if p.order == x.order) == 0"
+        ),
         lambda i, bad: [f"payment settled order={2 * i}", f"order purged order={2 * i + 1 - bad}"],
     ),
 }

@@ -124,7 +124,7 @@ def truths(code: str, events: list[Record], orders: list[list[int]], skew: int, 
     found, compiled = set(), compile(code, "<rule>", "eval")
     for position in positions:
         errors.update({node: chance.choice([-skew, skew]) for node in "abc"})
-        found.add(eval(compiled, {**names, "position": position}))  # noqa: S307  (our own text)
+        found.add(eval(compiled, {**names, "position": position}))
     return found
 
 
