@@ -13,6 +13,7 @@ from time import process_time
 
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.rule_runs import RuleRun
+from dscheck.traces.verdict import TraceResult
 
 # Each function returns the messages of round `i`, or a variant of them that violates the rule.
 Round = Callable[[int, bool], list[str]]
@@ -91,7 +92,8 @@ def measure(name: str, events: int, folder: Path, *, is_violated: bool) -> tuple
     run, start = RuleRun(options), process_time()
     (trace,) = run.reader.read([str(log)], None, options.reading)
     read = process_time()
-    (finding,), _ = run.check(trace, str(log), lambda _, check: check())
+    result = TraceResult(str(log), trace.name, trace.format, trace.why, len(trace.events), 5, ())
+    (finding,) = run.check(trace, result, lambda _, check: check()).findings
     if finding.outcome != ("rejected" if is_violated else "accepted"):
         raise SystemExit(f"{name} is {finding.outcome} on {events:,} events: {finding.reason}")
     return read - start, process_time() - read

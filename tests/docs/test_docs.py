@@ -11,6 +11,9 @@ import pytest
 
 import dscheck
 from dscheck.cli import commands
+from dscheck.language.grammar.layout import is_rule_file
+from dscheck.language.rules.lowering import read_rules
+from dscheck.source import SourceFile
 from tests.support.manual import PAGES, ROOT, blocks
 
 SECONDS = re.compile(r"\d+\.\d+ s\b")
@@ -18,6 +21,9 @@ SECONDS = re.compile(r"\d+\.\d+ s\b")
 
 @pytest.mark.parametrize("spec", [text for _, text in blocks("dsc")], ids=[name for name, _ in blocks("dsc")])
 def test_documented_specs_meet_their_expectations(spec: str) -> None:
+    if is_rule_file(spec):
+        assert read_rules(SourceFile("<page>", spec)).rules
+        return
     report = dscheck.check_text(spec)
     assert report.checks or report.blocks, str(report)
     assert report.ok, str(report)

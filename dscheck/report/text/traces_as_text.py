@@ -135,7 +135,8 @@ def _trace(trace: TraceResult, options: TextOptions, style: Style) -> Iterator[s
         yield from _remark("format", trace.why, style)
     if not options.quiet:
         yield from _remark("read", trace.reading, style)
-        if failing and not options.full_runs:
+        has_rules = any("event_counts" in finding.data for finding in accepting)  # Their counts show what they mean.
+        if failing and not (options.full_runs or has_rules):
             names = flow([finding.check for finding in accepting], WIDTH - _LEFT)
             for number, line in enumerate(names):
                 yield (" " * _LEFT if number else style("good", "accepted") + " " * (_LEFT - 8)) + style("name", line)

@@ -26,7 +26,7 @@ from dscheck.language.rules.terms import (
 )
 from dscheck.record import record
 from dscheck.spelling import closest
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, as_doubt
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total
 from dscheck.traces.event_descriptions import listed_values, shortened
 from dscheck.traces.events.arrays import Numbers, np
@@ -102,7 +102,7 @@ class RuleChecker:
             worst = accepted(name, "; ".join(dict.fromkeys(finding.unconditional for finding in findings)))
             notes = (note for finding in findings for note in finding.assumptions if isinstance(note, Assumption))
             worst = assuming(worst, *notes)
-        return replace(worst, data={**worst.data, "events": self.counts})
+        return replace(worst, data={**worst.data, "event_counts": self.counts})
 
     def _check_in_both_orders(self, name: str, claim: Claim) -> TraceFinding:
         """Decide a claim. If a file may mix several writers, its lines and its timestamps must give one verdict."""
@@ -189,7 +189,7 @@ class _ClaimCheck:
             hint = (
                 self._hint(bindings[variable].least("position")[failing]) if variable and explanation.is_short else ""
             )
-            finding = rejected(self._name, Fault("violated", summary + hint, explanation.witnesses))
+            finding = rejected(self._name, Fault("rule", summary + hint, explanation.witnesses))
             return replace(finding, events=explanation.offending_first())
         doubts = [doubt for doubt, _ in gaps]
         if not is_violated:
@@ -245,8 +245,7 @@ class _ClaimCheck:
     def _reading_doubts(self) -> Iterator[tuple[Doubt, list[Variable]]]:
         checker = self._checker
         for doubt in map(as_doubt, self._trace.unparsed):
-            if Subject.STEPS in doubt.subjects:
-                yield doubt, self._variables
+            yield doubt, self._variables
         for name, count in checker.counts.items():
             covers = (name, ALL_EVENTS) if self._rules.templates else (name,)
             if not (variables := [variable for variable in self._variables if variable.over in covers]):

@@ -67,6 +67,7 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 LOG_FORMATS = (service_log.NAME, service_log.JSON, text_log.NAME, journald.NAME, cloudwatch.NAME)
 _MESSAGE_KEYS = (*(key for key in TEXT_KEYS if key != TEXT), "@m", "short_message", "body", "Body", "Message", "text")
 _RECORD = re.compile(r"""\s*(?:\{\s*["']|[\w.@-]+=)""")
+_LOGFMT = re.compile(r"""(?:\s*+[\w.@/-]++=(?:"(?:[^"\\]++|\\.)*+"|'[^']*+'|\S*+))++\s*+""")
 _ORDER_WORDS = ("send", "recv")
 _CLOCKS: tuple[str, ...] = ("ts_err", "vc", "seq")
 _DATE = lazy_pattern(rf"(?<![\w.:-])(?:{DATE_PATTERN})", re.ASCII)
@@ -115,7 +116,7 @@ def record_of(text: str) -> LogRecord:
 def messages_of(text: str, record: LogRecord) -> list[str]:
     """Return the texts in which templates are searched: the message of a record, or else the whole line."""
     messages = [message for key in _MESSAGE_KEYS if isinstance(message := record.get(key), str)]
-    is_record = messages and _RECORD.match(text) and not "".join(record.prose).strip()
+    is_record = messages and (_LOGFMT.fullmatch(text) if TEXT in record else _RECORD.match(text))
     return messages if is_record else [*messages, text]
 
 
@@ -222,7 +223,9 @@ class RuleReader:
         ordered, notes = with_names(ordered, header.nodes, source.name, among_others=options.among_others)
         header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(ordered)))))
         trace = Trace(source.name, form, why, header, packed(ordered), (*timing.notes, *notes), time_bases=timing.bases)
-        edges = replace(skipped.edges(), is_mapped=True, numbered=builder.numbered_nodes)
+        lines = {entry.line for entry in entries if "other" in entry.native}
+        counts = skipped.line_counts(len(lines), lines)
+        edges = replace(skipped.edges(), is_mapped=True, numbered=builder.numbered_nodes, lines=counts)
         trace = skipped.attach_to(with_facts(replace(trace, edges=edges), *timing.facts, *facts))
         return with_doubts_of_source([trace], source, permitted=skipped.permitted)[0]
 

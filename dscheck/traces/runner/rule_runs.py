@@ -16,6 +16,7 @@ from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules.checker import RuleChecker, Surroundings
 from dscheck.traces.rules.listing import nearest_template
 from dscheck.traces.rules.reading import RuleReader
+from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.verdict import TraceReport, TraceResult
 
 Supervisor = Callable[[str, Callable[[], TraceFinding]], TraceFinding]
@@ -56,9 +57,10 @@ def _combined(of_rules: TraceResult, others: TraceResult) -> TraceResult:
     """Add the findings of the rules to those of the other checks. If none of those applies, the result is unknown."""
     asked = others.asked if others.answered else tuple(finding.check for finding in others.findings)
     notes = tuple(dict.fromkeys((*of_rules.notes, *others.notes)))
-    routine = tuple(dict.fromkeys((*of_rules.routine_notes, *others.routine_notes)))
     findings = (*of_rules.findings, *others.findings)
-    return replace(others, findings=findings, asked=asked, notes=notes, routine_notes=routine)
+    reading = "; ".join(filter(None, (of_rules.reading, others.reading)))
+    combined = replace(others, findings=findings, asked=asked, notes=notes, reading=reading)
+    return with_sorted_notes(combined)
 
 
 class RuleRun:
@@ -77,23 +79,22 @@ class RuleRun:
         self.reader = RuleReader(self.rules)
         self._options = options
 
-    def check(
-        self, trace: Trace, file: str, supervised: Supervisor
-    ) -> tuple[tuple[TraceFinding, ...], tuple[str, ...]]:
-        """Return the finding of each rule, and the notes on the events."""
+    def check(self, trace: Trace, result: TraceResult, supervised: Supervisor) -> TraceResult:
+        """Add to a result the finding of each rule, the count of each event, and notes on those without matches."""
         reader = self.reader
-        ends = [end for name in trace.files or (file,) for end in reader.ends.get(name, ())]
+        ends = [end for name in trace.files or (result.file,) for end in reader.ends.get(name, ())]
         nearest = partial(nearest_template, lines=reader.examples.values())
         knows_unit = self._options.reading.times.unit is not None
         checker = RuleChecker(
             self.rules, trace, Surroundings(reader.doubts, ends, nearest, frozenset(reader.file_nodes), knows_unit)
         )
         findings = tuple(supervised(name, partial(checker.check, name)) for name in self.rules.rules)
-        return findings, tuple(self._notes(checker)) if any("events" in one.data for one in findings) else ()
+        if not any("event_counts" in finding.data for finding in findings):  # A limit has stopped them all.
+            return replace(result, findings=findings)
+        counts = ", ".join(f"{count:,} `{name}`" for name, count in checker.counts.items())
+        return replace(result, findings=findings, reading=counts, notes=(*self._notes(checker), *result.notes))
 
     def _notes(self, checker: RuleChecker) -> Iterator[str]:
-        counts = ", ".join(f"{name} {count:,}" for name, count in checker.counts.items())
-        yield f"Events: {counts or 'none'}."
         for template in self.rules.templates:
             # The rules that need an event without any match are unknown, and say so themselves.
             is_needed = template.event not in self.rules.optional and not checker.counts[template.event]

@@ -353,8 +353,8 @@ class _Verification:
     def _verify_rules(self, rules: "RuleRun", trace: Trace, file: str) -> TraceResult:
         with self._limits.enforced():
             trace = with_clock_options(trace, self._options)
-        findings, notes = rules.check(trace, file, partial(self._supervised, trace))
-        return self._with_diagrams(replace(_result(trace, file, findings), notes=(*notes, *trace.notes)), trace)
+        result = rules.check(trace, _result(trace, file, ()), partial(self._supervised, trace))
+        return self._with_diagrams(result, trace)
 
     def _with_diagrams(self, result: TraceResult, trace: Trace) -> TraceResult:
         if not self._interrupted:
