@@ -133,6 +133,11 @@ class TraceFinding:
     assumptions: tuple[str, ...] = ()
 
 
+def is_of_rule(finding: TraceFinding) -> bool:
+    """Return whether a finding is that of a user's rule, whose witnesses are not repeated in its reason."""
+    return "event_counts" in finding.data
+
+
 def accepted(check: str, tested: str, *assumptions: Assumption, **details: Any) -> TraceFinding:
     """Build the finding for an acceptance, from what was tested. `details` are further fields of the finding."""
     return assuming(TraceFinding(check, TraceOutcome.ACCEPTED, tested, unconditional=tested, **details), *assumptions)

@@ -11,7 +11,7 @@ from dscheck.report.text.run_ending import violation_text
 from dscheck.report.text.status import status
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report
-from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.finding import TraceOutcome, is_of_rule
 from dscheck.traces.verdict import TraceReport
 
 FindingKind = Literal["met", "not met", "unknown", "error", "warning"]
@@ -106,9 +106,14 @@ def _of_traces(report: TraceReport) -> Iterator[Finding]:
         for finding in trace.answered:
             first = next(iter((*finding.events, *finding.core)), None)
             file = first.place.file if first is not None and trace.files else trace.file
+            message, details = finding.reason.split("\n")[0], finding.reason
+            if is_of_rule(finding) and finding.outcome is not TraceOutcome.ACCEPTED:
+                quotes = [f"{one.role} = {one.place} {one.text}" for one in finding.core]
+                message = "; ".join((f"{finding.check}: {message}", *quotes))
+                details = "\n".join((details, *quotes))
             yield Finding(
-                file, finding.check, kinds[finding.outcome], finding.check, finding.reason.split("\n")[0],
-                0 if first is None else first.place.line, details=finding.reason, seconds=finding.seconds,
+                file, finding.check, kinds[finding.outcome], finding.check, message,
+                0 if first is None else first.place.line, details=details, seconds=finding.seconds,
                 assumptions=(*trace.assumptions, *notes),
             )  # fmt: skip
         if not trace.answered:

@@ -14,7 +14,7 @@ from dscheck.report.text.columns import WIDTH, beside, display_width, flow, pad,
 from dscheck.report.text.status import TextOptions, duration
 from dscheck.report.text.style import Role, Style, plain
 from dscheck.traces.account import Cause
-from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
+from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, is_of_rule
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable, conditions_of
 from dscheck.wording import counted
 
@@ -135,7 +135,7 @@ def _trace(trace: TraceResult, options: TextOptions, style: Style) -> Iterator[s
         yield from _remark("format", trace.why, style)
     if not options.quiet:
         yield from _remark("read", trace.reading, style)
-        has_rules = any("event_counts" in finding.data for finding in accepting)  # Their counts show what they mean.
+        has_rules = any(map(is_of_rule, accepting))  # A rule always says how many events it was tested on.
         if failing and not (options.full_runs or has_rules):
             names = flow([finding.check for finding in accepting], WIDTH - _LEFT)
             for number, line in enumerate(names):

@@ -12,7 +12,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
 from dscheck.traces.formats.writers.shiviz import described
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.runner.source_lines import with_source_lines
@@ -69,6 +69,11 @@ def diagram_of_finding(trace: Trace, finding: TraceFinding) -> Diagram | None:
         return None
     chosen = _chosen(trace, core)
     notes = {at: f"line {places[at].line}: {roles[places[at]]}".removesuffix(": ") for at in core}
+    if is_of_rule(finding):  # Its witnesses quote the fields that it reads, and may come from several files.
+        labels = {witness.place: witness.text for witness in witnesses}
+        quoted = {at: labels[places[at]].removeprefix(f"{chosen[at].node} ") for at in core}
+        chosen = {at: replace(event, action=quoted.get(at, event.action)) for at, event in chosen.items()}
+        notes = {at: f"{places[at]}: {roles[places[at]]}" for at in core} if trace.files else notes
     title = f"{finding.check} is rejected"
     if len(chosen) < len(trace.events):
         title += f": {len(chosen)} of {len(trace.events):,} events"

@@ -10,7 +10,7 @@ from dscheck.language.rules.lowering import read_rules
 from dscheck.source import SourceFile
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import TraceFinding
+from dscheck.traces.finding import TraceFinding, is_of_rule
 from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.rules.checker import RuleChecker, Surroundings
@@ -89,7 +89,7 @@ class RuleRun:
             self.rules, trace, Surroundings(reader.doubts, ends, nearest, frozenset(reader.file_nodes), knows_unit)
         )
         findings = tuple(supervised(name, partial(checker.check, name)) for name in self.rules.rules)
-        if not any("event_counts" in finding.data for finding in findings):  # A limit has stopped them all.
+        if not any(map(is_of_rule, findings)):  # A limit has stopped them all.
             return replace(result, findings=findings)
         counts = ", ".join(f"{count:,} `{name}`" for name, count in checker.counts.items())
         return replace(result, findings=findings, reading=counts, notes=(*self._notes(checker), *result.notes))

@@ -1,0 +1,254 @@
+"""The verdicts of rules on small logs, and the interfaces that report them."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+import dscheck
+from dscheck.cli.commands import run
+from dscheck.inputs import find_specs
+from dscheck.integrations.pytest_support.expected_trace import difference, expected_of
+from dscheck.language.formatting.formatter import format_spec
+from dscheck.source import SourceFile
+from dscheck.traces.rules import evaluation
+from dscheck.traces.runner import verification
+from dscheck.traces.verdict import TraceReport
+
+ROOT = Path(__file__).parents[3]
+JOBS = str(ROOT / "traces/rules/jobs.log"), str(ROOT / "traces/rules/jobs.dsc")
+DONE = 'event done = "Task {id} succeeded"\n'
+ONCE = "rule r: forall a, b in done: a.id == b.id implies a == b"
+INCREASE = "rule r: forall a, b in grant: a -> b implies a.token < b.token"
+ANSWERED = "rule r: forall q in ask: exists r in reply: r.id == q.id and r.ts - q.ts <= 5s"
+GRANT = 'event grant = "granted {token}"\n'
+
+
+def verified(folder: Path, rules: str, log: str, **options) -> TraceReport:
+    """Check a log whose lines are separated by ` ; `, and in which `@7` stands for a timestamp at second 7."""
+    text = re.sub(r"@(\d+)", lambda second: f"2025-04-02T08:00:{int(second[1]):02}.001Z", log)
+    (folder / "app.log").write_text(text.replace(" ; ", "\n") + "\n", "utf-8")
+    (folder / "rules.dsc").write_text(rules, "utf-8")
+    return dscheck.verify(folder / "app.log", rules=folder / "rules.dsc", **options)
+
+
+def verdict(report: TraceReport) -> str:
+    """Return the code of the first error, the cause of an unknown result, or the outcome."""
+    if report.errors:
+        return report.errors[0].message.split()[0]
+    return str(report.traces[0].findings[0].cause or report.outcome)
+
+
+CASES = {
+    "closing punctuation": ('event done = "done {id}"\n' + ONCE, "done 7. ; (done 7)", "rejected"),
+    "word boundaries": (DONE + ONCE, "Task 7 succeeded ; SubTask 7 succeeded", "accepted"),
+    "quoted value": (DONE + ONCE, 'Task "7" succeeded ; Task 7 succeeded', "rejected"),
+    "second wording": (DONE + 'event done = "ok {id}"\n' + ONCE, "Task 7 succeeded ; ok 7", "rejected"),
+    "JSON message": (DONE + ONCE, '{"msg": "Task é succeeded"} ; {"msg": "Task \\u00e9 succeeded"}', "rejected"),
+    "other JSON field": (
+        DONE + ONCE,
+        '{"msg": "Task 7 succeeded"} ; {"msg": "x", "was": "Task 7 succeeded"}',
+        "accepted",
+    ),
+    "logfmt message": (DONE + ONCE, 'msg="Task 7 succeeded" ; level=info msg="Task 7 succeeded"', "rejected"),
+    "nested field": ("rule r: forall e in put: e.to.size < 3", '{"event": "put", "to": {"size": 4}}', "rejected"),
+    "source in a traceback": (
+        DONE + ONCE,
+        'Task 7 succeeded ; Traceback (most recent call last): ;     log("Task 7 succeeded")',
+        "accepted",
+    ),
+    "no heuristics": (DONE + ONCE, "Task 7 succeeded term=30d kind=recv ; n1 became leader", "accepted"),
+    "value with a space": (DONE + ONCE, "Task 7 succeeded ; Task no 7 succeeded", "unreadable"),
+    "longer template": (
+        DONE + 'event g = "Task group {_} succeeded"\n' + ONCE,
+        "Task 7 succeeded ; Task group 7 succeeded",
+        "accepted",
+    ),
+    "damaged line": (DONE + ONCE, '{"msg": "Task 7 succeeded"} ; {"msg": "Ta ; {"msg": "x"}', "unreadable"),
+    "violation beside damage": (DONE + ONCE, 'Task 7 succeeded ; {"msg": "Ta ; Task 7 succeeded', "rejected"),
+    "damage may repair": (ANSWERED, 'ts=@1 action=ask id=1 ; {"a ; ts=@2 action=reply id=2', "unreadable"),
+    "lost lines": (DONE + ONCE, "Task 7 succeeded ; journald: Suppressed 12 messages from app", "incomplete"),
+    "syslog repetition": (DONE + ONCE, "Task 7 succeeded ; last message repeated 2 times", "unreadable"),
+    "key with two values": (ONCE, "action=done id=1 ; action=done id=1 id=2", "unreadable"),
+    "stale template": (DONE + ONCE, "Task 7 finished", "setup"),
+    "stale partner": (ANSWERED, "ts=@1 action=ask id=1 ; ts=@2 action=replied id=1", "setup"),
+    "optional partner": ("optional event reply\n" + ANSWERED, "ts=@1 action=ask id=1", "rejected"),
+    "optional event": ("optional " + DONE + ONCE, "started", "accepted"),
+    "missing field": (ONCE, "action=done id=1 ; action=done", "incomplete"),
+    "field of exempt events": (
+        'rule r: forall e in events: e.action == "put" implies e.n > 0',
+        "action=put n=1 ; action=get",
+        "accepted",
+    ),
+    "optional field": ("rule r: forall e in done: e.error == none", "action=done id=1", "accepted"),
+    "misspelt optional field": ("rule r: forall e in done: e.eror == none", "action=done error=1", "incomplete"),
+    "vacuous premise": ("rule r: forall e in done: e.id > 5 implies false", "action=done id=1", "vacuous"),
+    "second claim": ("rule r: (forall e in done: e.id > 0) and count(e in done) == 2", "action=done id=1", "rejected"),
+    "spellings of a number": (ONCE, 'action=done id=0x11 ; {"action": "done", "id": 17.0}', "rejected"),
+    "leading zeros": (ONCE, "action=done id=007 ; action=done id=7", "accepted"),
+    "long tokens": (GRANT + INCREASE, "granted 1790000000000000001 ; granted 1790000000000000002", "accepted"),
+    "long tokens fall": (GRANT + INCREASE, "granted 1790000000000000002 ; granted 1790000000000000001", "rejected"),
+    "no number": (GRANT + INCREASE, "granted 1 ; granted two", "setup"),
+    "decimal sum": ("rule r: sum(e.n for e in pay) == 0.3", "action=pay n=0.10 ; action=pay n=0.2", "accepted"),
+    "duration field": ("rule r: forall e in done: e.took <= 1min", "action=done took=1m0.5s", "rejected"),
+    "duration field without a unit": ("rule r: forall e in done: e.took <= 1min", "action=done took=90", "setup"),
+    "resolution": (ANSWERED, "ts=@1 action=ask id=1 ; ts=@6 action=reply id=1", "order"),
+    "unknown unit": (ANSWERED, "ts=1 action=ask id=1 ; ts=90 action=reply id=1", "order"),
+    "unordered nodes": (GRANT + INCREASE, "a | granted 1 ; b | granted 2", "order"),
+    "message ids": (
+        GRANT + INCREASE,
+        "b | kind=recv msg=m ; b | granted 2 ; a | granted 1 ; a | kind=send msg=m",
+        "accepted",
+    ),
+    "sequence numbers": (GRANT + INCREASE, "granted 2 seq=2 ; granted 1 seq=1", "accepted"),
+    "rule about seq": (
+        "rule r: forall a, b in put: a -> b implies a.seq < b.seq",
+        "action=put seq=2 ; action=put seq=1",
+        "rejected",
+    ),
+    "file with backward time": (GRANT + INCREASE, "@1 granted 1 ; @3 granted 2 ; @2 granted 3", "order"),
+    "mixed zones": (GRANT + INCREASE, "a | @1 granted 1 ; b | 2025-04-02 09:00:00 granted 2", "order"),
+    "one line with two names": (
+        DONE + 'event any = "Task {id}"\nrule r: forall d in done, a in any: a == d and not a -> d and not d -> a',
+        "Task 7 succeeded",
+        "accepted",
+    ),
+    "constants and functions": (
+        "const BIG = {e for e in put if e.n > 1}\ndef same(a, b) = a.k == b.k\nrule r: forall a, b in BIG: same(a, b)",
+        "action=put n=1 k=x ; action=put n=2 k=y",
+        "accepted",
+    ),
+    "set of values": (
+        "rule r: forall e in get: e.k in {p.k for p in put}",
+        "action=put k=x ; action=get k=y",
+        "rejected",
+    ),
+    "undeclared event": (DONE + "rule r: count(e in dome) == 0", "x", "DS0791"),
+    "unknown unit of time": ("rule r: forall e in done: remaining(e) > 5sec", "x", "DS0794"),
+    "ordered strings": ('rule r: forall e in done: e.id < "b"', "x", "DS0793"),
+}
+
+
+@pytest.mark.parametrize(("rules", "log", "expected"), CASES.values(), ids=CASES)
+def test_verdict(tmp_path: Path, rules: str, log: str, expected: str) -> None:
+    report = verified(tmp_path, rules, log)
+    assert verdict(report) == expected, str(report)
+
+
+# For each rule in the table of the guide: a healthy log, and a line that makes it violate the rule.
+COMMON = [
+    ("done id=1", "done id=1"),
+    ("voted term=1 candidate=a ; voted term=2 candidate=b", "voted term=1 candidate=b"),
+    ("granted token=1 key=k ; granted token=2 key=k", "granted token=2 key=k"),
+    ("applied index=1 command=x", "applied index=1 command=y"),
+    ("paid order=1 ; shipped order=1", "shipped order=2"),
+    ("asked id=1 ; answered id=1", "asked id=2"),
+    ("used session=1 ; closed session=1", "used session=1"),
+    ("stored index=1 node=a ; stored index=1 node=b ; committed index=1", "committed index=2"),
+    ("started ; started ; finished ; started", "started"),
+    ("paid order=1 amount=5 ; refunded order=1 amount=4.5", "refunded order=1 amount=0.6"),
+]
+
+
+def test_common_rules_of_the_guide(tmp_path: Path) -> None:
+    formulas = re.findall(r"^\|[^|]+\| `(forall .*)` \|$", (ROOT / "docs/rules.md").read_text("utf-8"), re.MULTILINE)
+    for formula, (healthy, violation) in zip(formulas, COMMON, strict=True):
+        for log, expected in ((healthy, "accepted"), (f"{healthy} ; {violation}", "rejected")):
+            lines = [f"ts=@{at} action={line}" for at, line in enumerate(log.split(" ; "))]
+            report = verified(tmp_path, f"rule r: {formula}", " ; ".join((*lines, "ts=@59 action=idle")))
+            assert verdict(report) == expected, formula
+
+
+def test_ends_of_a_mapped_log_include_lines_without_events(tmp_path: Path) -> None:
+    rules = "optional event reply\nrule r: forall q in ask: remaining(q) > 5s implies exists r in reply: r.id == q.id"
+    report = verified(tmp_path, rules, "ts=@1 node=a what=ask id=1 ; ts=@9 node=a idle", mapping="action = what")
+    assert verdict(report) == "rejected"
+
+
+def test_files_are_one_run(tmp_path: Path) -> None:
+    for name, text in {
+        "a.log": "Task 7 succeeded\n",
+        "b.log": "Task 7 succeeded\n",
+        "c.log": "",
+        "d.log": "up\n",
+    }.items():
+        (tmp_path / name).write_text(text, "utf-8")
+    (tmp_path / "rules.dsc").write_text(DONE + ONCE, "utf-8")
+    (trace,) = dscheck.verify(tmp_path, rules=tmp_path / "rules.dsc").traces
+    assert [Path(witness.place.file).name for witness in trace.findings[0].core] == ["a.log", "b.log"]
+
+
+def test_other_checks_run_only_on_request(tmp_path: Path) -> None:
+    log = "node=a role=leader term=1 action=done id=1 ; node=b role=leader term=1"
+    assert verified(tmp_path, ONCE, log).ok
+    report = verified(tmp_path, ONCE, log, checks="single-leader")
+    assert [(one.check, one.outcome) for one in report.traces[0].answered] == [
+        ("r", "accepted"),
+        ("single-leader", "rejected"),
+    ]
+
+
+def test_spent_budget_is_unknown_and_names_the_quantifier(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(evaluation, "BASE_WORK", 0)
+    monkeypatch.setattr(evaluation, "WORK_PER_EVENT", 1)
+    report = verified(tmp_path, GRANT + INCREASE, " ; ".join(f"granted {token}" for token in range(20)))
+    assert verdict(report) == "unfinished"
+    assert "b in grant" in str(report)
+
+
+def test_unmatched_wording_is_listed_with_its_nearest_template(tmp_path: Path) -> None:
+    report = verified(
+        tmp_path, DONE + 'optional event lost = "workr {_} lost"\n' + ONCE, "Task 7 succeeded ; worker 2 lost"
+    )
+    assert report.ok
+    assert any("worker {_} lost" in note for note in report.traces[0].notes)
+
+
+@pytest.mark.parametrize("form", ["text", "json", "junit", "sarif", "github", "diagram", "svg", "html", "mermaid"])
+def test_every_format_quotes_the_witnesses(form: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["verify", JOBS[0], "--rules", JOBS[1], "--format", form]) == 1
+    output = capsys.readouterr().out
+    assert "once" in output
+    assert output.count("id=8f2c") >= 2
+
+
+@pytest.mark.parametrize("log", sorted((ROOT / "traces").glob("[rl]*/*.log")), ids=lambda path: path.name)
+def test_listed_templates_match_their_lines(log: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["events", str(log)]) == 0
+    listed = re.findall(r"^ *([\d,]+)  (event (\w+) = .*)", capsys.readouterr().out, re.MULTILINE)
+    (tmp_path / "rules.dsc").write_text(
+        "\n".join((*(row[1] for row in listed), "rule r: count(e in events) >= 0")), "utf-8"
+    )
+    counts = dscheck.verify(log, rules=tmp_path / "rules.dsc").traces[0].findings[0].data["event_counts"]
+    assert all(counts[name] >= int(count.replace(",", "")) for count, _, name in listed)
+
+
+def test_assertions_and_recordings(tmp_path: Path) -> None:
+    (tmp_path / "rules.dsc").write_text(ONCE, "utf-8")
+    recorder = dscheck.TraceRecorder()
+    recorder.event("n1", "done", id=1)
+    assert dscheck.assert_rules(recorder, tmp_path / "rules.dsc").ok
+    recorder.event("n2", "done", id="1")
+    with pytest.raises(AssertionError, match="REJECTED"):
+        dscheck.assert_conforms(recorder, rules=tmp_path / "rules.dsc")
+
+
+def test_sidecar_names_rules(tmp_path: Path) -> None:
+    sidecar = tmp_path / "jobs.trace.toml"
+    keys = {"trace": JOBS[0], "rules": JOBS[1], "expect": "rejected", "by": "once", "line": 9}
+    sidecar.write_text("".join(f"{key} = {json.dumps(value)}\n" for key, value in keys.items()), "utf-8")
+    expected = expected_of(sidecar, sidecar)
+    assert Path(JOBS[1]) in expected.files
+    assert not difference(expected, verification.verify(map(str, expected.traces), expected.question))
+
+
+def test_rule_files_are_formatted_but_not_model_checked() -> None:
+    source = SourceFile("r.dsc", 'optional  event a="x {y}"\nrule r:forall e in a:elapsed(e)<1.5s\n')
+    assert format_spec(source) == 'optional event a = "x {y}"\n\nrule r: forall e in a: elapsed(e) < 1.5s\n'
+    assert find_specs([ROOT / "traces/rules"]) == ([ROOT / "traces/rules"], ())
+
+
+def test_words_of_rule_files_remain_names() -> None:
+    spec = "protocol P\nconst rule = 1if true else 2\nconst optional = rule\nprocess A:\n    var x: 0..1 = optional\n"
+    assert dscheck.check_text(spec + "invariant one: A.x == (\nrule)\nfinal: true\ncheck c: expect holds\n").ok
