@@ -147,7 +147,10 @@ VALUES = frozenset({"true", "false", "none", "self", "others", "now", "quiet", "
 FUNCTIONS = frozenset(BUILTINS) | {"all", "any"}
 TYPES = frozenset({"bool", "int", "stamp", "set", "map", "list", "vector"})
 
-WORDS = KEYWORDS | VALUES | FUNCTIONS | TYPES
+RULE_WORDS = frozenset({"rule", "optional", "elapsed", "remaining"})
+"""The words that have a meaning only in rule files."""
+
+WORDS = KEYWORDS | VALUES | FUNCTIONS | TYPES | RULE_WORDS
 """All keywords and built-in names, except contextual keywords."""
 
 OVERRIDABLE_BUILTINS = frozenset({"subsets", "honest", "signed", "said", "get", "keys", "values", "enabled"})

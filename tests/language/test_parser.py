@@ -181,7 +181,8 @@ def test_every_node_of_the_syntax_can_be_written() -> None:
         "scenario once:\n    Client go\nprogress stays: always enabled(Client.go())\n"
         "def twice(n) =\n    let m = n\n    m + n\n",
     )
-    found = {type(node) for node in nodes(parse_text(text))}
+    rules = 'event done = "done"\nrule soon: forall e in done: elapsed(e) < 5s\n'
+    found = {type(node) for file in (text, rules) for node in nodes(parse_text(file))}
     assert expected - found == set()
 
 

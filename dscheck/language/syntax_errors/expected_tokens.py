@@ -51,7 +51,7 @@ MAX_LISTED = 4
 
 def describe_expected(lark: Lark, accepted: set[str]) -> str:
     """Describe what may come next, such as "a name or `(`"."""
-    left = set(accepted) - {DEDENT, "$END"} - OVERFLOW_POLICIES or set(accepted)
+    left = set(accepted) - {DEDENT, "$END", "QUANTITY"} - OVERFLOW_POLICIES or set(accepted)
     names: list[str] = []
     for name, needed, members in GROUPS:
         if needed <= left:

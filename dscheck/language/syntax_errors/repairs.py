@@ -50,7 +50,9 @@ def spelling(lark: Lark, terminal: str) -> str:
         return "=="
     if terminal == "ASSIGN":
         return "="
-    pattern = lark.get_terminal(terminal).pattern if not terminal.startswith(("_", "$", "LINE_TEXT")) else None
+    pattern = (
+        lark.get_terminal(terminal).pattern if not terminal.startswith(("_", "$", "LINE_TEXT", "QUANTITY")) else None
+    )
     return pattern.value if isinstance(pattern, PatternStr) else ""
 
 

@@ -235,7 +235,7 @@ class Log:
         found = (np.flatnonzero(np.diff(events.lines()) == 0) + 1).tolist() if self._has_templates else []
         return np.array([at for at in found if events[at].place == events[at - 1].place], np.int64)
 
-    def _floor(self) -> Numbers:
+    def _floor(self) -> Column:
         """Return for each event a position below which all events are known to precede it."""
         order = self.order
         floor: Column = np.arange(self.size)

@@ -374,6 +374,8 @@ class Evaluation:
             seen[0].append(keys[sure])
             seen[1].append(keys)
             return
+        low: Column
+        high: Column
         if term.element is None:
             high, size = own.total("one"), None
             low = high * sure
