@@ -133,7 +133,7 @@ def test_textmate_patterns_compile_and_references_resolve():
             re.compile(pattern.get(key, ""))
         assert pattern.get("include", "#signs").removeprefix("#") in made["repository"]
     words = "|".join(rule["match"] for rule in every if "match" in rule)
-    assert all(any(re.search(words, word + behind) for behind in ("", " x", "(", "[", ":")) for word in WORDS)
+    assert all(any(re.search(words, word + behind) for behind in ("", " event:", "(", "[", ":")) for word in WORDS)
 
 
 @pytest.mark.parametrize("path", SPECS, ids=lambda path: path.stem)
