@@ -16,11 +16,12 @@ from dscheck.diagnostics import UserError
 from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.history_order import why_files_overlap
 from dscheck.traces.causality.rebuilt_clocks import with_vector_clocks
-from dscheck.traces.checks.histories import guesses_types
+from dscheck.traces.checks.histories import guesses_types, may_start_with_data
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of
 from dscheck.traces.formats.header_fields import (
+    ANY_INITIAL,
     GUESSED,
     GUESSED_TYPES,
     MERGED,
@@ -106,6 +107,8 @@ def _moved(trace: Trace, file: str, folder: Path) -> Trace:
     header = with_specs(header_with_time_bases(trace), named)
     if trace.edges.merges_histories:
         header = header_with_field(header, MERGED, True)
+    if may_start_with_data(trace) and kinds_of(trace.events, ("invoke",)).any():
+        header = header_with_field(header, ANY_INITIAL, True)
     if trace.is_guessed:
         header = header_with_field(header, GUESSED, True)
     elif guesses_types(trace) and kinds_of(trace.events, ("invoke",)).any():

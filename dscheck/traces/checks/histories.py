@@ -8,6 +8,7 @@ from typing import Any
 
 from dscheck.host.terminal import shell_command
 from dscheck.record import record
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.history_order import after_skipped_number
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.event_descriptions import listed_values
@@ -29,12 +30,12 @@ from dscheck.traces.events.history import (
 )
 from dscheck.traces.events.packed_events import kinds_of, packed
 from dscheck.traces.events.recorded_values import Truth, frozen, parts_of
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness, assuming, unknown
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.header_fields import has_guessed_types, header_value
+from dscheck.traces.formats.header_fields import ANY_INITIAL, has_guessed_types, header_value
 from dscheck.traces.formats.tagged_values import as_saved, may_be_saved_as_text
 from dscheck.traces.histories.drains import with_expanded_drains
-from dscheck.traces.histories.linearizability.formatting import describe_with_location
+from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label
 from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
 from dscheck.traces.histories.models.catalogue import (
     BUILT_IN_FUNCTIONS,
@@ -72,12 +73,21 @@ from dscheck.traces.histories.models.transactions import (
     similar_keys,
     transaction_caveats,
 )
+from dscheck.traces.histories.starting_values import (
+    UNSEEN,
+    Holds,
+    Writes,
+    first_to_show,
+    is_tested,
+    with_starting_values,
+)
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted
 
 _DEFAULT_SEARCH_SECONDS = 60.0
 _MALFORMED = "malformed history"
 _UNTYPED_FORMATS = frozenset({"log", "csv", "text"})
+_FORMATS_OF_TESTS = ("recorded", "records", "csv", "jepsen")  # A test begins with an empty store.
 _OBJECT_FIELDS = frozenset({"lock", "group", *GROUP_SYNONYMS})
 _LOSSY = "some values were checked as text, a name, their elements or a copy, and are assumed to behave the same."
 ONLY_NULL = "Every read returned null."
@@ -91,11 +101,13 @@ class Conventions:
         words: operations of the built-in models, by their names in the history.
         strict_null: never treat a read of null as a wildcard.
         ignored_results: the updates whose results are deliberately left unchecked.
+        any_initial: unless an initial value is given, each key of a store may start with any value.
     """
 
     words: Mapping[str, str] = field(default_factory=dict)
     strict_null: bool = False
     ignored_results: frozenset[str] = frozenset()
+    any_initial: bool = False
 
 
 DEFAULT_CONVENTIONS = Conventions()
@@ -109,6 +121,8 @@ class PreparedHistory:
         allows_wildcards: a read of null is a wildcard, provided that the initial value is not null.
         counts: statistics for the finding.
         caveats: sentences about what was assumed or deliberately left unchecked, each preceded by a space.
+        any_initial: each key may start with any value, although `parts` start with null.
+        assumptions: what an acceptance takes for granted.
     """
 
     history: OperationTable
@@ -118,12 +132,14 @@ class PreparedHistory:
     evidence: Evidence
     counts: Mapping[str, int]
     caveats: str
+    any_initial: bool = False
+    assumptions: tuple[Assumption, ...] = ()
 
     def qualified(self, acceptance: TraceFinding) -> TraceFinding:
         """Add the number of tested reads and the caveats to the reason of an acceptance."""
         reads = self.counts.get("reads")
         plain = acceptance.reason + (f" {counted(reads, 'read')} returned a value." if reads else "")
-        return replace(acceptance, reason=plain + self.caveats, unconditional=plain)
+        return assuming(replace(acceptance, reason=plain + self.caveats, unconditional=plain), *self.assumptions)
 
 
 def model_of(trace: Trace, options: VerifyOptions) -> str | ObjectType | None:
@@ -142,7 +158,14 @@ def model_of(trace: Trace, options: VerifyOptions) -> str | ObjectType | None:
 def conventions_of(trace: Trace, options: VerifyOptions) -> Conventions:
     """Return the conventions that the options and the header declare."""
     ignored_results = frozenset(name.lstrip(":").lower() for name in options.ignored_results)
-    return Conventions(_with_transactions(trace, options), options.strict_null, ignored_results)
+    any_initial = options.isolation is None and may_start_with_data(trace)
+    return Conventions(_with_transactions(trace, options), options.strict_null, ignored_results, any_initial)
+
+
+def may_start_with_data(trace: Trace) -> bool:
+    """Whether a history comes from the log of a running service, which may begin when its store holds data."""
+    is_of_test = trace.has_header or any(name.startswith(_FORMATS_OF_TESTS) for name in trace.format.split(" and "))
+    return not is_of_test or bool(trace.header.other.get(ANY_INITIAL))
 
 
 def _with_transactions(trace: Trace, options: VerifyOptions) -> dict[str, str]:
@@ -257,7 +280,47 @@ def prepare(
         keys = dict.fromkeys(first.key for first in operations.grouped_by(*chosen.part_aspects).representatives)
         sentences += key_caveats(keys)
     caveats = _caveats(counts) + drain_caveats + "".join(f" {sentence}" for sentence in sentences if sentence)
-    return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, caveats)
+    any_initial = conventions.any_initial and isinstance(chosen, Cell) and not assumed.given
+    return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, caveats, any_initial)
+
+
+def with_initial_values(
+    check: str, prepared: PreparedHistory, holds: Holds, *, in_real_time: bool = False, is_local: bool = True
+) -> PreparedHistory | TraceFinding:
+    """Choose the initial values of a store that violates a check if it starts empty, or say why that decides nothing.
+
+    The arguments are those of `with_starting_values`.
+    """
+    writes = Writes(prepared.history)
+    parts, may_hold = with_starting_values(prepared.parts, writes, holds, in_real_time=in_real_time, is_local=is_local)
+    if may_hold is False:
+        return replace(prepared, parts=parts)
+    filled = [part for part in parts if part.initial is not None]
+    suspect = next((part for part in filled if writes.explain(part.name, part.initial)), None)
+    remedy = "Pass --initial null if the store was empty, or --initial VALUE if every key held that value."
+    if suspect is not None:
+        operation = first_to_show(suspect)
+        problem = (
+            f"{describe_with_location(operation)} is a violation unless {key_label(suspect.name) or 'the register'} "
+            f"started with {format_value(suspect.initial)}, which the log also writes."
+        )
+        doubt = Doubt(Cause.INCOMPLETE, problem, remedy, operation.completed or operation.invoked)
+    elif may_hold is None:
+        doubt = Doubt(Cause.INCOMPLETE, "The history is a violation unless the store started with data.", remedy)
+    elif not any(map(is_tested, parts)):
+        problem = "No key is read twice or after an update, so the reads may only show what the store started with."
+        doubt = Doubt(Cause.VACUOUS, problem, f"Record more operations. {remedy}")
+    else:
+        return replace(prepared, parts=parts, assumptions=(*prepared.assumptions, *_assumed_start(filled)))
+    return unknown(check, "initial value", doubt, counts=prepared.counts, evidence=prepared.evidence)
+
+
+def _assumed_start(filled: Sequence[Partition]) -> Iterator[Assumption]:
+    for part in filled[:1]:
+        value = "a value" if part.initial is UNSEEN else format_value(part.initial)
+        more = f" (and {len(filled) - 1:,} more)" if filled[1:] else ""
+        text = f"Without --initial, {key_label(part.name) or 'the register'} is taken to start with {value}{more}."
+        yield Assumption(AssumptionKind.COMPLETENESS, text)
 
 
 def built_in_words(conventions: Conventions) -> dict[str, str]:

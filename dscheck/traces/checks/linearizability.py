@@ -28,6 +28,7 @@ from dscheck.traces.checks.histories import (
     model_of,
     prepare,
     search_seconds,
+    with_initial_values,
     with_result_classes,
 )
 from dscheck.traces.checks.operation_order import in_possible_orders, violation_in_known_order
@@ -42,7 +43,8 @@ from dscheck.traces.histories.linearizability.explanation import explain, explai
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations, with_details
 from dscheck.traces.histories.linearizability.formatting import format_order, key_label
 from dscheck.traces.histories.linearizability.hints import configuration_hint
-from dscheck.traces.histories.linearizability.result import PartitionResult
+from dscheck.traces.histories.linearizability.partitioning import Partition
+from dscheck.traces.histories.linearizability.result import PartitionResult, verdict_of
 from dscheck.traces.histories.linearizability.shrinking import shrink_refutation
 from dscheck.traces.histories.linearizability.timeline import TimelineBuilder, TimelineRequest
 from dscheck.traces.histories.models.catalogue import object_named
@@ -177,16 +179,24 @@ def check(
         prepared = prepare(CHECK, trace, object_name, initial, conventions)
     if isinstance(prepared, TraceFinding):
         return prepared
-    if seconds is not None:
-        seconds -= time.monotonic() - start_time
     work = WorkBudget()
-    results = decide(prepared.parts, nodes=nodes, seconds=seconds, shortcuts=shortcuts, budget=work, native=native)
+
+    def results_of(parts: Sequence[Partition]) -> list[PartitionResult]:
+        left = None if seconds is None else seconds - (time.monotonic() - start_time)
+        return decide(parts, nodes=nodes, seconds=left, shortcuts=shortcuts, budget=work, native=native)
+
+    results = results_of(prepared.parts)
+    if prepared.any_initial and verdict_of(results) is False:
+        prepared = with_initial_values(CHECK, prepared, lambda parts: verdict_of(results_of(parts)), in_real_time=True)
+        if isinstance(prepared, TraceFinding):
+            return prepared
+        results = results_of(prepared.parts)
     counts = {**prepared.counts, "nodes": sum(result.nodes for result in results)}
-    verdicts = {result.linearizable for result in results}
+    verdict = verdict_of(results)
     builder = None if timeline is None else TimelineBuilder(trace, prepared.history, prepared.parts, timeline)
-    if False not in verdicts:
-        finding = _undecided(results, nodes) if None in verdicts else _accepted(prepared, results, listed=with_order)
-        if builder and None not in verdicts:
+    if verdict is not False:
+        finding = _accepted(prepared, results, listed=with_order) if verdict else _undecided(results, nodes)
+        if builder and verdict:
             with suppress(LimitReached, MemoryError):
                 finding = replace(finding, timelines=builder.accepted(results))
     elif prepared.model.exceeded_bounds():

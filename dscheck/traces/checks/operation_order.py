@@ -2,19 +2,20 @@
 
 A check sees one order of the events. A rejection is sound if it holds in the known order alone, which constrains less
 than any order that the run can have had. An acceptance must also hold where ties between timestamps are broken in the
-way that constrains most.
+way that constrains most, except in a table of intervals.
 """
 
 from contextlib import suppress
 from dataclasses import replace
 from itertools import count
 
+from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.history_order import in_known_order, why_order_is_refuted
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.definition import RunCheck
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import HistoryError, history_of
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
 from dscheck.traces.histories.isolation.levels import STRICT
 from dscheck.traces.options import VerifyOptions
 
@@ -27,6 +28,7 @@ _TIES_ASSUMED = (
     "Some operations are too close for their timestamps to order them. Each such pair was tried in its stricter order, "
     "but not every combination of pairs; the others are assumed to be valid too."
 )
+_TOUCHING = Assumption(AssumptionKind.ORDER, "An operation that starts when another ends is taken to overlap it.")
 
 
 def in_possible_orders(decide: RunCheck) -> RunCheck:
@@ -46,8 +48,11 @@ def in_possible_orders(decide: RunCheck) -> RunCheck:
                 orders += 1
                 repeated = decide(strict, replace(options, with_order=False, drawn_from=None))
                 if repeated.outcome is not TraceOutcome.ACCEPTED:
+                    if _has_one_row_per_operation(trace):
+                        return assuming(finding, _TOUCHING)
                     reason = f"{_COARSE_TIMESTAMPS}\n{repeated.reason}"
                     return replace(repeated, outcome=TraceOutcome.UNKNOWN, kind="coarse timestamps", reason=reason)
+                finding = assuming(finding, *(one for one in repeated.assumptions if isinstance(one, Assumption)))
             if orders:
                 data = {**finding.data, "by_tie_breaks": True}
                 finding = replace(finding, reason=f"{finding.reason}\n{_TIES_ASSUMED}", data=data)
@@ -56,6 +61,16 @@ def in_possible_orders(decide: RunCheck) -> RunCheck:
         return finding
 
     return run
+
+
+def _has_one_row_per_operation(trace: Trace) -> bool:
+    """Whether each operation is one row with a closed interval of time, as in the input of Porcupine."""
+    rows = set()
+    for operation in history_of(trace.events):
+        if operation.completed not in (None, operation.invoked) or operation.invoked in rows:
+            return False
+        rows.add(operation.invoked)
+    return True
 
 
 def violation_in_known_order(decide: RunCheck, trace: Trace, options: VerifyOptions) -> TraceFinding | None:

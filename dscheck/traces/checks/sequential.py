@@ -25,6 +25,7 @@ from dscheck.traces.checks.histories import (
     model_of,
     prepare,
     search_seconds,
+    with_initial_values,
     with_result_classes,
 )
 from dscheck.traces.events.event import Trace
@@ -59,6 +60,18 @@ class _Programs:
         return ProgramSearch(self.parts[0].object, [part.initial for part in self.parts], self.programs)
 
 
+@record
+class _Outcome:
+    """The linearizations of all objects, or else the search of the programs that decided or ran out of budget."""
+
+    linearized: Sequence[PartitionResult] = ()
+    searched: tuple[_Programs, ProgramSearch] | None = None
+
+    @property
+    def verdict(self) -> bool | None:
+        return True if self.searched is None else self.searched[1].verdict
+
+
 def check(
     trace: Trace,
     *,
@@ -72,28 +85,43 @@ def check(
     prepared = prepare(CHECK, trace, object_name, initial, conventions, in_real_time=False)
     if isinstance(prepared, TraceFinding):
         return prepared
-    finding = finish_by_program_order(_decide(prepared.parts, dict(prepared.counts), nodes, seconds), prepared)
+    deadline = None if seconds is None else time.monotonic() + seconds
+    outcome = _search(prepared.parts, nodes, deadline)
+    if prepared.any_initial and outcome.verdict is False:
+        prepared = with_initial_values(
+            CHECK, prepared, lambda parts: _search(parts, nodes, deadline).verdict, is_local=False
+        )
+        if isinstance(prepared, TraceFinding):
+            return prepared
+        outcome = _search(prepared.parts, nodes, deadline)
+    finding = finish_by_program_order(_finding(outcome, dict(prepared.counts)), prepared)
     return with_result_classes(finding, trace, prepared.model)
 
 
-def _decide(parts: Sequence[Partition], counts: dict[str, int], nodes: int, seconds: float | None) -> TraceFinding:
-    started = time.monotonic()
-    results = decide(parts, nodes=nodes, seconds=seconds)
+def _search(parts: Sequence[Partition], nodes: int, deadline: float | None) -> _Outcome:
+    results = decide(parts, nodes=nodes, seconds=None if deadline is None else deadline - time.monotonic())
     if all(result.linearizable for result in results):
-        for result in results:
-            result.part.object.confirm(result.part.assumed, result.part.calls_at(result.order))
-        reason = "The history is linearizable, so it is sequentially consistent."
-        return _accepted(reason, _merged(results), counts)
+        return _Outcome(results)
     for part in parts if len(parts) > 1 else ():
         alone = _programs([part])
         search = alone.search()
         if search.run(nodes // len(parts) + 1) is False:
-            return _rejected(alone, counts)
+            return _Outcome(searched=(alone, search))
     together = _programs(parts)
     search = together.search()
-    until = None if seconds is None else started + seconds
-    while search.verdict is None and search.nodes < nodes and (until is None or time.monotonic() < until):
+    while search.verdict is None and search.nodes < nodes and (deadline is None or time.monotonic() < deadline):
         search.run(min(5_000, nodes - search.nodes))
+    return _Outcome(searched=(together, search))
+
+
+def _finding(outcome: _Outcome, counts: dict[str, int]) -> TraceFinding:
+    if outcome.searched is None:
+        for result in outcome.linearized:
+            result.part.object.confirm(result.part.assumed, result.part.calls_at(result.order))
+        reason = "The history is linearizable, so it is sequentially consistent."
+        return _accepted(reason, _merged(outcome.linearized), counts)
+    together, search = outcome.searched
+    parts = together.parts
     counts["nodes"] = search.nodes
     if search.verdict is False:
         return _rejected(together, counts)

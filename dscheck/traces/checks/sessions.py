@@ -7,7 +7,7 @@ Terry et al., *Session Guarantees for Weakly Consistent Replicated Data* (1994).
 """
 
 from collections import deque
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from graphlib import CycleError, TopologicalSorter
 from typing import Any
@@ -21,15 +21,17 @@ from dscheck.traces.checks.histories import (
     conventions_of,
     finish_by_program_order,
     prepare,
+    with_initial_values,
 )
 from dscheck.traces.event_descriptions import each_of
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
-from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, key_prefix, witness
-from dscheck.traces.histories.models.object_type import Assumptions, format_value
+from dscheck.traces.histories.linearizability.partitioning import Partition
+from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.models.registers import EMPTY, READ, WRITE
+from dscheck.traces.histories.starting_values import UNSEEN
 from dscheck.traces.options import UNSET, VerifyOptions
 
 CHECK = "session-guarantees"
@@ -43,6 +45,7 @@ _GUARANTEE = {
     ("write", "write"): MONOTONIC_WRITES,
     ("read", "write"): WRITES_FOLLOW_READS,
 }
+_VERDICTS = {TraceOutcome.ACCEPTED: True, TraceOutcome.REJECTED: False}
 _MAX_STARTS = 64  # the number of values from which a shortest cycle is searched
 
 
@@ -68,22 +71,32 @@ def check(trace: Trace, *, initial: Any = UNSET, conventions: Conventions = DEFA
     prepared = prepare(CHECK, trace, None, initial, conventions)
     if isinstance(prepared, TraceFinding):
         return prepared
-    finding = finish_by_program_order(_decide(list(prepared.history.effective), prepared.parts[0].assumed), prepared)
+    keys: dict[Hashable, list[Operation]] = {}
+    for operation in prepared.history.effective:
+        keys.setdefault(operation.key, []).append(operation)
+    finding = _decide(keys, prepared.parts)
+    if prepared.any_initial and finding.outcome is TraceOutcome.REJECTED:
+        prepared = with_initial_values(CHECK, prepared, lambda parts: _VERDICTS.get(_decide(keys, parts).outcome))
+        if isinstance(prepared, TraceFinding):
+            return prepared
+        finding = _decide(keys, prepared.parts)
+    finding = finish_by_program_order(finding, prepared)
     if finding.outcome is TraceOutcome.ACCEPTED and finding.counts["keys"] > 1:
         return replace(finding, reason=f"{finding.reason}\nThe order between keys is not checked.")
     return finding
 
 
-def _decide(history: Sequence[Operation], assumed: Assumptions) -> TraceFinding:
-    first = frozen(assumed.value)
-    keys: dict[Hashable, list[Operation]] = {}
-    for operation in history:
-        keys.setdefault(operation.key, []).append(operation)
-    changed = {access.key for access in history if access.function.lower() not in READ | WRITE}
+def _decide(keys: Mapping[Hashable, list[Operation]], parts: Sequence[Partition]) -> TraceFinding:
+    """Check some of the keys, whose initial values are those of `parts`."""
+    assumed = parts[0].assumed
     ambiguous: list[Hashable] = []
-    for key, operations in keys.items():
+    for part in parts:
+        key, first, operations = part.name, part.initial, keys.get(part.name, [])
         written = [operation.argument for operation in operations if operation.function.lower() in WRITE]
-        if key in changed or len(set(written)) < len(written) or first in written:
+        if first is not None and not assumed.given and first in written:
+            operations, first = list(_after_initial_reads(operations, first)), UNSEEN
+        has_others = not READ.union(WRITE).issuperset(operation.function.lower() for operation in operations)
+        if has_others or len(set(written)) < len(written) or first in written:
             ambiguous.append(key)
             continue
         reads = [access for access in operations if access.function.lower() in READ and access.outcome == "ok"]
@@ -94,7 +107,7 @@ def _decide(history: Sequence[Operation], assumed: Assumptions) -> TraceFinding:
         invented = next((access for access in known if access.result not in possible), None)
         if invented is not None:
             reason = f"{key_prefix(key)}{describe_with_location(invented)} returned a value that nobody wrote."
-            if not assumed.given:
+            if not assumed.given and first is None:
                 reason += "\nThe initial value was assumed to be nil; --initial VALUE sets it."
             core = (witness(invented, "refused"),)
             return rejected(CHECK, Fault("value from nowhere", reason, core), {"keys": len(keys)})
@@ -110,6 +123,16 @@ def _decide(history: Sequence[Operation], assumed: Assumptions) -> TraceFinding:
     guarantees = ", ".join(sorted(_GUARANTEE.values()))
     reason = f"For {each_of(len(keys), 'key')} there is an order of its values with {guarantees}."
     return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, counts=counts)
+
+
+def _after_initial_reads(operations: Sequence[Operation], value: Hashable) -> Iterator[Operation]:
+    """Omit the reads of a value with which a process begins. They may show the initial value, and not a write."""
+    advanced = set()
+    for operation in operations:
+        if operation.process in advanced or _use(operation) != ("read", value):
+            yield operation
+            if operation.outcome == "ok":
+                advanced.add(operation.process)
 
 
 def _is_other_empty(read: Operation, values: set[Hashable]) -> bool:

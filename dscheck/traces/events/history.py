@@ -15,7 +15,14 @@ from typing import Any, Literal, overload
 from dscheck.record import record
 from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, np
 from dscheck.traces.events.event import NOTHING, Event, Place
-from dscheck.traces.events.packed_events import RESULT_FIELDS, REVISION_FIELDS, PackedEvents, SharedFields, packed
+from dscheck.traces.events.packed_events import (
+    FINAL,
+    RESULT_FIELDS,
+    REVISION_FIELDS,
+    PackedEvents,
+    SharedFields,
+    packed,
+)
 from dscheck.traces.events.recorded_values import Truth, frozen
 
 FAULT_INJECTOR = "nemesis"  # Jepsen's fault injection process. Its events are not operations.
@@ -59,6 +66,7 @@ class Operation:
         completed: the location of the completion, whatever its kind; None if the operation is still open.
         revision: the revision number that came with the result, if any.
         stray_result: the name and value of another field of the `ok` event that looks like a result.
+        is_final: it succeeded, and one of its events has the mark `final?`.
     """
 
     process: str
@@ -73,6 +81,7 @@ class Operation:
     completed: Place | None
     revision: int | None = None
     stray_result: tuple[str, Hashable] | None = None
+    is_final: bool = False
 
 
 @record
@@ -346,7 +355,7 @@ def _operations(
     names: dict[SharedFields, str] = {}
     invocations, completions = events.operation_fields(calls), events.operation_fields(ends)
     for call, end, invocation, completion in zip(calls, ends, invocations, completions, strict=True):
-        row, key, argument, invoked, _ = invocation
+        row, key, argument, invoked, marks = invocation
         name = names.get(row) or names.setdefault(row, words.get(_name(row).lower(), _name(row)))
         if end == OPEN:  # Its completion is an arbitrary event.
             yield Operation(row.node, name, key, argument, None, call, None, "info", invoked, None)
@@ -354,7 +363,7 @@ def _operations(
         ending, completed_key, result, completed, other = completion
         key = completed_key if key is None else key
         if ending.kind == "ok":
-            extras = (_revision(other), _stray_result(other, argument)) if other else ()
+            extras = _extras(marks, other, argument) if marks or other else ()
             yield Operation(row.node, name, key, argument, result, call, end, "ok", invoked, completed, *extras)
             continue
         if argument is None and name.lower() in TRANSACTION and isinstance(result, tuple):
@@ -363,9 +372,13 @@ def _operations(
         yield Operation(row.node, name, key, argument, None, call, None, outcome, invoked, completed)
 
 
-def _revision(other: Mapping[str, Any]) -> int | None:
-    values = (other.get(name) for name in REVISION_FIELDS)
-    return next((value for value in values if isinstance(value, int) and not isinstance(value, bool)), None)
+def _extras(
+    invoked: Mapping[str, Any], completed: Mapping[str, Any], argument: Hashable
+) -> tuple[int | None, tuple[str, Hashable] | None, bool]:
+    """Return the last three attributes of a successful operation, from the other fields of its events."""
+    values = (completed.get(name) for name in REVISION_FIELDS)
+    revision = next((value for value in values if isinstance(value, int) and not isinstance(value, bool)), None)
+    return revision, _stray_result(completed, argument), completed.get(FINAL, invoked.get(FINAL)) is True
 
 
 def _stray_result(other: Mapping[str, Any], argument: Hashable) -> tuple[str, Hashable] | None:

@@ -37,7 +37,9 @@ MAX_RESTORABLE_EVENTS = 50_000  # Up to this length, unread fields are set aside
 CHECKED_VARIABLES = {"lock": "lock", "hold": "holds", "role": "role", "term": "term"}
 RESULT_FIELDS = ("result", "ret", "output", "response")  # where a log may put a result that belongs in `value`
 REVISION_FIELDS = ("revision", "mod_revision", "version", "token")  # fields in which a store numbers its updates
+FINAL = "final?"  # marks the reads that Jepsen makes after the system has had time to converge
 CHECKED_OTHER_FIELDS = (
+    FINAL,
     ALIKE,
     CONFUSED,
     LOSSY,

@@ -74,6 +74,7 @@ OF_TRACE = {
     "init": "values",
 }
 GUESSED = "guessed"  # the field in which `dscheck convert` saves `Trace.is_guessed`
+ANY_INITIAL = "any_initial"  # that in which it saves that the keys of a store may start with any value
 GUESSED_TYPES = "guessed_types"  # that in which it saves that a history comes from a log or a table
 MERGED = "merged"  # that in which it saves `FileEdges.merges_histories`
 UNITS = ("ns", "us", "ms", "s")

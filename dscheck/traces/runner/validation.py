@@ -15,6 +15,7 @@ from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import (
+    ANY_INITIAL,
     GUESSED,
     GUESSED_TYPES,
     HEADER_FIELDS,
@@ -38,7 +39,7 @@ _CHOICES: dict[str, Collection[str]] = {
 }
 _SETTINGS = (*sorted(json_lines.OF_HEADER), *HEADER_FIELDS)
 # dscheck writes these, or its plugin reads them.
-_DESCRIPTIVE = frozenset({"recorder", "seed", "settings", "ignored", GUESSED, GUESSED_TYPES, MERGED})
+_DESCRIPTIVE = frozenset({"recorder", "seed", "settings", "ignored", ANY_INITIAL, GUESSED, GUESSED_TYPES, MERGED})
 # The names under which users know a setting from the options, or from the inside of another field.
 _MISPLACED = {
     **{name.partition(".")[2]: name for name in json_lines.NESTED_FIELDS if name.startswith("clock.")},

@@ -262,8 +262,8 @@ def test_a_clock_that_steps_back_does_not_hide_a_read_from_the_future(separate, 
             [write(tmp_path / f"{name}.jsonl", log) for name, log in zip("ab", logs, strict=False)], **options
         )
 
-    assert_result(verify([100, 110, 111, 130]), REJECTED)
-    assert_result(verify([100, 110, 109, 130]), UNKNOWN, "The timestamps of a process decrease")
+    assert_result(verify([100, 110, 111, 130], initial=None), REJECTED)
+    assert_result(verify([100, 110, 109, 130], initial=None), UNKNOWN, "The timestamps of a process decrease")
     assert_result(verify([100, 110, 109, 130], order="total"), UNKNOWN if separate else ACCEPTED)
 
 

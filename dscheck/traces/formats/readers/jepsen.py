@@ -22,7 +22,7 @@ from typing import Any
 from dscheck.traces.account import Cause, detail
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
-from dscheck.traces.events.packed_events import EventColumns, EventList, marks_of, nodes_in, times_of
+from dscheck.traces.events.packed_events import FINAL, EventColumns, EventList, marks_of, nodes_in, times_of
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.bulk_reading import irregular_lines
 from dscheck.traces.formats.edn import Loss, values
@@ -347,7 +347,9 @@ class _History:
             )
         is_timed = marks_of(events, "time").any()
         harmless = _STANDARD | {"index"} if is_timed else _STANDARD
-        if unread := [f"`{name}`" for name in sorted(map(str, self._other_fields)) if name not in harmless]:
+        if unread := [
+            f"`{name}`" for name in sorted(map(str, self._other_fields.keys() - {FINAL})) if name not in harmless
+        ]:
             order = "" if is_timed else "Without `time`, the lines are taken to be in real-time order. "
             note = f"{order}Fields not read: {listed(unread, _MAX_LISTED)}."
             notes = (*notes, note if order else detail(note))

@@ -70,3 +70,9 @@ def real_time_violation(part: Partition, order: Sequence[int]) -> tuple[int, int
     called = part.called[indices]
     too_late = np.flatnonzero(part.ends[indices] < np.maximum.accumulate(called))
     return (int(called[: too_late[0]].argmax()), int(too_late[0])) if len(too_late) else None
+
+
+def verdict_of(results: Sequence[PartitionResult]) -> bool | None:
+    """Return whether all partitions are linearizable; None if that is undecided."""
+    verdicts = {result.linearizable for result in results}
+    return False if False in verdicts else None if None in verdicts else True

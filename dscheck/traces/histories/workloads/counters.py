@@ -37,7 +37,7 @@ _Amount = int | Decimal
 
 
 class BoundedCounter(Workload):
-    """A counter. If it allows stale reads, only the last read must include the acknowledged updates."""
+    """A counter. If it allows stale reads, only the last read and those marked final must be up to date."""
 
     updates = (INCREMENT | DECREMENT) - RETURNS_PREVIOUS
     queries = READ
@@ -70,17 +70,18 @@ class BoundedCounter(Workload):
             may_rise, may_fall = attempted.before(read.returned or 0)
             must_rise, must_fall = acknowledged.before(read.call)
             low, high = start + must_rise + may_fall, start + may_rise + must_fall
+            allows_stale = self._allows_stale_reads and not read.is_final
             overlaps_last = (read.returned or 0) > reads[-1].call
             # A counter with an initial value was never unwritten, so no delay explains null.
             stale = NO_COUNT if read.result is None and initial is not None else STALE
             if low <= value <= high:
                 is_disputed |= overlaps_last
                 if read.result is None and (initial is not None or first_return < read.call):
-                    may_lag = self._allows_stale_reads and not overlaps_last
+                    may_lag = allows_stale and not overlaps_last
                     yield Observation(stale if may_lag else NO_COUNT, None, (read,))
                 continue
-            may_be_stale = self._allows_stale_reads and start + may_fall <= value <= start + may_rise
-            if self._allows_stale_reads and read is not reads[-1]:
+            may_be_stale = allows_stale and start + may_fall <= value <= start + may_rise
+            if allows_stale and read is not reads[-1]:
                 low, high = start + may_fall, start + may_rise
             stale = NOT_CONVERGED if overlaps_last else stale
             category = TOO_LOW if value < low else TOO_HIGH if value > high else stale

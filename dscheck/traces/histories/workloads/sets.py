@@ -21,7 +21,7 @@ from dscheck.traces.histories.workloads.workload import (
     initial_elements,
 )
 
-LOST = Category("lost", Severity.VIOLATION, "acknowledged or read before the last read began, but missing from it")
+LOST = Category("lost", Severity.VIOLATION, "acknowledged or read before a final read began, but missing from it")
 UNEXPECTED = Category("unexpected", Severity.VIOLATION, "read, although no add can have supplied it")
 DUPLICATED = Category("duplicated", Severity.VIOLATION, "more than once in one read")
 NOTHING_READ = Category(
@@ -84,13 +84,13 @@ def _absences(
         if element in final:
             waiting.append(element)
         elif position < last.call:
-            yield Observation(LOST, element, (last, *proof), needs_last_read=element in disputed)
+            yield Observation(LOST, element, (last, *proof), needs_last_read=element in disputed and not last.is_final)
         else:
             yield Observation(NEVER_READ, element, (last, *proof))
-    for read in overlapping:
+    for read in (read for read in reads[:-1] if read.is_final or (read.returned or 0) > last.call):
         for element in set(waiting).difference(_elements(read)):
             if known[element][0] < read.call:
-                yield Observation(NOT_CONVERGED, element, (read, *known[element][1]))
+                yield Observation(LOST if read.is_final else NOT_CONVERGED, element, (read, *known[element][1]))
     waiting.sort(key=lambda element: known[element][0], reverse=True)
     due: set[Hashable] = set()  # Each of these was in the previous read, so the work is linear in the input.
     for read in reads:

@@ -1,0 +1,144 @@
+"""Finds the values with which the keys of a store may have started, for a log that began while it held data.
+
+A key's initial value matters only until the key is overwritten, so only the values that its first operations show
+need to be tried, and one that no operation mentions. A value that the log also writes is suspect: the operation that
+shows it may have seen a write that had not happened yet, or that had been overwritten.
+"""
+
+from collections.abc import Callable, Hashable, Iterator, Sequence
+from dataclasses import replace
+from itertools import islice, product
+from typing import Any
+
+from dscheck.traces.events.history import COMPARE, NEVER, Operation, OperationTable
+from dscheck.traces.histories.linearizability.partitioning import Partition
+from dscheck.traces.histories.models.object_type import Call
+from dscheck.traces.histories.models.registers import APPEND, EMPTY, WRITE
+
+MAX_COMBINATIONS = 32
+UNSEEN = "(an earlier value)"  # stands for every value that no operation mentions
+
+Holds = Callable[[Sequence[Partition]], bool | None]  # whether some keys satisfy a check; None if that is undecided
+
+
+class Writes:
+    """What the operations of a history write to each key, including those that failed."""
+
+    def __init__(self, history: OperationTable) -> None:
+        self._values: dict[Hashable, set[Hashable]] = {}
+        self._appended: dict[Hashable, set[Hashable]] = {}
+        for first in history.grouped_by("contents", "key").representatives:
+            function, value = first.function.lower(), first.argument
+            if function in COMPARE and isinstance(value, tuple):
+                self._values.setdefault(first.key, set()).update(value[1:])
+            elif function in WRITE | APPEND:
+                (self._values if function in WRITE else self._appended).setdefault(first.key, set()).add(value)
+
+    def explain(self, key: Hashable, value: Hashable) -> bool:
+        """Whether a value that is not null, or a part of it, is written to a key."""
+        if value is None or value is UNSEEN:
+            return False
+        pieces = self._appended.get(key, set())
+        if isinstance(value, str) and any(str(piece) in value for piece in pieces):
+            return True
+        elements = value if isinstance(value, tuple) else (value,)
+        return value in self._values.get(key, ()) or not pieces.isdisjoint(elements)
+
+    def prefixes(self, key: Hashable, value: Hashable) -> Iterator[Hashable]:
+        """Yield the beginnings of a string or a list that appends may have extended to it, the shortest first."""
+        pieces = self._appended.get(key, set())
+        if isinstance(value, str) and pieces:
+            texts = tuple(map(str, pieces))
+            yield from (value[:end] for end in range(1, len(value)) if value.startswith(texts, end))
+        elif isinstance(value, tuple):
+            yield from (value[:end] for end in range(1, len(value)) if value[end] in pieces)
+
+
+def with_starting_values(
+    parts: Sequence[Partition], writes: Writes, holds: Holds, *, in_real_time: bool, is_local: bool
+) -> tuple[list[Partition], bool | None]:
+    """Give each key an initial value under which a check holds, preferring null and then a value that is not written.
+
+    Args:
+        parts: the keys of a store, all of which start with null.
+        writes: those of the whole history.
+        holds: decides the check.
+        in_real_time: the check uses real time, and not only the order of each process.
+        is_local: the check holds for all keys if it does for each.
+
+    Returns:
+        The keys with their initial values, and whether the check may hold with them. If it cannot, they are some that
+        show the violation. None means that there are too many combinations to try.
+    """
+    starts = [
+        [replace(part, initial=value) for value in _candidates(part, writes, in_real_time=in_real_time)]
+        for part in parts
+    ]
+    # Most keys leave no choice. They are tested together, so that a hard one cannot delay the violation of another.
+    certain = [options[0] for options in starts if len(options) == 1]
+    if certain and holds(certain) is False:
+        return certain, False
+    choices = []
+    is_refuted = False
+    for options in starts:
+        fitting = (start for start in options if len(options) == 1 or holds([start]) is not False)
+        valid = list(islice(fitting, 1 if is_local else None))
+        is_refuted |= not valid
+        choices.append(valid or options[:1])
+    preferred = [valid[0] for valid in choices]
+    if is_local or is_refuted:
+        return preferred, not is_refuted
+    for tried, combination in enumerate(product(*choices)):
+        if tried == MAX_COMBINATIONS:
+            return preferred, None
+        if holds(combination) is not False:
+            return list(combination), True
+    return preferred, False
+
+
+def first_to_show(part: Partition) -> Operation:
+    """Return an operation that shows the initial value of a key, or else its first one."""
+    shown = _first_shown(part, in_real_time=False)
+    return part.operations[next((index for index, value in shown.items() if value == part.initial), 0)]
+
+
+def is_tested(part: Partition) -> bool:
+    """Whether the result of some operation could contradict another operation, whatever the initial value."""
+    observes = part.where(lambda call: call.function in ("read", "cas", "delete")) & (part.ends != NEVER)
+    return bool(observes.any() and (observes.sum() > 1 or part.called[observes][0] > part.ends.min()))
+
+
+def _candidates(part: Partition, writes: Writes, *, in_real_time: bool) -> list[Hashable]:
+    """Return the values to try for a key, in order of preference."""
+    shown = _first_shown(part, in_real_time=in_real_time)
+    for index, value in shown.items():
+        is_definite = part.ends[index] != NEVER and value not in EMPTY
+        if is_definite and not writes.explain(part.name, value):
+            return [value]  # Nothing else can have supplied it.
+    values = [start for value in shown.values() for start in (*writes.prefixes(part.name, value), value)]
+    # A failed comparison and a delete that found something show only that the key had some other value.
+    unseen = [UNSEEN] if part.where(lambda call: call.function in ("cas", "delete")).any() else []
+    return sorted(dict.fromkeys((None, *values, *unseen)), key=lambda value: writes.explain(part.name, value))
+
+
+def _first_shown(part: Partition, *, in_real_time: bool) -> dict[int, Hashable]:
+    """Return by index the values that operations show which may precede every other read and every overwrite."""
+    shown = {}
+    settled: dict[str | None, int] = {}  # for a process or all, the first return of a read or an overwrite
+    for index, operation in enumerate(part.operations):
+        scope = None if in_real_time else operation.process
+        if operation.call > settled.get(scope, NEVER):
+            if in_real_time:
+                break
+            continue
+        call = part.calls[part.kinds.item(index)]
+        if _shows_value(call):
+            argument: Any = call.argument
+            shown[index] = call.result if call.function == "read" else argument[0]
+        if operation.returned is not None and (_shows_value(call) or call.function in ("write", "delete")):
+            settled[scope] = min(operation.returned, settled.get(scope, NEVER))
+    return shown
+
+
+def _shows_value(call: Call) -> bool:
+    return call.function == "read" or (call.function == "cas" and call.result is not False)
