@@ -99,7 +99,8 @@ def _outlasts_lease(trace: Trace) -> bool:
 
 def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, str]) -> Iterator[Omission]:
     """Yield the signs that a lock is held outside the sections which the acquires and releases in `used` form."""
-    mentions = [trace.events[index] for index in marks_of(trace.events, "lock").nonzero()[0].tolist()]
+    named = marks_of(trace.events, "lock").nonzero()[0].tolist()
+    mentions = used if len(used) == len(named) else [trace.events[index] for index in named]
     remedy = "Record each acquire as `hold: true` and each release as `hold: false`, or supply them with --mapping."
     if not any(event.holds for event in used):
         locks = listed_values(sorted({str(event.lock) for event in used}))

@@ -21,7 +21,7 @@ from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.events.event import Event, Trace, is_observation
-from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
+from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, packed
 from dscheck.traces.finding import Witness
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.wording import counted
@@ -209,29 +209,29 @@ def lock_uses(trace: Trace) -> dict[str, LockUse]:
     renews = header_value(trace.header, "lease") is not None and not trace.header.gaps
     uses: dict[str, LockUse] = {}
     since: dict[tuple[str, str], int | None] = {}  # the open acquire of each lock and node; None after a release
+    locks, nodes, holding = (column_of(trace.events, field) for field in ("lock", "node", "holds"))
     for index in acquires_and_releases(trace):
-        event = trace.events[index]
-        assert event.lock is not None
-        use = uses.get(event.lock) or uses.setdefault(event.lock, LockUse([], [], []))
-        holder = (event.lock, event.node)
+        lock, node, holds = locks[index], nodes[index], holding[index]
+        use = uses.get(lock) or uses.setdefault(lock, LockUse([], [], []))
+        holder = (lock, node)
         used = holder in since
         start = since.get(holder)
-        if renews and event.holds and start is not None:
+        if renews and holds and start is not None:
             continue
-        since[holder] = index if event.holds else None
-        if event.holds:
+        since[holder] = index if holds else None
+        if holds:
             if start is not None:
-                use.sections.append(Section(event.node, start, start))
+                use.sections.append(Section(node, start, start))
                 if not trace.header.gaps:
                     use.again.append((start, index))
         elif start is not None:
-            use.sections.append(Section(event.node, start, index))
+            use.sections.append(Section(node, start, index))
         elif trace.header.gaps:
-            use.sections.append(Section(event.node, index, index))
+            use.sections.append(Section(node, index, index))
         elif used:
             use.not_held.append(index)
         else:
-            use.sections.append(Section(event.node, None, index))
+            use.sections.append(Section(node, None, index))
     for (name, node), start in since.items():
         if start is not None:
             uses[name].sections.append(Section(node, start, None))

@@ -222,6 +222,7 @@ _TYPED = frozenset(
 )
 _GUESSED = frozenset({"key", "value", "result"})
 _SCALARS = frozenset({"seq", "ts", "ts_err", "lc", "hold", "term"})
+_COUNT = re.compile(r"0|[1-9]\d{0,17}", re.ASCII)
 _WHOLE = re.compile(r"-?\d+", re.ASCII)
 # pandas writes an integer column with a missing value as `7.0` or `7,0`. These fields read that as 7.
 _NUMBERED = _GUESSED | {
@@ -283,6 +284,8 @@ def typed(name: str, text: str, *, written_as_text: bool = True) -> Any:
         return text.lower() == "true"  # Python and R capitalize them
     if field == "ts" and not _WHOLE.fullmatch(text):
         return text  # a date, or a fraction that a float would round
+    if _COUNT.fullmatch(text):  # The decoder takes ten times as long.
+        return int(text)
     try:
         return decode(DECODER.decode(text))
     except (ValueError, RecursionError):

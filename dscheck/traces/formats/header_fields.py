@@ -20,6 +20,9 @@ from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import listed
 
+FORMAT_FAMILY = "dscheck-trace/"
+# Without these fields of a header, a violation could be missed.
+REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})
 # Every JSON text starts like this. Mapped values are mostly words and dates, for which the decoder's error is slow.
 _JSON_START = lazy_pattern(r'\s*+(?:["\[{]|(?:true|false|null|[\d.eE+-]++)\s*+\Z)')
 

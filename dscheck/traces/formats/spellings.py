@@ -44,6 +44,7 @@ class Spellings:
 
     Attributes:
         first: for a noun such as "`key`" and what was read, the text and its location.
+        comparisons: the number of texts that were added.
         notes: an example of two values of operations that differ in a way which is assumed to be harmless.
     """
 
@@ -55,10 +56,12 @@ class Spellings:
         self._mapped_value = re.compile(_PAIR.format("|".join(map(re.escape, sorted(keys))))) if keys else None
         self._replaces_value = any(key in keys and field == "value" for key, field in sources)
         self.first: dict[tuple[str, Hashable], tuple[str, Place]] = {}
+        self.comparisons = 0
         self.notes: tuple[Assumption, ...] = ()
 
     def problem(self, noun: str, read: Hashable, written: str, place: Place) -> str:
         """Add a text. If another one was read in the same way, say so, as the predicate of a sentence."""
+        self.comparisons += 1
         earlier, where = self.first.setdefault((noun, read), (written, place))
         if earlier == written:
             return ""

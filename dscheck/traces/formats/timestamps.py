@@ -62,6 +62,7 @@ _PLAIN = (
     rf"{_YEAR}-(?P<month>\d\d)-(?P<day>\d\d)[T ](?P<hour>[01]\d|2[0-3]):(?P<minute>[0-5]\d):(?P<second>[0-5]\d)"
     rf"{_FRACTION}(?: ?(?P<zone>Z|UTC|{_PLAIN_OFFSET}))?"
 )
+_MINUTE_AND_REST = re.compile(r"(\d{4}-.{11}):([0-5]\d)(?:[.,](\d{1,9}))?((?:[ Z+-].{0,6})?)", re.ASCII)
 _FORMS = (_PLAIN, *_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
 _VALUES = re.compile(r"[\d .,]+|[A-Z][a-z]{2}|\A[A-Z]")  # numbers, months, weekdays and the level of klog
 # Finds a date in a line. It includes the dates whose order of day and month is open, so that no date is cut off.
@@ -160,6 +161,8 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     Raises:
         ValueError: the day does not exist.
     """
+    if plain := _plain_date(text, zone):
+        return plain
     text = with_plain_spaces(text.strip())
     if text.startswith("["):
         text = text[1:].removesuffix("]")
@@ -190,6 +193,29 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     if in_minute > 60 * SECOND:  # It would overlap the next minute. Exactly 60 is in order, and comes from rounding.
         scale += IN_LEAP_SECOND
     return Timestamp(seconds * SECOND + in_minute, resolution, scale, period, spelling)
+
+
+def _plain_date(text: str, zone: str | None) -> Timestamp | None:
+    """Parse the usual form of ISO 8601 quickly, since consecutive lines share their minute. Return None for others."""
+    if (found := _MINUTE_AND_REST.fullmatch(text)) is None:
+        return None
+    minute, second, fraction, written_zone = found.groups("")
+    if (start := _plain_minute(minute, written_zone, zone)) is None:
+        return None
+    resolution = 10 ** (9 - len(fraction))
+    return Timestamp(start[0] + int(second + fraction) * resolution, resolution, start[1])
+
+
+@lru_cache(maxsize=256)
+def _plain_minute(minute: str, written_zone: str, zone: str | None) -> tuple[int, str] | None:
+    if (parts := _compiled(_PLAIN).fullmatch(f"{minute}:00{written_zone}")) is None:
+        return None
+    day = (int(parts["year"]), parts["month"], parts["day"])
+    try:
+        seconds, scale = _start_of_minute(day, int(parts["hour"]) * 60 + int(parts["minute"]), parts["zone"], zone)
+    except ValueError:  # The general parser reports an invalid day.
+        return None
+    return seconds * SECOND, scale
 
 
 def _spelling(text: str, parts: dict[str, Any]) -> tuple[object, ...]:
@@ -365,6 +391,9 @@ class TimestampParser:
         """
         if value.__class__ is int and self._style == "integers":
             return int(value)
+        if value.__class__ is str and self._style == "dates" and (plain := _plain_date(value, self.defaults.zone)):
+            self._is_unix_time &= plain.time // SECOND in UNIX_SECONDS
+            return self._counted(plain, node)
         parsed = self._parsed(value)
         if isinstance(parsed, int):
             return parsed

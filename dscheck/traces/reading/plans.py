@@ -29,7 +29,7 @@ _DATA = re.compile(
 )
 _DIGIT = re.compile(r"\d")
 _WORD_BEFORE = re.compile(r"([A-Za-z]+)\W*\Z")
-_FRACTION_START = re.compile(r"\d\d[.,]\Z")
+_FRACTION_START = re.compile(r"\d[.,]\Z")
 _AFTER_TIME = re.compile(r":\d\d(?:[.,]\d+)? ?[A-Z]*(?:[+-][\d:]*| )\Z")  # Only some numbers are an offset or a year.
 _IN_TIME = re.compile(r"\d:\d")
 _IN_ESCAPE = re.compile(r"(?:#|\\(?:[xuU][\da-fA-F]{0,7})?)\Z")
@@ -79,6 +79,8 @@ class Plan:
 
     Attributes:
         fullmatch: matches the lines.
+        is_complete: the reader needs to do nothing to a record before it interprets it.
+        has_one_reading: the sets of native fields with which no data can make such a line ambiguous.
         is_event: the reader's answer for each set of native fields with which it has found no signal in such a line.
     """
 
@@ -88,6 +90,8 @@ class Plan:
         spans = found or {}
         self._keys = sorted(spans, key=lambda key: (spans[key][0], -spans[key][1]))  # in the order of their groups
         self.fullmatch = re.compile(_expression(text, record, list(spans.values())), re.ASCII).fullmatch
+        self.is_complete = False
+        self.has_one_reading: set[Hashable] = set()
         self.is_event: dict[Hashable, bool] = {}
         self._defaults: _Defaults | None = None
 
@@ -198,7 +202,7 @@ def _data_in(text: str, record: LogRecord, edges: set[int]) -> Iterator[tuple[re
         start, end = match.span()
         before, size = text[max(0, start - 30) : start], end - start
         word = _WORD_BEFORE.search(before)
-        is_in_date = start < message_start or _IN_TIME.search(text, max(0, start - 2), end + 2)
+        is_in_date = start < message_start or _IN_TIME.search(text, max(0, start - 6), end + 2)
         if (
             _REST_OF_KEY.match(text, end)
             or _IN_ESCAPE.search(before)
@@ -211,8 +215,10 @@ def _data_in(text: str, record: LogRecord, edges: set[int]) -> Iterator[tuple[re
             yield match, r"[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}"
         elif match["hex"]:
             yield match, rf"(?=\d*[a-f])(?=[a-f]*\d)[\da-f]{{{size}}}"
-        elif _FRACTION_START.search(before):
+        elif _FRACTION_START.search(before) and is_in_date:
             yield match, r"\d{1,9}" if size <= 9 else rf"\d{{{size}}}"
+        elif _FRACTION_START.search(before):  # A name such as `1.0` is read as `1`.
+            yield match, "0" if match[0] == "0" else rf"(?!0\b)\d{{1,{max(size, 9)}}}"
         elif size > _MAX_SHORT_NUMBER or is_in_date:
             yield match, rf"\d{{{size}}}"
         else:

@@ -73,13 +73,15 @@ class Prefilter:
         index = WordIndex(data)
         selected = {*index.selected(relevance.always, range(len(lines))), *self._samples(data), len(lines) - 1}
         for mark in _RESPELLINGS:
-            if mark.encode()[:1] in data and mark.encode() in data:  # A single byte is found much faster.
+            if all(byte in data for byte in mark.encode()):  # A single byte is found much faster.
                 selected.update(at for at, line in enumerate(lines) if mark in line)
         for at in [at for at in selected if "repeated" in lines[at] and repeats_previous_line(lines[at])]:
             selected.update(_up_to_previous_of_container(lines, at))
         others = [at for at in range(len(lines)) if at not in selected]
-        if_json, if_no_message = (set(index.selected(query, others)) for query in relevance[1:])
-        selected.update([at for at in others if not _is_plain(lines[at], at in if_json, at in if_no_message)])
+        if_json = set(index.selected(relevance.if_json, others))
+        unclear = [at for at in others if not _is_plain(lines[at], at in if_json, True)]
+        if_no_message = set(index.selected(relevance.if_no_message, unclear))
+        selected.update(at for at in unclear if at in if_no_message or not _is_plain(lines[at], at in if_json, False))
         dated = (at for at in reversed(others) if at not in selected and resembles_time(lines[at]))
         selected.add(next(dated, len(lines) - 1))  # It shows how long the service has run.
         return sorted(selected)

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from dscheck.traces.events.event import REPORTED_LEADER, Place
+from dscheck.traces.formats.header_fields import FORMAT_FAMILY, REQUIREMENTS
 from dscheck.traces.formats.mapping.expressions import pattern_and_value
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.rules import Rule
-from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, REQUIREMENTS
 from dscheck.traces.formats.service_logs.draft_mapping import RELEVANT_WORDS
 from dscheck.traces.formats.service_logs.leader_claims import CLAIM
 from dscheck.traces.formats.service_logs.log_fields import (

@@ -27,7 +27,7 @@ class Word(NamedTuple):
 
     Attributes:
         text: the letters in lower case, with a space at each end at which the word must begin or end.
-        is_key: `_`, `-` and `.` in the line are ignored, and digits do not separate words.
+        is_key: it is a whole word, in which `_`, `-` and `.` are ignored. Digits do not end it.
     """
 
     text: str
@@ -145,9 +145,9 @@ class WordIndex:
                 [line + b" " + _ESCAPED_SPACE.sub(b" ", line) if b"\\" in line else line for line in lines]
             )
         self._tokens = block.translate(_AS_TOKENS)
-        distinct = b" ".join((b"", *set(self._tokens.split()), b""))
-        self._distinct_words = distinct.translate(_AS_WORDS).decode()
-        self._distinct_keys = distinct.translate(None, _JOINERS).decode()
+        distinct = b" ".join(set(self._tokens.split()))
+        self._distinct_words = b" ".join((b"", *set(distinct.translate(_AS_WORDS).split()), b"")).decode()
+        self._distinct_keys = set(distinct.translate(None, _JOINERS).split())
 
     def selected(self, query: Query, indices: Sequence[int]) -> Sequence[int]:
         """Return those of the lines with these indices that a query selects, in any order."""
@@ -163,7 +163,9 @@ class WordIndex:
 
     def _pruned(self, query: Query) -> Query:
         if isinstance(query, Word):
-            return query if query.text in (self._distinct_keys if query.is_key else self._distinct_words) else NO_LINE
+            if query.is_key:
+                return query if query.text.strip().encode() in self._distinct_keys else NO_LINE
+            return query if query.text in self._distinct_words else NO_LINE
         return _combined(map(self._pruned, query.parts), needs_all=query.needs_all)
 
     def _among(self, query: Query, indices: Sequence[int]) -> Sequence[int]:

@@ -40,8 +40,10 @@ from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
 from dscheck.traces.formats.header_fields import (
+    FORMAT_FAMILY,
     HEADER_FIELDS,
     KINDS,
+    REQUIREMENTS,
     expected,
     header_duration,
     header_with_field,
@@ -72,7 +74,6 @@ from dscheck.traces.native.scanner import Column, Dialect
 NAME = "native"
 FORMAT = "dscheck-trace/1"
 RECORD = "dscheck"  # the key under which other formats embed native records
-FORMAT_FAMILY = "dscheck-trace/"
 _HEADER_LINE = re.compile(r'^\{ ?"format" ?: ?"dscheck-trace/', re.MULTILINE)
 _SCANNED_FIELDS = {
     "key": Column.KEY,
@@ -87,7 +88,6 @@ _SCANNED_FIELDS = {
 _IRREGULAR_FIELDS = frozenset({"format", "src", "other"})
 _BOUNDS = {"clock": "skew", "delay": "max"}  # the objects of a header, and what a number in their place may mean
 _MAX_DROPPED_FIELDS = 32
-REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock", "delay", "init"})
 _SINGLE_VALUED = frozenset(
     {*FIELDS, *GROUP_SYNONYMS, REPORTED_LEADER, "message", "observes", "other", "step", "step_of"}
 )

@@ -43,7 +43,7 @@ from dscheck.traces.formats.mapping.whole_operations import (
 )
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
-from dscheck.traces.formats.service_logs.ambiguities import Ambiguities
+from dscheck.traces.formats.service_logs.ambiguities import Ambiguities, depends_on_data, has_two_values
 from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, Entry, with_carried_nodes
 from dscheck.traces.formats.service_logs.custom_fields import is_checked_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
@@ -319,7 +319,8 @@ class MappedReader:
                 add_mapped_context(logged, mapping.context_of, mapped_keys)
             plan: Plan | None = getattr(logged, "plan", None)
             defaults = self._defaults(logged, plan) if uses_defaults else {}
-            self._sample.add(logged)
+            if not (plan and plan.is_event):  # The sample has enough lines of such a shape.
+                self._sample.add(logged)
             if mapping.detect is not None and is_overlooked(
                 mapping, text := str(logged.get(LINE, "")), is_chosen=self._options.system is None
             ):
@@ -342,20 +343,19 @@ class MappedReader:
             whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
             if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
                 self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
-            if self._has_chatter and self._is_event(entry, plan):
-                if problem := self._ambiguities.problem(logged, native, place):
-                    self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
-            elif self._has_chatter:
+            fields = (str(native.get("role")), str(native.get("kind")), *native)
+            if self._has_chatter and not self._is_event(entry, plan, fields):
                 if time := native.get("ts") or native.get("timestamp"):
                     self._skipped_times[1:] = [time]
                 if mapping.carry and "node" in mapping.fields and "node" in native:
                     yield Entry(place, logged, {"node": native["node"], ONLY_NAMES: True})
                 continue
-            is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
-            for part in compared_parts(native) if is_parsed else ():
-                if problem := self._spellings.record_problem(logged, part, place):
-                    self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
-                    break
+            if not (plan and fields in plan.has_one_reading) or has_two_values(logged):
+                before = (self.skipped.doubt_count, self._spellings.comparisons)
+                self._check_readings(entry, translates_values=translates_values)
+                is_settled = before == (self.skipped.doubt_count, self._spellings.comparisons)
+                if plan and is_settled and not depends_on_data(logged, native):
+                    plan.has_one_reading.add(fields)
             if outcome and is_checked_event(native, has_spec=self.skipped.has_spec, is_mapped=bool(mapping.rules)):
                 outcome.events.append(native)
             yield entry
@@ -368,11 +368,21 @@ class MappedReader:
         translated["kind"] = self.mapping.kind_of(logged)
         return self._default_fields(translated)
 
-    def _is_event(self, entry: Entry, plan: Plan | None) -> bool:
+    def _check_readings(self, entry: Entry, *, translates_values: bool) -> None:
+        """Report an event that has a second reading, or a value that is not told apart from an earlier one."""
+        place, logged, native = entry
+        if self._has_chatter and (problem := self._ambiguities.problem(logged, native, place)):
+            self.skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
+        is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
+        for part in compared_parts(native) if is_parsed else ():
+            if problem := self._spellings.record_problem(logged, part, place):
+                self.skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
+                break
+
+    def _is_event(self, entry: Entry, plan: Plan | None, fields: tuple[str, ...]) -> bool:
         """Like `_screen`, and count a record that is no event. The lines of one plan have the same signals."""
         place, _, native = entry
         self._role_count += "role" in native
-        fields = (str(native.get("role")), *native)
         known = {} if plan is None or self._maps_other else plan.is_event
         if (is_event := known.get(fields)) is None:
             before = (self.skipped.doubt_count, len(self._pending_claims))

@@ -10,10 +10,11 @@ from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.exports.journald import IS_OMITTED, OMITTED
+from dscheck.traces.formats.header_fields import FORMAT_FAMILY
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
 from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.readers.json_lines import FORMAT_FAMILY, decoded, states_requirements, watch_for_header
+from dscheck.traces.formats.readers.json_lines import decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.custom_fields import CustomFields, is_checked_event
@@ -30,10 +31,12 @@ from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     VECTOR_CLOCKS,
     add_known_spellings,
+    has_nested_fields,
     has_only_times_renamed,
     is_from_logger,
     lift_nested_fields,
     native_record,
+    other_spellings,
     prefer_date_to_duration,
 )
 from dscheck.traces.formats.service_logs.log_lines import (
@@ -130,6 +133,10 @@ class _MappedMembers:
                     pairs += [f"{rule.name}={value}" for value in values if value is not ABSENT]
         return " ".join(pairs)
 
+    def occur_unparsed(self, text: str, parsed_keys: Container[str]) -> bool:
+        """Return whether `fields_in` would apply a rule to a part of a text."""
+        return any(path not in parsed_keys and member.search(text) for _, path, member in self.members)
+
     def hides_event(self, text: str, record: TextRecord) -> bool:
         """Return whether a line has a mapped event outside its pairs, or a step in an object that does not parse."""
         if self.members and (resembles_event(fields := self.fields_in(text, record)) or has_event_detail(fields)):
@@ -198,6 +205,15 @@ def _has_overwritten_event(record: LogRecord, text: str, mapping: FieldMapping, 
     return mapping.is_partial and mapping.keeps(record) and resembles_event(text)
 
 
+def _is_read_as_logged(
+    text: str, record: LogRecord, keys: tuple[str, ...], mapped: _MappedMembers, mapped_keys: frozenset[str]
+) -> bool:
+    """Return whether the lines of one shape, which have these keys, hold nothing to copy, lift, decode or search."""
+    if other_spellings(keys, mapped_keys) or has_nested_fields(keys) or may_have_tags(text) or "{'" in text:
+        return False
+    return not (isinstance(record, TextRecord) and mapped.occur_unparsed(text, record))
+
+
 def _relevant_lines(
     source: Source, lines: LineReader, reader: MappedReader, stack_traces: StackTraces
 ) -> Iterator[LoggedLine]:
@@ -249,7 +265,11 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             custom.report(number, getattr(envelope, "custom", envelope), "its message is damaged")
             damaged = (number, text)
             continue
-        place = Place(source.name, number)
+        if record.plan and record.plan.is_complete and not record.conflicts:
+            record.update(envelope)
+            yield number, record
+            continue
+        place, logged_keys, doubts = Place(source.name, number), tuple(record), skipped.doubt_count
         _watch_for_header(record, number, reader)
         add_known_spellings(record, mapped_keys)
         if mapped.hides_event(text, record) if isinstance(record, TextRecord) else record.label in clocks:
@@ -275,6 +295,8 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
             record.update(prefix)
         if OMITTED in prefix and skipped.has_spec and custom.event_fields(record):  # Any field may be a variable.
             skipped.doubt(number, IS_OMITTED, Cause.INCOMPLETE)
+        if record.plan and lines is plain_lines and doubts == skipped.doubt_count:
+            record.plan.is_complete = _is_read_as_logged(text, record, logged_keys, mapped, mapped_keys)
         yield number, record
     if damaged is not None and is_truncated(damaged[1]):
         skipped.add_truncated(*damaged)

@@ -23,7 +23,7 @@ from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
-from dscheck.traces.formats.header_fields import omitted_node_notes
+from dscheck.traces.formats.header_fields import FORMAT_FAMILY, omitted_node_notes
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
 from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
@@ -32,7 +32,6 @@ from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.readers.json_lines import (
     FORMAT,
-    FORMAT_FAMILY,
     RECORD,
     decoded,
     header_in,

@@ -10,6 +10,7 @@ from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, unescaped
 from dscheck.traces.formats.service_logs.leader_claims import may_lead, mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import (
@@ -219,6 +220,22 @@ class Ambiguities:
         """Return whether a key names a node, lock, object, message or operation."""
         is_native = key in ("msg", "op") and key in native
         return key in self._id_keys or (self._is_partial and (is_native or normalized(key) in _IDS))
+
+
+def has_two_values(logged: Mapping[str, Any]) -> bool:
+    """Return whether a line gives a key values that differ, if only in their types."""
+    return isinstance(logged, LogRecord) and bool(logged.conflicts or logged.overruled)
+
+
+def depends_on_data(logged: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
+    """Return whether an event with one reading, and no spelling to compare, may have two with other digits."""
+    if not native.keys().isdisjoint(("f", "key", "value", "result")) or native.get("kind") in OPERATION_KINDS:
+        return True
+    if isinstance(logged, LogRecord) and any(logged.following.values()):
+        return True
+    # A leader's term is compared with the others in its line.
+    other_keys = (key for key in logged if key != "term" and normalized(key) in _TERM_KEYS)
+    return any(other_keys) or _TERM_WON.search(message_text(logged)) is not None
 
 
 def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:

@@ -180,6 +180,11 @@ def field_of_alias(key: str) -> str:
     return next((field for field, aliases in ALIASES.items() if normalized(key) in aliases), key.lower())
 
 
+def has_nested_fields(keys: Iterable[str]) -> bool:
+    """Return whether `lift_nested_fields` may change a record with these keys."""
+    return not {*NESTED_FIELDS, "span", "spans", "record"}.isdisjoint(keys)
+
+
 def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozenset()) -> bool:
     """Copy the fields that some loggers put in a nested object to the top level, and return whether there are any."""
     _unwrap_loguru(record, mapped_keys)

@@ -37,6 +37,8 @@ class NodeWriters:
             node_key: the source of the node. One that the log names may well consist of several processes.
         """
         is_named = normalized(node_key) in IDENTIFYING_KEYS
+        if is_named and PID not in logged and not self._processes:
+            return ""
         node = str(native["node"])
         writer = {key: str(logged[key]) for key in _WRITER_KEYS if logged.get(key) is not None}
         if tag := SYSLOG_TAG.match(str(logged.get(TEXT, ""))):
