@@ -4,8 +4,7 @@ Every skipped line is counted. A line that may have been an event is also report
 trace from being accepted: the violation may be in that line.
 """
 
-import re
-from collections.abc import Callable, Container, Hashable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import field, replace
 from typing import Any
 
@@ -15,70 +14,20 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Fact, FileEdges, LineCounts, Place, Trace
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.json_text import CUT_OFF
+from dscheck.traces.formats.signals import (
+    ACTION,
+    REPETITION,
+    TERM,
+    has_event_detail,
+    may_hold_event,
+    records_step,
+    reports_lost_lines,
+    resembles_event,
+)
 from dscheck.traces.formats.sources import Source, plain_text
-from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
+from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import counted
 
-# What stands between a name and its value: in JSON, logfmt, the maps of Ruby, Erlang and Elixir, and OTLP's attributes.
-ASSIGNED = r"""[\\"']{0,4}(?:\s*+(?:=>|[=:])\s*+|,\s?["']value["']:\s?\{["']\w+["']:\s?)[\\"':]{0,4}"""
-# GELF puts an underscore before each name, and rsyslog writes a line end as `#012`.
-_FIELD_START = r"(?:(?<![^\W_])(?<!-)(?<!\w_)|(?<=\#012))"
-_HOLD = KeywordPattern(["hold"], rf"{_FIELD_START}hold{ASSIGNED}(?:true|false)\b", re.IGNORECASE)
-_KIND = KeywordPattern(["kind"], rf"{_FIELD_START}kind{ASSIGNED}(?:send|recv|invoke|ok|fail|info)\b", re.IGNORECASE)
-_OTHER_FIELD = KeywordPattern(
-    ["lead", "master", "primary", 'node"'],
-    rf"""{_FIELD_START}(?:
-        (?:role|state){ASSIGNED}\s?(?:state)?(?:leader|leading|master|primary)\b
-        | (?:became|becomes|becoming|entering|promoted[ ]to)[ _](?:the[ ])?(?:leader|master|primary)\b
-        | node"\s?:.{{0,500}}"(?:action|vars|vc|lc|role)"\s?:
-    )""",
-    re.IGNORECASE | re.VERBOSE,
-)
-_DETAIL = KeywordPattern(
-    ["lc", "vc", "vv", "vars.", "return"],
-    rf"{_FIELD_START}(?:lc{ASSIGNED}\d|(?:vc|vv|hlc){ASSIGNED}[\[{{]|vars\.\w++ ?="
-    rf"|call{ASSIGNED}\d.{{0,500}}\breturn{ASSIGNED}\d)",
-)
-# Later roles of a node may take the term of such an event.
-_TERM_EVENT = KeywordPattern(
-    ["term", "role", "state"],
-    rf"term{ASSIGNED}\d|(?:role|state){ASSIGNED}.{{0,500}}(?:epoch|view|ballot){ASSIGNED}\d"
-    rf"|(?:epoch|view|ballot){ASSIGNED}\d.{{0,500}}(?:role|state){ASSIGNED}",
-    re.IGNORECASE,
-)
-_ACTION = KeywordPattern(["action"], r"""(?<![\w.-])action(?: ?=|["']:) *+["']?\w++(?!=)""")
-# The keys of a step. Prose uses some of them too.
-STEP_KEY = lazy_pattern(r"""(?<![\w.-])(?:action|vars(?:\.\w+)?|vc|lc|hlc|vv)\\?(?:=|["']: ?)""")
-_LOSS_VERBS = ("dropped", "discarded", "suppressed", "lost", "missed")
-_LOST = f"(?:{'|'.join(_LOSS_VERBS)})"
-_COUNTED_LOSS = (
-    rf"\b{_LOST}:? [1-9]\d*+ NOUN|(?<![\w=])[1-9]\d*+ NOUN (?:(?:were|was|have been) )?{_LOST}|NOUN {_LOST}: [1-9]"
-)
-_LINES = r"(?:log (?:line|message|record|entr|event)\w*+|lines?|logs\b)"
-_LOST_LINES = KeywordPattern(
-    [*_LOSS_VERBS, "rate-limiting", "drop mode"],
-    _COUNTED_LOSS.replace("NOUN", _LINES) + rf"|logger {_LOST} (?:{_LINES}|message)"
-    r"|messages (?:from pid \d+ )?(?:lost )?due to rate-limiting|to drop mode|platform\.logsdropped",
-)
-# Applications drop messages too, so these are log lines only beside a sign of a logger or collector.
-_LOST_MESSAGES = KeywordPattern(_LOSS_VERBS, _COUNTED_LOSS.replace("NOUN", "messages?"))
-_OF_LOGGER = lazy_pattern(
-    r"""(?:\blogger|\blogging|syslogd?|journald?|appender)\b(?!\\?["'=.])"""  # as a word, and not as a key
-    r"|suppressed|full event buffer|output buffer overflow"  # journald and printk; log4j; Heroku's Logplex
-)
-_REPETITION = lazy_pattern(r"(last )?message repeated \d+ time")  # syslog's summary of identical lines
-# The prefilter passes every line that one of these may match. Any other pattern sees only some of the skipped lines.
-SIGNALS: tuple[re.Pattern[str] | KeywordPattern, ...] = (
-    _HOLD,
-    _KIND,
-    _OTHER_FIELD,
-    _DETAIL,
-    _ACTION,
-    STEP_KEY,
-    _LOST_LINES,
-    _LOST_MESSAGES,
-    _REPETITION,
-)
 _SKIP = "or pass --skip-unmatched (in a mapping file, `unmatched = skip`) to ignore this."
 _REMEDIES = {
     Cause.UNREADABLE: f"Correct the log or the mapping, {_SKIP}",
@@ -118,36 +67,6 @@ def outcome_of(envelope: dict[str, Any]) -> Outcome:
     outcome = envelope.get(OUTCOME)
     envelope[OUTCOME] = outcome = outcome if isinstance(outcome, Outcome) else Outcome()
     return outcome
-
-
-def resembles_event(text: str) -> bool:
-    """Return whether unparsed text seems to record a leader, a lock, a message, an operation or a step."""
-    return records_step(text) or _OTHER_FIELD.search(text) is not None
-
-
-def has_event_detail(text: str) -> bool:
-    """Return whether text seems to record a logical clock, a variable or a whole operation."""
-    return _DETAIL.search(text) is not None
-
-
-def may_hold_event(text: str) -> bool:
-    """Like `resembles_event`, for text that is known to be broken, in which any key of a step counts."""
-    return resembles_event(text) or has_event_detail(text) or STEP_KEY.search(text) is not None
-
-
-def records_step(text: str, read: Container[str] = ()) -> bool:
-    """Return whether text seems to give `hold` or `kind` a value, unless that field was `read`."""
-    return bool(("hold" not in read and _HOLD.search(text)) or ("kind" not in read and _KIND.search(text)))
-
-
-def _reports_lost_lines(text: str) -> bool:
-    """Return whether a line, in lower case, says that a logger or a collector has discarded others."""
-    return bool(_LOST_LINES.search(text) or (_LOST_MESSAGES.search(text) and _OF_LOGGER.search(text)))
-
-
-def repeats_previous_line(text: str) -> bool:
-    """Return whether a line is syslog's summary of copies of the one before it."""
-    return bool((repetition := _REPETITION.search(text)) and repetition[1])
 
 
 def is_truncated(text: str) -> bool:
@@ -262,15 +181,15 @@ class SkippedLines:
 
     def names_action(self, text: str) -> bool:
         """Return whether text seems to give an action that a spec would have to explain."""
-        return self.has_spec and _ACTION.search(text) is not None
+        return self.has_spec and ACTION.search(text) is not None
 
     def watch_for_loss(self, line: int, text: str, container: str = "") -> None:
         """Report a line which says that others were discarded, or which stands for several steps."""
-        repetition = _REPETITION.search(text) if "repeated" in text else None
+        repetition = REPETITION.search(text) if "repeated" in text else None
         repeated = repetition and self.translated(
             f"{self._previous_text}\n{self._previous_texts.get(container, '')}" if repetition[1] else text
         )
-        if _reports_lost_lines(text.lower()) or (
+        if reports_lost_lines(text.lower()) or (
             repeated and (records_step(repeated) or self.names_action(repeated) or has_event_detail(repeated))
         ):
             self.doubt(line, f"says that lines were lost: {shortened(text)}", Cause.INCOMPLETE)
@@ -284,7 +203,7 @@ class SkippedLines:
         if not is_continued and not parts:
             return False
         joined = plain_text((parts[-1][-_MAX_OVERLAP:] if is_continued and parts else "".join(parts)) + text)
-        if self.is_event(joined) or may_hold_event(self.translated(joined)) or _TERM_EVENT.search(joined):
+        if self.is_event(joined) or may_hold_event(self.translated(joined)) or TERM.search(joined):
             self.doubt(line, _IS_PART)
             return True  # one report is enough
         self.doubt_if_read(line, envelope, _IS_PART)

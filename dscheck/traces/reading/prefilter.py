@@ -15,7 +15,8 @@ from dscheck.traces.formats.service_logs.key_values import DamagedLine, may_have
 from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE, text_in_plain_envelope
 from dscheck.traces.formats.service_logs.log_fields import message_text, resembles_time
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TextRecord, parse_line, split_prefix
-from dscheck.traces.formats.skipped_lines import SkippedLines, repeats_previous_line
+from dscheck.traces.formats.signals import repeats_previous_line
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.reading.relevance import Relevance, relevance_under
 from dscheck.traces.reading.thresholds import THRESHOLDS

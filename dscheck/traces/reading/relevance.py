@@ -9,7 +9,6 @@ from dscheck.traces.formats.mapping.expressions import pattern_and_value
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.rules import Rule
 from dscheck.traces.formats.service_logs.draft_mapping import RELEVANT_WORDS
-from dscheck.traces.formats.service_logs.leader_claims import CLAIM
 from dscheck.traces.formats.service_logs.log_fields import (
     ALIASES,
     DOTTED_FIELDS,
@@ -18,7 +17,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     TERM_ONLY_WITH_ROLE,
 )
 from dscheck.traces.formats.service_logs.log_lines import FILE, TRACEBACK_START
-from dscheck.traces.formats.skipped_lines import SIGNALS
+from dscheck.traces.formats.signals import SIGNALS
 from dscheck.traces.reading.word_queries import (
     EVERY_LINE,
     NO_LINE,
@@ -52,7 +51,7 @@ def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | Non
     if mapping.carry or mapping.mentions or mapping.allows_crashes or any(rule.kind for rule in mapping.keep):
         return None
     always = [
-        *map(pattern_query, (*SIGNALS, CLAIM)),
+        *map(pattern_query, SIGNALS),
         *map(phrase_query, (FORMAT_FAMILY, TRACEBACK_START)),
         *(_rule_query(rule) for rule in mapping.rules if _makes_events(rule)),
         *(_default_queries(has_spec=has_spec) if mapping.is_partial else ()),

@@ -32,13 +32,8 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 )
 from dscheck.traces.formats.service_logs.log_fields import uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, additions_to, fields_beside_line
-from dscheck.traces.formats.skipped_lines import (
-    SkippedLines,
-    has_event_detail,
-    may_hold_event,
-    outcome_of,
-    resembles_event,
-)
+from dscheck.traces.formats.signals import has_event_detail, may_hold_event, resembles_event
+from dscheck.traces.formats.skipped_lines import SkippedLines, outcome_of
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source, plain_text
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser, parse_unix_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern

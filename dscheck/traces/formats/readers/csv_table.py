@@ -25,7 +25,8 @@ from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
-from dscheck.traces.formats.skipped_lines import STEP_KEY, SkippedLines, resembles_event
+from dscheck.traces.formats.signals import STEP_KEY, resembles_event
+from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source
 from dscheck.traces.formats.time_bases import UNIT_OF_TIME
 from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults, unix_unit

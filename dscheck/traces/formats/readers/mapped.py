@@ -71,15 +71,8 @@ from dscheck.traces.formats.service_logs.node_writers import NodeWriters
 from dscheck.traces.formats.service_logs.reading_summary import ReadingSummary, source_name
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events, whole_id
 from dscheck.traces.formats.service_logs.unread_times import UnreadTimes
-from dscheck.traces.formats.skipped_lines import (
-    OUTCOME,
-    Outcome,
-    SkippedLines,
-    has_event_detail,
-    may_hold_event,
-    records_step,
-    resembles_event,
-)
+from dscheck.traces.formats.signals import has_event_detail, may_hold_event, records_step, resembles_event
+from dscheck.traces.formats.skipped_lines import OUTCOME, Outcome, SkippedLines
 from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser, parse_date, parse_unix_time

@@ -47,15 +47,8 @@ from dscheck.traces.formats.service_logs.log_lines import (
     parse_line,
     split_prefix,
 )
-from dscheck.traces.formats.skipped_lines import (
-    ASSIGNED,
-    STEP_KEY,
-    SkippedLines,
-    has_event_detail,
-    is_truncated,
-    may_hold_event,
-    resembles_event,
-)
+from dscheck.traces.formats.signals import ASSIGNED, STEP_KEY, has_event_detail, may_hold_event, resembles_event
+from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import decoded_if_valid, may_have_tags
 from dscheck.traces.reading.plans import Plans

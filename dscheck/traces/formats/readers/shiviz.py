@@ -245,7 +245,6 @@ class _Execution:
         self.spellings = Spellings(mapping.sources)
         self._last: dict[str, int] = {}
         self._last_text = ""
-        self._has_given_pattern = bool(options.pattern or mapping.pattern)
         self._value_notes: tuple[str, ...] = ()
 
     def events(self, expression: re.Pattern[str], text: str, line: int) -> Iterator[Event]:

@@ -40,7 +40,8 @@ from dscheck.traces.formats.service_logs.log_fields import (
 )
 from dscheck.traces.formats.service_logs.log_lines import LogRecord, TextRecord
 from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS
-from dscheck.traces.formats.skipped_lines import SkippedLines, may_hold_event, resembles_event
+from dscheck.traces.formats.signals import may_hold_event, resembles_event
+from dscheck.traces.formats.skipped_lines import SkippedLines
 
 CONTRADICTED = "its message gives it another value"
 _OF_WRITER = frozenset({"", "node", "group", "src", "timestamp", "keep", "header"})  # These hold for every line.

@@ -16,7 +16,6 @@ from dscheck.traces.formats.mapping.mapping_parser import UNREVIEWED, parse_mapp
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     LEVEL_KEYS,
-    ROLE_WORDS,
     TEXT_KEYS,
     is_role,
     is_term,
@@ -25,6 +24,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
 )
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TIME
 from dscheck.traces.formats.service_logs.node_detection import LOGGER_KEYS, node_candidates, node_key
+from dscheck.traces.formats.signals import ROLE_WORDS
 from dscheck.traces.formats.timestamps import TimestampError, TimestampParser
 
 ADVICE = "review this draft mapping file, save it as log.map, and pass --mapping log.map"

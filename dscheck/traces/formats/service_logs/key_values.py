@@ -164,11 +164,6 @@ class _Brackets:
         return min(self._closed_at.get(next_key - 1, next_key - 1) + 1, next_key + _MAX_BRACKETED)
 
 
-def pair_text(key: object, value: object) -> str:
-    """Return a pair as notes quote it."""
-    return f"{key}={'null' if value is None else value}"
-
-
 def unescaped(text: str) -> str:
     """Decode the escapes of Python and Go. A value is not read in this way, since a logger may escape nothing."""
     return _ESCAPE.sub(lambda escape: escape[0].encode().decode("unicode_escape"), text)

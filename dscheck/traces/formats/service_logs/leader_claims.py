@@ -14,28 +14,12 @@ from typing import Any, NamedTuple
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS
 from dscheck.traces.events.role_names import is_leader
-from dscheck.traces.formats.service_logs.log_fields import ROLE_PREFIX, ROLE_WORDS, message_text, uninterpreted_text
+from dscheck.traces.formats.service_logs.log_fields import message_text, uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import FILE
-from dscheck.traces.formats.skipped_lines import ASSIGNED
-from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
+from dscheck.traces.formats.signals import CLAIM, LEADER_WORD
+from dscheck.traces.lazy_pattern import lazy_pattern
 
-_LEADER_WORDS = ("leader", "leading", "master", "primary")
-_LEADER = f"(?:{'|'.join(_LEADER_WORDS)})"
-_MENTIONS_LEADER = lazy_pattern(_LEADER, re.IGNORECASE)
-CLAIM = KeywordPattern(
-    [*_LEADER_WORDS, "won"],
-    rf"""(?<![\w.-])(?<!not[ ])(?:
-        (?:(?:new|next|to|raft|current|node|my|self)[_.-]?)?(?:role|state|status|mode){ASSIGNED}
-          (?:some\()?{ROLE_PREFIX}{_LEADER}(?:_?state|_?role)?\b
-        | (?:is[_-]?)?{_LEADER}{ASSIGNED}true\b | is[_-]?{_LEADER}{ASSIGNED}(?:1|yes)\b
-        | (?:{ROLE_WORDS})(?:[ ]to[ =]|[ ]?(?:-+>|=>)[ ]?){_LEADER}\b
-        | from=(?:{ROLE_WORDS})[ ].{{0,200}}?\bto={_LEADER}\b
-        | (?:became|becoming|elected(?:[ ]as)?|am(?:[ ]now)?)[ ](?:the[ ])?(?:new[ ])?{_LEADER}\b(?![ ]\w*\d|:)
-        | (?:transition(?:ed|ing)[ ]to[ ]|become_){_LEADER}\b
-        | won[ ](?:the[ ])?election | election[ ]won
-    )""",
-    re.VERBOSE,
-)
+_MENTIONS_LEADER = lazy_pattern(LEADER_WORD, re.IGNORECASE)
 _TERM_IN_PROSE = lazy_pattern(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)
 _TERM_AS_FIELD = lazy_pattern(r"""(?<![\w.-])(?:term|epoch)["']? ?[=:] ?(\d{1,9})\b""", re.IGNORECASE)
 

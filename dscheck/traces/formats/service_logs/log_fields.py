@@ -19,6 +19,7 @@ from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
 from dscheck.traces.formats.service_logs.log_lines import NESTED_TIME, TEXT, TIME, LogRecord, TextRecord, nested_object
+from dscheck.traces.formats.signals import ROLE_PREFIX, ROLE_WORDS
 from dscheck.traces.formats.timestamps import LOCAL, parse_date
 from dscheck.traces.lazy_pattern import lazy_pattern
 
@@ -28,9 +29,6 @@ EVENT_FIELDS = frozenset(
     | {"vc", "lc", "hlc", "vv", "dot", "vv_context", "siblings"}
 )
 VECTOR_CLOCKS = ("vc", "vv", "hlc")  # those whose values are in brackets
-ROLE_WORDS = "leader|leading|master|primary|follower|following|candidate|looking|replica|secondary|slave|standby|backup"
-# How enumerations are printed: <Mode.LEADER: 2>, raft::State::Leader, RAFT_STATE_LEADER
-ROLE_PREFIX = r"<?(?:\w++(?:\.|::)){0,8}(?:(?:raft|node|state|role)_?){0,3}"
 TEXT_KEYS = ("msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
 
 ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)

@@ -13,13 +13,11 @@ from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.mapping_parser import parse_mapping
 from dscheck.traces.formats.mapping.named_mappings import mapping_names, named_mapping_text
 from dscheck.traces.formats.service_logs.leader_claims import leader_claim
-from dscheck.traces.formats.service_logs.log_fields import ROLE_WORDS
-from dscheck.traces.formats.skipped_lines import STEP_KEY, resembles_event
+from dscheck.traces.formats.signals import ROLE_FIELD, STEP_KEY, resembles_event
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 LINE = "line"  # the group in which the pattern of a named mapping captures the whole line
 
-_ROLE_FIELD = lazy_pattern(rf"""(?<![\w.-])role\\?["']?\s?[=:]\s?\\?["']?(?i:{ROLE_WORDS})\b""")
 _TIME_OF_DAY = lazy_pattern(r"\d\d:\d\d:\d\d")
 _LINE_END = lazy_pattern(r"\\n")  # as JSON writes it
 # The start of a record directly after another one. etcd writes `raft` before its dates.
@@ -93,7 +91,7 @@ def is_overlooked(mapping: FieldMapping, line: str, *, is_chosen: bool = False) 
         is_chosen: the user has named the mapping, so a `role` without a term belongs to something else, such as a pod
             that an operator manages.
     """
-    text = _ROLE_FIELD.sub("", line) if is_chosen and "term" not in line.lower() else line
-    if not (resembles_event(text) or _ROLE_FIELD.search(text) or leader_claim(text, {})):
+    text = re.sub(ROLE_FIELD.pattern, "", line) if is_chosen and "term" not in line.lower() else line
+    if not (resembles_event(text) or ROLE_FIELD.search(text) or leader_claim(text, {})):
         return False
     return not mapping.knows({LINE: line})
