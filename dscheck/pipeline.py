@@ -55,7 +55,7 @@ from dscheck.verdicts.expectations import (
     end_text,
     evaluate_expectation,
     expected_steps,
-    with_failing_runs_ignored,
+    without_cut_off_liveness,
     without_longer_runs,
     without_releases,
 )
@@ -587,7 +587,7 @@ def _compare_with_expectation(
     system, plan, options = check.system, check.plan, check.options
     asymmetries = tuple(map(system.asymmetry_note, system.asymmetric))
     exploration = with_notes(exploration, *asymmetries)
-    exploration = with_failing_runs_ignored(without_releases(after_pruning(system, exploration), system.assumed))
+    exploration = without_cut_off_liveness(without_releases(after_pruning(system, exploration), system.assumed))
     exploration = without_longer_runs(exploration, depth_bound(plan.expectation))
     verdict = evaluate_expectation(plan.expectation, exploration, check.limits, system.assumed, check.proofs)
     alternatives: Sequence[Violation] = ()

@@ -58,17 +58,20 @@ def depth_bound(expectation: syntax.Expectation) -> int | None:
     return expectation.within if isinstance(expectation, syntax.ExpectHolds) else None
 
 
-def with_failing_runs_ignored(exploration: Exploration) -> Exploration:
-    """If a step fails, list the properties that hold only for the infinite runs, which never take such a step."""
+def without_cut_off_liveness(exploration: Exploration) -> Exploration:
+    """If a step fails, make the liveness properties that hold unknown: the failure may cut off a violating run."""
+    lengths = [run.length for run in exploration.violations.values() if run.kind == "failure"]
     held = [
         name
         for name, kind in exploration.kinds.items()
-        if KINDS[kind].method is Method.FAIR_CYCLES and exploration.outcomes[name] is Outcome.HOLDS
+        if lengths and KINDS[kind].method is Method.FAIR_CYCLES and exploration.outcomes[name] is Outcome.HOLDS
     ]
-    if not held or not any(exploration.kinds.get(name) == "failure" for name in exploration.violations):
-        return exploration
-    text = f"runs that end in a failing step do not count against {', '.join(held)}"
-    return replace(exploration, assumptions=(*exploration.assumptions, text))
+    return replace(
+        exploration,
+        outcomes={**exploration.outcomes, **dict.fromkeys(held, Outcome.UNKNOWN)},
+        depths={**exploration.depths, **{name: min(lengths) - 1 for name in held}},
+        cut_off=tuple(held),
+    )
 
 
 def without_longer_runs(exploration: Exploration, within: int | None) -> Exploration:
@@ -150,6 +153,8 @@ def _property(name: str, exploration: Exploration, stop_reason: str, within: int
         depth = None if name in exploration.unevaluated else exploration.depths.get(name)
         if within is not None and depth is not None and depth >= within:
             outcome = Outcome.HOLDS_WITHIN
+        elif name in exploration.cut_off:
+            note = "a run that ends in the run-time error might violate it"
         elif name in exploration.unconfirmed:
             note = "no run that was found could be confirmed in real time"
         elif exploration.statistics.pruned and KINDS[kind].claim is not Claim.SAFETY:
@@ -240,6 +245,8 @@ def stop_text(exploration: Exploration, limits: Limits) -> str:
     if exploration.unconfirmed:
         reasons = "; ".join(dict.fromkeys(exploration.unconfirmed.values()))
         return f"no run found for {', '.join(exploration.unconfirmed)} could be confirmed in real time: {reasons}"
+    if exploration.cut_off:
+        return f"a run-time error cuts off runs that might violate {', '.join(exploration.cut_off)}; correct it first"
     if exploration.end is SearchEnd.EXHAUSTED and exploration.statistics.pruned:
         return _PRUNED
     if exploration.end is SearchEnd.EXHAUSTED:

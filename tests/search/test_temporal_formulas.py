@@ -201,10 +201,11 @@ def test_a_bound_can_use_enabled(engine, limit, expected):
 
 
 @pytest.mark.parametrize("declaration", ["progress f: always C.x == 0", "eventually f: false"])
-def test_liveness_that_holds_beside_a_failing_step_lists_the_runs_that_it_ignores(declaration):
+def test_liveness_is_unknown_if_a_failing_step_cuts_off_runs(declaration):
     system = f"protocol Overflow\nprocess C:\n    var x: 0..2 = 0\n    fair action up_one: x += 1\n{declaration}\n"
     check = checked(system, clauses="expect violates range")
-    assert check.assumptions == ("runs that end in a failing step do not count against f",)
+    assert (check.met, outcome(check)) == (True, "unknown")
+    assert checked(system, clauses="expect violates f").met is None
 
 
 @pytest.mark.parametrize("reduce", ["none", "all"])
