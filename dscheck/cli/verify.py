@@ -1,6 +1,7 @@
 """`dscheck verify`: checks recorded traces."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
+from itertools import takewhile
 from typing import Any
 
 import click
@@ -16,6 +17,7 @@ from dscheck.cli.check_runner import (
 from dscheck.cli.grouped_help import GroupedCommand
 from dscheck.cli.output_options import format_options
 from dscheck.cli.trace_options import READING_OPTIONS, initial_value, pairs_from, reading_from, reject_specs
+from dscheck.diagnostics import UserError
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.checks import MODELS, NAMES, could_precede
 from dscheck.traces.durations import Duration, has_unit, in_unit
@@ -183,6 +185,24 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
             model.rpartition(":")[0],
         ),  # A model may be FILE.py:CLASS.
     )
+
+
+def check_options() -> dict[str, click.Option]:
+    """Return the options of `verify` that do not concern its output, by flag."""
+    options = takewhile(lambda option: option.name != "form", verify.params)
+    return {option.opts[0]: option for option in options if isinstance(option, click.Option)}
+
+
+def parse_options(arguments: Sequence[str]) -> VerifyOptions:
+    """Parse options as `verify` does.
+
+    Raises:
+        UserError: an option is invalid.
+    """
+    try:
+        return _verify_options(verify.make_context("verify", list(arguments)).params)
+    except click.UsageError as error:
+        raise UserError(error.format_message()) from None
 
 
 def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:

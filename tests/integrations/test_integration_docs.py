@@ -55,12 +55,12 @@ def test_every_setting_is_on_the_page():
 
 
 def test_the_documented_sidecar_is_valid(tmp_path):
-    from dscheck.integrations.pytest_support.expected_trace import KEYS, expected_of
+    from dscheck.integrations.pytest_support.expected_trace import expected_of
 
     (tmp_path / "run.trace.jsonl").write_text('{"format": "dscheck-trace/1"}\n')
     (tmp_path / "run.trace.toml").write_text(blocks("pytest.md", "toml")[0])
     expected = expected_of(tmp_path / "run.trace.jsonl", tmp_path / "run.trace.jsonl")
     assert (expected.outcome, expected.by, expected.line) == ("rejected", "mutual-exclusion", 6)
     assert expected.question.constants == {"N": "3"}
-    page = (ROOT / "docs" / "pytest.md").read_text("utf-8")
-    assert not [key for key in KEYS if not re.search(rf"`{key}`|^{key} = |`{key} = |\[{key}\]", page, re.MULTILINE)]
+    (tmp_path / "run.trace.toml").write_text(blocks("pytest.md", "toml")[1])
+    assert expected_of(tmp_path / "run.trace.jsonl", tmp_path / "run.trace.jsonl").question.session_order

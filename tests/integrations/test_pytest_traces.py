@@ -47,6 +47,35 @@ def test_a_trace_is_accepted_by_default(put, run):
     run("-m", "not dscheck").assert_outcomes(deselected=1)
 
 
+@pytest.mark.parametrize(
+    ("sidecar", "expected"),
+    [
+        ('isolation = "causal"\nsession_order = true', {"isolation": "causal", "session_order": True}),
+        ('strict_null = false\nignore_result = ["put"]', {"strict_null": False, "ignored_results": ("put",)}),
+        ('could_precede = [":2", ":3"]\ntimeout = 2', {"could_precede": (":2", ":3"), "timeout": 2}),
+        ('isolation = "strong"', None),
+        ('sends_only = "no"', None),
+        ('output = "report.txt"', None),
+        ('[words]\nisolation = "causal"', None),
+    ],
+)
+def test_a_sidecar_takes_the_options_of_verify(put, sidecar, expected):
+    trace = put("lock_passed_on.jsonl", "a.trace.jsonl")
+    trace.with_suffix(".toml").write_text(sidecar)
+    if expected is None:
+        with pytest.raises(WrongSidecar):
+            expected_of(trace, trace)
+    else:
+        assert {name: getattr(expected_of(trace, trace).question, name) for name in expected} == expected
+
+
+def test_pytest_does_not_rewrite_the_modules_of_dscheck(pytester):
+    test = "import dscheck.wording as module\ndef test_plain(): assert '@pytest_ar' not in vars(module)"
+    pytester.makeconftest("import pytest, sys\ndel sys.modules['dscheck.wording']")
+    pytester.makepyfile(test)
+    pytester.runpytest_subprocess().assert_outcomes(passed=1)
+
+
 def test_a_rejection_is_reported_as_the_command_reports_it(put, run):
     put("lock_by_luck.jsonl", "luck.trace.jsonl")
     result = run()
@@ -178,7 +207,7 @@ def test_compressed(put, run, pytester):
         ("initial = [2020-01-01]", "*`initial` contains a date or a time; put it in quotes"),
         ("expect = ", "*luck.trace.toml is not valid TOML:*"),
         ('checks = "causality"', "*`checks` is 'causality', which is not a list of strings"),
-        ('mapping = "gone.map"', "*gone.map cannot be read: No such file or directory"),
+        ('mapping = "gone.map"', "*cannot read gone.map: no such file or directory"),
     ],
 )
 def test_a_wrong_sidecar_is_a_collection_error(put, run, pytester, sidecar, expected):
@@ -223,11 +252,12 @@ def test_files_of_other_tools_are_skipped_and_counted(run, pytester):
         "http.trace.jsonl": b'{"type": "context-options", "version": 8}\n',
         "telemetry.trace.toml": b'[exporter]\nendpoint = "localhost"\n',
         "package.dsc": b"Format: 3.0 (quilt)\n",
+        "talk.trace.jsonl": b'{"role": "user", "content": "hi"}\n{"role": "assistant", "content": "hello"}\n',
     }.items():
         (pytester.path / name).write_bytes(content)
     result = run("--collect-only")
     assert result.ret == pytest.ExitCode.NO_TESTS_COLLECTED
-    result.stdout.fnmatch_lines(["dscheck: 3 files of other tools were skipped: http.trace.jsonl, package.dsc, *"])
+    result.stdout.fnmatch_lines(["dscheck: 4 files of other tools were skipped: http.trace.jsonl, package.dsc, *"])
 
 
 HEADER = '{"format": "dscheck-trace/1", "expect": "rejected"}\n'

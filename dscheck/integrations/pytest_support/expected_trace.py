@@ -19,15 +19,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from dscheck.diagnostics import SpecError
+from dscheck.cli.verify import check_options, parse_options
+from dscheck.diagnostics import SpecError, UserError
 from dscheck.host.terminal import dscheck_command
 from dscheck.integrations.pytest_support.selection import SIDECAR, SPEC_SUFFIX, sidecar_of
-from dscheck.options import setting_text, setting_texts
+from dscheck.options import setting_text
 from dscheck.record import record
 from dscheck.spelling import closest
 from dscheck.traces.checks import CONFORMANCE, MODELS, NAMES
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.durations import in_unit
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, TraceHeader
 from dscheck.traces.finding import TraceOutcome
@@ -38,8 +38,7 @@ from dscheck.traces.formats.mapping.named_mappings import mapping_names
 from dscheck.traces.formats.readers import choose, itf, json_lines, read_source, shiviz
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
-from dscheck.traces.formats.timestamps import TIME_UNITS, TimeDefaults
-from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceReport, TraceResult
 from dscheck.wording import listed
 
@@ -49,12 +48,14 @@ _DURATIONS = ("skew", "delay_min", "delay_max", "lease")
 _NUMBERS = ("line", "drift_ppm", *_DURATIONS)
 _LISTS = ("checks", "hidden", "ignored", "delivery")
 _TABLES = ("set", "nodes", "words")
-KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")
+_TYPICAL_KEYS = (*_TEXTS, *_NUMBERS, *_LISTS, *_TABLES, "year", "initial")  # By these a sidecar is recognised.
+_RENAMED = {"--from": "format", "--ignore": "ignored", "--node": "nodes", "--word": "words"}
+_OPTIONS = {_RENAMED.get(flag, flag[2:].replace("-", "_")): option for flag, option in check_options().items()}
+KEYS = ("trace", "expect", "by", "line", *_OPTIONS)
 _SETTING_VALUES = {
     "expect": _OUTCOMES,
     "by": NAMES,
     "model": MODELS,
-    "time_unit": TIME_UNITS,
     "mapping": tuple(mapping_names()),
 }
 _EXPECTATION = ("expect", "by", "line")
@@ -137,7 +138,7 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
                 f"{sidecar_of(shown)} belongs to {path.name}, so `trace` cannot name other files; rename it"
             )
     traces = tuple(file for file in matches if not file.is_dir())
-    reading = _read_options(table, shown, has_several_files=len(traces) > 1)
+    reading = replace(_parsed(table, shown).reading, presumes_one_run=len(traces) > 1)
     found = [(file, header) for file in map(str, traces) for header in _headers_in(file, table.get("format"), reading)]
     specs = {resolve_spec_path(file, header.spec) for file, header in found if header.spec}
     _refuse_renamed_check(table, specs, shown)
@@ -156,7 +157,7 @@ def is_other_toml(path: Path) -> bool:
         table = tomllib.loads(path.read_text("utf-8-sig"))
     except (OSError, ValueError):
         return False
-    return bool(table) and not any(closest(key.lower(), KEYS, _SIMILARITY) for key in table)
+    return bool(table) and not any(closest(key.lower(), _TYPICAL_KEYS, _SIMILARITY) for key in table)
 
 
 def _refuse_misnamed_sidecar(trace: Path) -> None:
@@ -176,25 +177,19 @@ def _refuse_misnamed_sidecar(trace: Path) -> None:
         )
 
 
-def _read_options(table: Mapping[str, Any], shown: Path, *, has_several_files: bool) -> ReadOptions:
-    times = TimeDefaults(table.get("time_zone"), table.get("year"), table.get("time_unit"))
-    if problem := times.problem():
-        raise WrongSidecar(f"{shown}: {problem}")
-    mapping = _mapping_in(table, shown)
-    return ReadOptions(
-        mapping=mapping.read_text("utf-8-sig") if isinstance(mapping, Path) else mapping,
-        mapping_file=str(mapping or "mapping"),
-        presumes_one_run=has_several_files,
-        times=times,
-    )
+def _parsed(table: Mapping[str, Any], shown: Path) -> VerifyOptions:
+    try:
+        return parse_options(list(_arguments(table, shown)))
+    except UserError as error:
+        raise WrongSidecar(f"{shown}: {error}") from None
 
 
-def _mapping_in(table: Mapping[str, Any], shown: Path) -> Path | str | None:
-    """Return the sidecar's mapping file, or the name of a shipped mapping."""
-    name: str | None = table.get("mapping")
-    if name is None or (name in mapping_names() and not (shown.parent / name).is_file()):
-        return name
-    return shown.parent / name
+def _files_in(table: Mapping[str, Any], shown: Path) -> dict[str, Path]:
+    """Return the files that the options name, by key. They are relative to the sidecar."""
+    files = {key: shown.parent / table[key] for key in table if key in _OPTIONS and _OPTIONS[key].metavar == "FILE"}
+    if table.get("mapping") in mapping_names() and not files["mapping"].is_file():
+        del files["mapping"]
+    return files
 
 
 def _files_called(name: str, shown: Path) -> Iterable[Path]:
@@ -229,33 +224,9 @@ def _expected(
         raise WrongSidecar(f"{shown}: expect is {outcome!r}, neither `accepted` nor `rejected`")
     if outcome == TraceOutcome.ACCEPTED and ("by" in table or "line" in table):
         raise WrongSidecar(f'{shown}: `by` and `line` say what rejects the trace, so they need `expect = "rejected"`')
-    spec = None if "spec" not in table else str(shown.parent / table["spec"])
-    mapping = _mapping_in(table, shown)
-    if "rules" in table:
-        other_files += (shown.parent / table["rules"],)
-        table = {**table, "rules": str(other_files[-1])}
-    if "model" in table:
-        table = {**table, "model": _model_beside(shown, table["model"])}
-    numbers: dict[str, Any] = {name: table.get(name) for name in _NUMBERS if name != "line"}
-    options = VerifyOptions(
-        checks=tuple(table.get("checks", ())),
-        format=table.get("format"),
-        reading=reading,
-        spec=spec,
-        rules=table.get("rules"),
-        spec_check=table.get("check"),
-        constants=setting_texts(table.get("set")),
-        hidden=tuple(table.get("hidden", ())),
-        ignored=tuple(table.get("ignored", ())),
-        words=table.get("words", {}),
-        processes=table.get("nodes", {}),
-        model=table.get("model"),
-        initial=table.get("initial", UNSET),
-        delivery=tuple(table.get("delivery", ())),
-        timeout=timeout,
-        **numbers,
-    )
-    files = tuple(path for path in (*traces, *other_files, mapping) if isinstance(path, Path) and path.is_file())
+    options = _parsed(table, shown)
+    options = replace(options, reading=reading, timeout=options.timeout or timeout)
+    files = tuple(path for path in (*traces, *other_files, *_files_in(table, shown).values()) if path.is_file())
     return ExpectedTrace(
         traces,
         options,
@@ -263,7 +234,7 @@ def _expected(
         table.get("by", ""),
         table.get("line", 0),
         files,
-        tuple(_options(table, spec, mapping)),
+        tuple(_arguments(table, shown)),
     )
 
 
@@ -302,10 +273,11 @@ def _checked(table: dict[str, Any], shown: Path) -> dict[str, Any]:
         if name not in KEYS:
             raise WrongSidecar(f"{shown}: there is no key `{name}`; the keys are {', '.join(KEYS)}")
         if name in _DURATIONS and isinstance(value, str):
-            _check_duration(name, value, shown)
             continue
         texts = isinstance(value, list) and all(isinstance(item, str) for item in value)
         kinds = {
+            **{key: ("a string", isinstance(value, str)) for key, one in _OPTIONS.items() if one.metavar == "FILE"},
+            **{key: ("true or false", isinstance(value, bool)) for key, one in _OPTIONS.items() if one.is_flag},
             **dict.fromkeys(_TEXTS, ("a string", isinstance(value, str))),
             **dict.fromkeys((*_NUMBERS, "year"), ("a number", isinstance(value, int) and not isinstance(value, bool))),
             **dict.fromkeys(_LISTS, ("a list of strings", texts)),
@@ -330,7 +302,9 @@ def _check_renamings(table: str, renamings: Mapping[str, Any], shown: Path) -> N
     """Refuse a setting that was written below a table's heading, where TOML makes it an entry of that table."""
     for name, value in renamings.items():
         is_name = isinstance(value, str) and re.fullmatch(r"[^\W\d][\w\[\]]*", value)
-        if name in KEYS and (not is_name or value in _SETTING_VALUES.get(name, ())):
+        choices = _SETTING_VALUES.get(name) or getattr(getattr(_OPTIONS.get(name), "type", None), "choices", ())
+        is_setting = name in KEYS and (not isinstance(value, str) or (name != "delivery" and value in choices))
+        if is_setting or (name in _TYPICAL_KEYS and not is_name):
             raise _below_table(name, table, shown)
         if isinstance(value, list | dict):
             raise WrongSidecar(f"{shown}: `{name}` of [{table}] is {value!r}, which is not a name")
@@ -357,13 +331,6 @@ def _check_initial(value: Any, shown: Path) -> None:
         json.dumps(value)
     except TypeError:
         raise WrongSidecar(f"{shown}: `initial` contains a date or a time; put it in quotes") from None
-
-
-def _check_duration(name: str, text: str, shown: Path) -> None:
-    try:
-        in_unit(text, "ns")
-    except ValueError as error:
-        raise WrongSidecar(f"{shown}: `{name}` is invalid: {error}") from None
 
 
 def _expectation_in(headers: list[Mapping[str, Any]], sidecar: Mapping[str, Any], shown: Path) -> dict[str, Any]:
@@ -414,33 +381,27 @@ def _may_be_header(number: int, line: str) -> bool:
     return '"expect"' in line and (object_or_none(line) or {}).keys() <= {*KEYS, *json_lines.OF_HEADER}
 
 
-def _options(table: Mapping[str, Any], spec: str | None, mapping: Path | str | None) -> Iterable[str]:
+def _arguments(table: Mapping[str, Any], shown: Path) -> Iterator[str]:
     """Yield the equivalent command-line options."""
-    if spec is not None:
-        yield from ("--spec", spec)
-    if "rules" in table:
-        yield from ("--rules", table["rules"])
-    if "check" in table:
-        yield from ("--check", table["check"])
-    for name, value in table.get("set", {}).items():
-        yield from ("--set", f"{name}={setting_text(value)}")
-    if "checks" in table:
-        yield from ("--checks", ",".join(table["checks"]))
-    for name, option in (("hidden", "--hidden"), ("ignored", "--ignore"), ("delivery", "--delivery")):
-        for value in table.get(name, ()):
-            yield from (option, value)
-    for name, option in (("nodes", "--node"), ("words", "--word")):
-        for left, right in table.get(name, {}).items():
-            yield from (option, f"{left}={right}")
-    if mapping is not None:
-        yield from ("--mapping", str(mapping))
-    if "format" in table:
-        yield from ("--from", table["format"])
-    if "initial" in table:
-        yield from ("--initial", json.dumps(table["initial"]))
-    for name in ("model", "skew", "drift_ppm", "delay_min", "delay_max", "lease", "time_zone", "year", "time_unit"):
-        if name in table:
-            yield from (f"--{name.replace('_', '-')}", str(table[name]))
+    values = {**table, **_files_in(table, shown)}
+    for key, option in _OPTIONS.items():
+        flag, value = option.opts[0], values.get(key)
+        if value is None:
+            continue
+        if option.is_flag:
+            yield from [flag] if value else option.secondary_opts
+        elif key == "initial":
+            yield from (flag, json.dumps(value))
+        elif key == "model":
+            yield from (flag, _model_beside(shown, value))
+        elif key == "checks":
+            yield from (flag, ",".join(value))
+        elif isinstance(value, dict):
+            yield from (word for name, item in value.items() for word in (flag, f"{name}={setting_text(item)}"))
+        elif isinstance(value, list) and option.nargs > 1:
+            yield from (flag, *map(str, value))
+        else:
+            yield from (word for item in (value if isinstance(value, list) else [value]) for word in (flag, str(item)))
 
 
 # --- Comparison with the result ---

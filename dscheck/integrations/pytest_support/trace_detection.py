@@ -38,7 +38,7 @@ def is_plain_telemetry(path: Path, report: TraceReport) -> bool:
 
 
 def _is_other_json(path: str) -> bool:
-    """Whether every line is a JSON object, in none of our formats, and `verify` finds no event among them."""
+    """Whether every line is a JSON object, in none of our formats, and `verify` cannot read them as events."""
     try:
         source = open_source(path)
         choose(source)
@@ -48,9 +48,12 @@ def _is_other_json(path: str) -> bool:
             record = object_or_none(line) if line.strip() else {}
             if record is None or _resembles_event(record):
                 return False
-        read_source(open_source(path), None, ReadOptions(unmatched="skip"))
     except TraceError as error:
-        return isinstance(error, NothingRecognized)  # Any other error means that the reader got further.
+        return isinstance(error, NothingRecognized)  # Any other error means that the file is damaged.
+    try:
+        read_source(open_source(path), None, ReadOptions(unmatched="skip"))
+    except TraceError:
+        return True
     return False
 
 
