@@ -8,6 +8,7 @@ from pathlib import Path
 
 from dscheck.diagnostics import Diagnostic, SpecError, UserError
 from dscheck.host.files import files_below
+from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax
 from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.parser import is_another_tools, is_spec
@@ -121,7 +122,11 @@ def _head(path: Path) -> str:
 
 def _read(path: Path) -> SourceFile | tuple[str, Diagnostic]:
     try:
-        return _decode(str(path), path.read_bytes())
+        data = path.read_bytes()
+        if path.suffix.lower() != SUFFIX and data.strip() and not re.search(rb"(?m)^\W*(protocol|process) +\w", data):
+            remedy = f"to check a recorded trace or a log, run `{dscheck_command('verify', [path])}`"
+            return str(path), Diagnostic("", f"{path} is not a spec", help=remedy)
+        return _decode(str(path), data)
     except FileNotFoundError:
         return str(path), Diagnostic("", f"there is no file {path}", help=_missing_file_help(path))
     except OSError as error:

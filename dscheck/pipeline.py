@@ -61,6 +61,7 @@ from dscheck.verdicts.expectations import (
 )
 from dscheck.verdicts.fault_probes import with_unseen_faults
 from dscheck.verdicts.follow_up_searches import (
+    with_closest_counts,
     with_hidden_branches,
     with_initial_tightness,
     with_vacuous_premises,
@@ -75,6 +76,8 @@ if TYPE_CHECKING:
     from dscheck.engines.probabilistic.native_recording import ChoiceRecorder
 
 MAX_WARNINGS = 20
+_SUSPICIOUS_STATES = 1_000_000  # A search that gets this large, or takes this long, is examined for growth.
+_SUSPICIOUS_SECONDS = 5
 SKIPPED = "skipped: interrupted before it started"
 _REPORTED_BY_CALLER = (CheckpointError, GraphTooLarge, PlaceError, UnknownEngine)
 
@@ -457,11 +460,19 @@ def _check(
     spent: float,
 ) -> CheckResult:
     """Run one check, which has already used `spent` seconds. `blocks` has the results that its assumptions need."""
+    limits = limits_of(plan, options.limits)
+    may_be_endless = observer is not quiet and limits.max_depth is None and not (system.constraint or options.at_random)
 
     def report_progress(progress: Progress) -> None:
+        nonlocal may_be_endless
+        if may_be_endless and (progress.states >= _SUSPICIOUS_STATES or progress.seconds >= _SUSPICIOUS_SECONDS):
+            from dscheck.engines.growth import growth_of
+
+            may_be_endless = False
+            if growth := growth_of(system, is_quick=True):
+                progress = replace(progress, warning=f"the search may never end, as {growth.text}; {growth.remedy}")
         observer(replace(progress, file=checked.source.path, check=plan.name))
 
-    limits = limits_of(plan, options.limits)
     proofs = _proofs(checked, plan, system, blocks, options)
     check = _RunningCheck(
         checked, plan, system, options, limits, report_progress, proofs, spent, time.monotonic() - spent
@@ -571,6 +582,7 @@ def _with_follow_up_searches(check: _RunningCheck, exploration: Exploration) -> 
         exploration = with_late_releases(system, exploration, check.follow_up)
         exploration = with_suppressed_timeouts(system, exploration, check.follow_up, check.remaining_limits())
     if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
+        exploration = with_closest_counts(system, exploration, check.follow_up)
         exploration = with_vacuous_step_properties(system, exploration, check.follow_up)
         exploration = with_vacuous_premises(system, exploration, check.follow_up)
         exploration = with_unseen_faults(system, plan.configuration, exploration, check.probe)

@@ -20,6 +20,7 @@ class Progress:
         is_compact: Whether the compact state store is in use.
         is_analysing: Whether the search is waiting for the static analysis of a reduction.
         has_counterexample: Whether guided search has found one, so that only a shorter one is still sought.
+        warning: Something that the user should be told now. It is sent only once.
         file: The path of the spec, filled in by the caller of the search.
         check: The name of the check, filled in likewise.
     """
@@ -34,6 +35,7 @@ class Progress:
     is_compact: bool = False
     is_analysing: bool = False
     has_counterexample: bool = False
+    warning: str = ""
     file: str = ""
     check: str = ""
 

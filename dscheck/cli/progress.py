@@ -54,11 +54,17 @@ def restore_cursor() -> None:
         os.write(sys.stderr.fileno(), _SHOW_CURSOR)
 
 
+def _warning_line(progress: Progress) -> str:
+    return f"warning: {progress.file} {progress.check}: {progress.warning}"
+
+
 def _plain_lines() -> Observer:
     last = monotonic()
 
     def observe(progress: Progress) -> None:
         nonlocal last
+        if progress.warning:
+            write_stderr(_warning_line(progress))
         if monotonic() - last >= SECONDS_BETWEEN_LINES:
             last = monotonic()
             write_stderr(" ".join(progress_line(progress).split()))
@@ -79,6 +85,8 @@ def _live_line() -> Iterator[Observer]:
         def observe(progress: Progress) -> None:
             nonlocal last
             now = monotonic()
+            if progress.warning:
+                console.print(Text(_warning_line(progress)))
             if now - last >= SECONDS_BETWEEN_REDRAWS:
                 last = now
                 live.update(Text(progress_line(progress), style="dim", no_wrap=True, overflow="ellipsis"), refresh=True)

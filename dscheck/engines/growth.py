@@ -22,6 +22,7 @@ from dscheck.search.small_searches import walk
 from dscheck.search.stepper import Formulas, Stepper
 
 _WALKS = 20
+_QUICK_WALKS = 4  # while a search waits
 _STEPS = 200  # of each walk
 _MAX_REPETITION = 12  # The maximum length of a repeating sequence.
 _TIMED_ROUNDS = 8  # How often it must repeat in a system with real time.
@@ -41,8 +42,8 @@ class Growth:
     remedy: str
 
 
-def growth_of(system: System) -> Growth | None:
-    """Return a diagnosis of unbounded growth, or None if the walks find none."""
+def growth_of(system: System, *, is_quick: bool = False) -> Growth | None:
+    """Return a diagnosis of unbounded growth, or None if the walks find none. `is_quick` takes fewer walks."""
     slots = layout_of(system).slots
     time = [slot for slot, (variable, _) in enumerate(slots) if variable.role == "time"]
     growing = [slot for slot, (variable, _) in enumerate(slots) if is_unbounded(variable.domain) and slot not in time]
@@ -51,7 +52,7 @@ def growth_of(system: System) -> Growth | None:
     found: list[tuple[int, tuple[int, ...]]] = []
     with suppress(LimitReached), guarded(_TIME_LIMIT):
         stepper = GeneratedStepper(system, Formulas())
-        for seed in range(_WALKS):
+        for seed in range(_QUICK_WALKS if is_quick else _WALKS):
             found += _repetitions(stepper, growing, time, Random(seed))  # noqa: S311
     return _describe(system, *min(found, key=lambda cycle: len(cycle[1]))) if found else None
 

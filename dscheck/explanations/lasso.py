@@ -1,6 +1,7 @@
 """Confirmation and explanation of liveness counterexamples (lassos), using only the reference semantics."""
 
 from collections.abc import Callable, Iterator, Sequence
+from itertools import islice
 
 from dscheck.explanations.disabled_actions import DisabledStep, disabled_at
 from dscheck.explanations.obstacles import Obstacles, cycle_sample, obstacles_to
@@ -90,6 +91,8 @@ def explain_lasso(system: System, prop: Property, loop: Loop, run: Run, label: L
         fairness += _unfair_steps(system, cycle[0], label)
     fairness += _growth(system, cycle)
     fairness += _starved_timers(system, conditions, cycle)
+    starved = islice(_starved_steps(system, conditions, obstacles, label), _MAX_UNFAIR_STEPS)
+    obstacles.reasons += tuple(starved)
     bindings = (Reason(f"for {name} = {value}", "") for name, value in instance.bindings.items())
     return LassoExplanation((*bindings, *why), tuple(fairness), obstacles)
 
@@ -207,6 +210,24 @@ def _never_enabled(
     for text, step in idle_steps.items():
         detail = f"; {step.text}" if step is not None and step.text in shown else ""
         yield Reason(text, f"never enabled here{detail}")
+
+
+def _starved_steps(
+    system: System, conditions: Sequence[ObligationStatus], obstacles: Obstacles, label: Label
+) -> Iterator[Reason]:
+    """Name the weakly fair steps that the goal needs, which the cycle keeps enabling but never takes."""
+    seen = set()
+    for condition in conditions:
+        rule = system.rules[condition.example.rule]
+        is_starved = not (condition.taken or condition.fades) and rule.kind in {"action", "arrival"}
+        if is_starved and rule.span in obstacles.providers and rule.span not in seen:
+            seen.add(rule.span)
+            declaration = rule.name if rule.kind == "arrival" else f"action {rule.name}"
+            yield Reason(
+                f"{label(condition.state, condition.example)} is starved: it keeps being disabled again, so weak "
+                f"fairness never forces it; `strong fair {declaration}` would",
+                "",
+            )
 
 
 def _starved_timers(system: System, conditions: Sequence[ObligationStatus], cycle: Sequence[State]) -> Iterator[Reason]:

@@ -13,6 +13,7 @@ from dscheck.record import record
 from dscheck.semantics.data_flow import slots_read
 from dscheck.semantics.distance import distance, unmet_parts
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate
+from dscheck.semantics.explain import source_of
 from dscheck.semantics.step import Transition
 
 _MAX_STATEMENTS = 200  # The number of executed statements by which the arguments of a step are judged.
@@ -74,7 +75,9 @@ class ChangeNeed:
             return f"{self.text} to another value"
         # A value that is judged unhelpful may still help once another variable of the condition changes too.
         has_others = len(slots_read(self.condition, self.scope)) > 1
-        return f"{self.text} to {'a value that helps on its own' if has_others else 'a suitable value'}"
+        if has_others or (span := source_of(self.condition)) is None:
+            return f"{self.text} to a value that helps{' on its own' * has_others}"
+        return f"{self.text} so that {self.scope.system.source.words(span)} is {'true' if self.wanted else 'false'}"
 
     def is_met_by(self, effect: Write | Note, scope: EvaluationScope) -> bool:
         """Return whether a statement brings the condition closer in a scope. Raises `StepFailed` if it fails."""

@@ -59,6 +59,7 @@ class Obstacles:
         omissions: the branches in the run that skipped a needed assignment or message.
         slots: the variables in the false conditions.
         explained: the name of each rule in `reasons`, with the process at which it is explained.
+        providers: the declarations of the steps that could meet a need.
     """
 
     reasons: tuple[Reason, ...] = ()
@@ -66,6 +67,7 @@ class Obstacles:
     omissions: list[Omission] = field(default_factory=list)
     slots: list[int] = field(default_factory=list)
     explained: set[tuple[str, str]] = field(default_factory=set)
+    providers: set[Span | None] = field(default_factory=set)
 
 
 @mutable
@@ -136,9 +138,15 @@ class _Search:
         return replace(self._result, reasons=root.reason().because)
 
     def _require(self, condition: Expression, scope: EvaluationScope, parent: _Node, *, wanted: bool) -> None:
-        """Queue a need for each variable of a condition that has the wrong value."""
-        for need in changes_needed(condition, scope, wanted=wanted):
-            self._queue(need, parent)
+        """Queue a need for each variable of a condition that has the wrong value.
+
+        A value that no step assigns is omitted if the condition also accepts one that some step does assign.
+        """
+        needs = list(changes_needed(condition, scope, wanted=wanted))
+        possible = [need for need in needs if any(provides(rule.body, need) for rule in self._rules)]
+        for need in needs:
+            if need in possible or all(other.slot != need.slot for other in possible):
+                self._queue(need, parent)
 
     def _queue(self, need: ChangeNeed, parent: _Node) -> None:
         is_assigned = need.scope.layout.slots[need.slot][0].role in _ASSIGNED_ROLES
@@ -158,6 +166,7 @@ class _Search:
                 if isinstance(need, MessageNeed) or any(need.slot in reads for reads in tests):
                     self._result.dead_ends.append(node.reason())
             return
+        self._result.providers.update(rule.span for rule in providers)
         progress = self._lines, len(self._result.omissions)
         for omission in self._omissions(need):
             decision = omission.decision

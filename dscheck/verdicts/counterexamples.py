@@ -51,7 +51,7 @@ def counterexample_of(system: System, violation: Violation, opener: NextCommands
     if lasso is None:
         obstacles = _obstacles(system, violation, prop, run)
         reasons = _reasons(system, violation, prop, run, described.steps)
-        if violation.kind == "deadlock":  # The other obstacles would repeat its list of blocked steps.
+        if violation.kind == "deadlock" and reasons[1:]:  # The other obstacles would repeat its list of blocked steps.
             reasons = (reasons[0], *obstacles.dead_ends, *reasons[1:])
         else:
             reasons += obstacles.reasons

@@ -17,7 +17,10 @@ from dscheck.model.system import Instance, Property, Refinement, System
 from dscheck.model.temporal import Compound, premises_in
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
+from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
+from dscheck.semantics.replay import replay
 
+_MAX_GAP = 2**20  # between a count and its limit
 MAPPING_CHANGES = "a step changes the mapped state"
 Search = Callable[[System, str], Exploration]  # Explores a system until the named property is violated.
 
@@ -32,15 +35,8 @@ def with_initial_tightness(system: System, exploration: Exploration, search: Sea
         totals = [system.initial_counts[name] for name, _ in tight.counters if name in system.initial_counts]
         if tight.kind != "tight" or not totals or exploration.outcomes[tight.name] is not Outcome.VIOLATED:
             continue
-        assert tight.limit is not None
-        one = Literal(1, Int(1, 1))
-        stricter = replace(
-            tight,
-            kind="bound",
-            condition=conjunction(disjunction(*(compare(">", total, 0) for total in totals)), tight.condition),
-            limit=Apply("-", (tight.limit, one), arithmetic("-", tight.limit.domain, one.domain)),
-        )
-        result = search(replace(system, properties=(stricter,)), tight.name)
+        has_counted = disjunction(*(compare(">", total, 0) for total in totals))
+        result = _search_below(system, replace(tight, condition=conjunction(has_counted, tight.condition)), 1, search)
         if violation := result.violations.get(tight.name):
             exploration = replace(
                 exploration,
@@ -50,6 +46,39 @@ def with_initial_tightness(system: System, exploration: Exploration, search: Sea
         elif result.outcomes[tight.name] is Outcome.UNKNOWN:
             outcomes = {**exploration.outcomes, tight.name: Outcome.UNKNOWN}
             exploration = replace(exploration, outcomes=outcomes, end=result.end)
+    return exploration
+
+
+def _search_below(system: System, tight: Property, gap: int, search: Search) -> Exploration:
+    """Search for a run that misses the limit of a `tight` by less than `gap`."""
+    assert tight.limit is not None
+    less = Literal(gap, Int(gap, gap))
+    limit = Apply("-", (tight.limit, less), arithmetic("-", tight.limit.domain, less.domain))
+    return search(replace(system, properties=(replace(tight, kind="bound", limit=limit),)), tight.name)
+
+
+def with_closest_counts(system: System, exploration: Exploration, search: Search) -> Exploration:
+    """Note how close a run comes to each bound that is not tight, found by bisection."""
+    for tight in system.properties:
+        if tight.kind != "tight" or exploration.outcomes[tight.name] is not Outcome.VIOLATED:
+            continue
+        assert tight.limit is not None
+        least, gap, probe, note = 1, _MAX_GAP, _MAX_GAP, ""  # No run misses the limit by less than `least`.
+        while least < gap:
+            result = _search_below(system, tight, probe, search)
+            if violation := result.violations.get(tight.name):
+                run = replay(system, violation.schedule)
+                scope = scope_of(system, run.states[-1])
+                weight = sum(factor * step.counts.get(name, 0) for name, factor in tight.counters for step in run.steps)
+                gap = evaluate(tight.limit, scope) - weight
+                count = weight + sum(factor * initial_count(name, scope) for name, factor in tight.counters)
+                note = f"{tight.name}: the closest run counts {abs(count)}, and misses the bound by {gap}"
+            elif result.outcomes[tight.name] is Outcome.HOLDS:
+                least = probe
+            else:
+                return exploration
+            probe = (least + gap + 1) // 2
+        exploration = replace(exploration, notes=(*exploration.notes, note)) if note and gap > 0 else exploration
     return exploration
 
 

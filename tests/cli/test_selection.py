@@ -120,3 +120,11 @@ def test_folder_without_specs_is_an_error(dscheck, monkeypatch):
     code, out, _ = dscheck("check")
     assert code == 2
     assert "there is no spec" in out
+
+
+def test_a_trace_given_to_check_is_referred_to_verify(dscheck, tmp_path):
+    trace = tmp_path / "history.jsonl"
+    trace.write_text('{"node": "a", "kind": "invoke", "f": "read"}\n')
+    code, out, err = dscheck("check", str(trace))
+    assert code == 2
+    assert "dscheck verify" in out + err

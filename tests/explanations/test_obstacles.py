@@ -51,7 +51,7 @@ CASES = {
         "        pass",
         r"Client\[.\] on Grant needs a message: there is none.* \(line 22\)",
         r"Server on Acquire from Client\[.\] needs holder == none: holder = Client\[.\].*\(line\s+9\)",
-        "no step can set holder to a suitable value",
+        "no step can set holder so that holder == none is true",
     ),
     "branch skips the message": (
         SERVED,

@@ -95,11 +95,11 @@ WHY = {
     ),
     "no branch of a conditional helps": (
         PHASES + "    fair action again when rounds == 1: phase = third if saved == first else first" + ENDS,
-        "no step can set phase to a suitable value",
+        "no step can set phase so that Worker.phase == second is true",
     ),
     "a constant disables the branch that helps": (
         PHASES + "    fair action again when rounds == 1: phase = second if FAST else first" + ENDS,
-        "no step can set phase to a suitable value",
+        "no step can set phase so that Worker.phase == second is true",
     ),
     "a computed value is not promised": (
         PHASES + "    fair action finish when phase == second: phase = third\n"
@@ -113,6 +113,22 @@ WHY = {
     "an unfair step whose value helps": (
         PHASES + "    action lazy: phase = other" + ENDS,
         "lazy could set phase, but is not fair",
+    ),
+    "a condition accepts another value that a step assigns": (
+        PHASES + "    action leave when rounds == 1: phase = third\n"
+        "final: Worker.phase == second or Worker.phase == third",
+        "leave needs rounds == 1",
+        "not no step can",
+    ),
+    "a guard that flickers": (
+        PHASES
+        + "    fair action flip: rounds = 1 - rounds\n    fair action go when rounds == 1: phase = second"
+        + ENDS,
+        "`strong fair action go`",
+    ),
+    "a starved step that the goal does not need": (
+        PHASES + "    fair action flip: rounds = 1 - rounds\n    fair action go when rounds == 1: saved = third" + ENDS,
+        "not starved",
     ),
     "calls with bound arguments": (
         RAISE + "def twice(p) = 2 * p.x\ninvariant same: forall p, q in Node: twice(p) == twice(q)",

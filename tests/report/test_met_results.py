@@ -66,6 +66,7 @@ def as_a_reader_understands(text):
             continue
         key, _, rest = line.strip().partition("  ")
         owners, _, word = rest.strip().rpartition(": ")
+        assert line.startswith(" ") != bool(owners), "only what concerns one check is indented under its row"
         named = set(re.findall(r"check\d", owners))
         for owner in set(checks) - named if owners.startswith("all above") else named or {name}:
             checks[owner][2].add((key, word))
@@ -138,11 +139,21 @@ def test_the_short_form_names_the_violations_that_were_not_expected():
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize(
-    "other", ["timing short:\n    param d = D\n    expect d < 20", "check other: only = {small} expect deadlock"]
+    "other",
+    ["timing short:\n    param d = D\n    expect d < 20", "check other: D = 50, only = {small} expect deadlock"],
 )
 def test_the_heading_says_when_its_settings_are_only_those_of_the_met_checks(other):
     spec = COUNTER.replace("check plain", "const D = 10\ncheck plain: D = 50, deadlock = false")
     assert "Counter  met checks: D=50" in str(dscheck.check_text(f"{spec}{other}\n"))
+
+
+@pytest.mark.parametrize(("others", "arguments"), [("d", ()), ("de", ("--set", "TOP=4"))])
+def test_the_heading_does_not_contradict_an_override(others, arguments):
+    spec = COUNTER.replace("A.n < 9", "A.n < TOP").replace("check plain", "const TOP = 4\ncheck plain")
+    report = dscheck.check_text(spec + "".join(f"check {name}: TOP = 7 expect holds\n" for name in others))
+    heading, row, *_ = report_as_text(report, TextOptions(arguments=arguments)).splitlines()
+    assert "TOP" not in heading
+    assert "TOP=7" in row
 
 
 @pytest.mark.second_tier

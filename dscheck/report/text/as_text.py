@@ -63,15 +63,16 @@ def _file_blocks(file: FileResult, options: TextOptions, style: Style) -> Iterat
         return
     short = [result for result in shown if not options.shows_met and status(result)[0] == "MET"]
     name_width = min(_MAX_NAME_WIDTH, max(display_width(result.name) for result in shown))
-    yield "\n".join([*_heading(file, _usual_words(short, shown), style), *met_lines(file, short, name_width, style)])
+    usual = usual_settings(short, shown, options.arguments)
+    heading = _heading(file, _usual_words(usual, shown), style)
+    yield "\n".join([*heading, *met_lines(file, short, usual, name_width, style)])
     for result in shown:
         if options.shows_met or status(result)[0] != "MET":
             yield result_as_text(file, result, options, name_width=name_width, style=style)
 
 
-def _usual_words(short: Sequence[BlockResult | CheckResult], shown: Sequence[BlockResult | CheckResult]) -> list[str]:
+def _usual_words(usual: Mapping[str, str], shown: Sequence[BlockResult | CheckResult]) -> list[str]:
     """Format the settings that the short lines do not repeat, with their scope if another result lacks one."""
-    usual = usual_settings(short)
     is_general = all(isinstance(result, CheckResult) and usual.keys() <= result.settings.keys() for result in shown)
     return setting_words(usual) if is_general or not usual else ["met checks:", *setting_words(usual)]
 

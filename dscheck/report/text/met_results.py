@@ -19,14 +19,19 @@ _MAX_DETAILS = 12  # Lines below a shared qualifier.
 _Result = CheckResult | BlockResult
 
 
-def usual_settings(results: Sequence[_Result]) -> dict[str, str]:
-    """Return the most frequent value of each setting that all the checks have, if it is the only one or recurs."""
-    every = [result.settings for result in results if isinstance(result, CheckResult)]
+def usual_settings(short: Sequence[_Result], shown: Sequence[_Result], arguments: Sequence[str]) -> dict[str, str]:
+    """Return the most frequent value of each setting that all the `short` checks have.
+
+    A value that one of the `shown` checks contradicts must recur, and its setting must not be among the `arguments`.
+    """
+    every = [result.settings for result in short if isinstance(result, CheckResult)]
+    overridden = {word.removeprefix("--set=").partition("=")[0].strip() for word in arguments if "=" in word}
     usual = {}
     for key in every[0] if every else ():
         if all(key in settings for settings in every):
             ((value, times),) = Counter(settings[key] for settings in every).most_common(1)
-            if times > 1 or len(every) == 1:
+            is_shared = all(one.settings.get(key, value) == value for one in shown if isinstance(one, CheckResult))
+            if is_shared or (times > 1 and key not in overridden):
                 usual[key] = value
     return usual
 
@@ -36,12 +41,13 @@ def setting_words(settings: Mapping[str, str]) -> list[str]:
     return [printable(f"{key}={value}") for key, value in settings.items()]
 
 
-def met_lines(file: FileResult, results: Sequence[_Result], name_width: int, style: Style) -> Iterator[str]:
-    """Yield a line for each result, with its settings where they are not the `usual_settings`.
+def met_lines(
+    file: FileResult, results: Sequence[_Result], usual: Mapping[str, str], name_width: int, style: Style
+) -> Iterator[str]:
+    """Yield a line for each result, with its settings where they are not the `usual` ones.
 
-    A qualifier follows the line of its result. One that several results share is printed once, at the end.
+    A qualifier follows the line of its result. One that several results share is printed once, after the table.
     """
-    usual = usual_settings(results)
     owners: dict[Qualifier, dict[str, str]] = {}  # The name of each result that has it, with its detail.
     for result in results:
         for qualifier in _qualifiers(result):
@@ -56,9 +62,9 @@ def met_lines(file: FileResult, results: Sequence[_Result], name_width: int, sty
         yield f"{style('good', 'MET')}{' ' * (LEFT - len('MET'))}{name}  {first}"
         yield from (" " * left + line for line in others)
         own = [qualifier for qualifier in _qualifiers(result) if len(owners[replace(qualifier, detail="")]) == 1]
-        yield from _indented(file, own, style)
+        yield from (" " * LEFT + line for line in _lines(file, own, style))
     shared = [_shared(qualifier, results, details) for qualifier, details in owners.items() if len(details) > 1]
-    yield from _indented(file, shared, style)
+    yield from _lines(file, shared, style)
 
 
 def _shared(qualifier: Qualifier, results: Sequence[_Result], details: Mapping[str, str]) -> Qualifier:
@@ -78,12 +84,12 @@ def _shared(qualifier: Qualifier, results: Sequence[_Result], details: Mapping[s
     return replace(qualifier, text=f"{names}: {qualifier.text}", detail="\n".join(lines))
 
 
-def _indented(file: FileResult, entries: Sequence[Qualifier], style: Style) -> Iterator[str]:
+def _lines(file: FileResult, entries: Sequence[Qualifier], style: Style) -> Iterator[str]:
     """Yield the lines of the qualifiers, beginning with one entry for all unexpected violations."""
     violations = "; ".join(entry.text for entry in entries if entry.key == "violated")
     for entry in (Qualifier("violated", violations), *(entry for entry in entries if entry.key != "violated")):
         for role, text in qualifier_lines(file, entry) if entry.text else ():
-            yield " " * LEFT + (style(role, text) if role else text)
+            yield style(role, text) if role else text
 
 
 def _own_settings(result: _Result, usual: Mapping[str, str]) -> list[str]:
