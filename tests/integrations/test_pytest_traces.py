@@ -70,10 +70,9 @@ def test_a_sidecar_takes_the_options_of_verify(put, sidecar, expected):
 
 
 def test_pytest_does_not_rewrite_the_modules_of_dscheck(pytester):
-    test = "import dscheck.wording as module\ndef test_plain(): assert '@pytest_ar' not in vars(module)"
-    pytester.makeconftest("import pytest, sys\ndel sys.modules['dscheck.wording']")
-    pytester.makepyfile(test)
-    pytester.runpytest_subprocess().assert_outcomes(passed=1)
+    pytester.makeconftest("import pytest\npytest.register_assert_rewrite('dscheck.limits')")  # as for an entry point
+    pytester.makepyfile("import dscheck.limits\ndef test_plain(): assert '@pytest_ar' not in vars(dscheck.limits)")
+    pytester.runpytest_subprocess("-p", PLUGIN).assert_outcomes(passed=1)
 
 
 def test_a_rejection_is_reported_as_the_command_reports_it(put, run):
