@@ -1,8 +1,8 @@
-"""Measures the CPU time of common rules after reading, on a healthy log and on one with a planted violation.
+"""Measures the CPU time of common rules after reading, on a healthy trace and on one with a planted violation.
 
     python bench/traces_rules.py [EVENTS ...] [--only NAME]
 
-A verdict other than the expected one stops the script. The last column is the time to read a line of the log.
+A verdict other than the expected one stops the script. The last lines include reading a log.
 """
 
 import argparse
@@ -11,6 +11,10 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from time import process_time
 
+import dscheck
+from dscheck.host.interpreter import gc_paused
+from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.rule_runs import RuleRun
 from dscheck.traces.verdict import TraceResult
@@ -74,29 +78,52 @@ CASES: dict[str, tuple[str, Round]] = {
 }
 
 
-def lines(messages: Round, events: int, *, is_violated: bool) -> Iterator[str]:
-    """Yield the lines of five nodes, 10 ms apart."""
+def messages_of(name: str, events: int, *, is_violated: bool) -> Iterator[str]:
+    messages = CASES[name][1]
     rounds = events // len(messages(0, False))
-    texts = (text for i in range(rounds) for text in messages(i, is_violated and i == rounds // 2))
-    for at, text in enumerate(texts):
-        yield f"{1_750_000_000 + at // 100}.{at % 100:02}1 INFO {text} node=n{at % 5}\n"
+    return (text for i in range(rounds) for text in messages(i, is_violated and i == rounds // 2))
 
 
-def measure(name: str, events: int, folder: Path, *, is_violated: bool) -> tuple[float, float]:
-    """Return the CPU seconds for reading and for checking."""
-    text, messages = CASES[name]
-    rules, log = folder / "rules.dsc", folder / "run.log"
-    rules.write_text(text, "utf-8")
-    log.write_text("".join(lines(messages, events, is_violated=is_violated)), "utf-8")
-    options = VerifyOptions(rules=str(rules))
-    run, start = RuleRun(options), process_time()
-    (trace,) = run.reader.read([str(log)], None, options.reading)
-    read = process_time()
-    result = TraceResult(str(log), trace.name, trace.format, trace.why, len(trace.events), 5, ())
+def trace_of(messages: Iterator[str], run: RuleRun) -> Trace:
+    """Build the events of five nodes, 10 ms apart."""
+    events = EventList()
+    for at, text in enumerate(messages):
+        fields = dict(word.split("=") for word in text.split() if "=" in word)
+        for template in run.rules.templates:
+            if match := template.exact.search(text):
+                fields |= {"action": template.event, **match.groupdict()}
+        time = at * 10
+        events.append(
+            Event(f"n{at % 5}", at, action=fields["action"], time=time, other=fields, place=Place("-", at + 1))
+        )
+    return Trace("-", "native", "", TraceHeader(unit="ms"), events.events())
+
+
+def checking_time(name: str, events: int, rules: Path, *, is_violated: bool) -> float:
+    rules.write_text(CASES[name][0], "utf-8")
+    run = RuleRun(VerifyOptions(rules=str(rules)))
+    with gc_paused():
+        trace = trace_of(messages_of(name, events, is_violated=is_violated), run)
+    result, start = TraceResult("-", "-", "native", "", events, 5, ()), process_time()
     (finding,) = run.check(trace, result, lambda _, check: check()).findings
     if finding.outcome != ("rejected" if is_violated else "accepted"):
         raise SystemExit(f"{name} is {finding.outcome} on {events:,} events: {finding.reason}")
-    return read - start, process_time() - read
+    return process_time() - start
+
+
+def reading_time(lines: int, one_in: int, folder: Path) -> float:
+    """Return the microseconds per line for verifying a text log in which every `one_in`th line matches a template."""
+    (folder / "rules.dsc").write_text(CASES["billed_once"][0], "utf-8")
+    with (folder / "run.log").open("w", encoding="utf-8") as log:
+        for at, text in enumerate(messages_of("billed_once", lines, is_violated=False)):
+            message = f"GET /orders/{at} answered in {at % 90} ms" if at % one_in else text
+            log.write(
+                f"2025-04-02 08:{at // 60_000 % 60:02}:{at // 1000 % 60:02},{at % 1000:03} INFO shop: {message}\n"
+            )
+    start = process_time()
+    if not (report := dscheck.verify(folder / "run.log", rules=folder / "rules.dsc")).ok:
+        raise SystemExit(str(report))
+    return (process_time() - start) / lines * 1e6
 
 
 def main() -> None:
@@ -104,14 +131,16 @@ def main() -> None:
     parser.add_argument("events", nargs="*", type=int, default=[100_000, 1_000_000])
     parser.add_argument("--only", choices=CASES, action="append")
     options = parser.parse_args()
-    print(f"{'rule':16} {'events':>10} {'healthy':>9} {'violated':>9} {'reading':>9}")
+    print(f"{'rule':16} {'events':>10} {'healthy':>9} {'violated':>9}")
     with tempfile.TemporaryDirectory() as folder:
+        rules = Path(folder, "rules.dsc")
         for name in options.only or CASES:
             for events in options.events:
-                reading, healthy = measure(name, events, Path(folder), is_violated=False)
-                _, violated = measure(name, events, Path(folder), is_violated=True)
-                per_line = reading / events * 1e6
-                print(f"{name:16} {events:10,} {healthy:7.2f} s {violated:7.2f} s {per_line:6.0f} µs", flush=True)
+                healthy, violated = (checking_time(name, events, rules, is_violated=bad) for bad in (False, True))
+                print(f"{name:16} {events:10,} {healthy:7.2f} s {violated:7.2f} s", flush=True)
+        for one_in in () if options.only else (1, 50):
+            cost = reading_time(100_000, one_in, Path(folder))
+            print(f"reading and checking, 1 line in {one_in} an event: {cost:.1f} µs per line")
 
 
 if __name__ == "__main__":

@@ -10,7 +10,6 @@ from functools import cached_property
 from string import ascii_letters, digits
 
 from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.service_logs.key_values import DamagedLine, may_have_open_quote
 from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE, text_in_plain_envelope
 from dscheck.traces.formats.service_logs.log_fields import message_text, resembles_time
@@ -18,7 +17,7 @@ from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TextRecord,
 from dscheck.traces.formats.signals import repeats_previous_line
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import LineBlock
-from dscheck.traces.reading.relevance import Relevance, relevance_under
+from dscheck.traces.reading.relevance import Relevance
 from dscheck.traces.reading.thresholds import THRESHOLDS
 from dscheck.traces.reading.word_queries import WordIndex
 
@@ -33,12 +32,15 @@ class Prefilter:
     """Selects the lines of one log that its reader must see.
 
     Args:
+        derive: returns the relevant lines, or None if every line counts. It is called only for a long log.
         skipped: counts the other lines.
         needs_next_line: whether the reader is in a state that any line may change.
     """
 
-    def __init__(self, mapping: FieldMapping, skipped: SkippedLines, needs_next_line: Callable[[], bool]) -> None:
-        self._mapping = mapping
+    def __init__(
+        self, derive: Callable[[], Relevance | None], skipped: SkippedLines, needs_next_line: Callable[[], bool]
+    ) -> None:
+        self._derive = derive
         self._skipped = skipped
         self._needs_next_line = needs_next_line
         self._thresholds = THRESHOLDS.get()
@@ -67,7 +69,7 @@ class Prefilter:
 
     @cached_property
     def _relevance(self) -> Relevance | None:
-        return relevance_under(self._mapping, has_spec=self._skipped.has_spec)
+        return self._derive()
 
     def _selected(self, data: bytes, lines: list[str], relevance: Relevance) -> list[int]:
         """Return the indices of the lines to read, in order. The last line is always among them."""

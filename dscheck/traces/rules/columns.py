@@ -17,7 +17,7 @@ from dscheck.traces.causality.happens_before import HappensBefore, NoOrder
 from dscheck.traces.causality.known_order import KnownOrder, known_order
 from dscheck.traces.causality.time_intervals import recorded_intervals, truncations
 from dscheck.traces.durations import NANOSECONDS
-from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.events.recorded_values import plain
@@ -235,6 +235,11 @@ class Log:
         found = (np.flatnonzero(np.diff(events.lines()) == 0) + 1).tolist() if self._has_templates else []
         return np.array([at for at in found if events[at].place == events[at - 1].place], np.int64)
 
+    @cached_property
+    def is_total(self) -> bool:
+        """Whether all events are ordered."""
+        return bool((self.column(("floor",)) == self.column(("position",))).all())
+
     def _floor(self) -> Column:
         """Return for each event a position below which all events are known to precede it."""
         order = self.order
@@ -327,21 +332,21 @@ class Blocks(NamedTuple):
 
     def least(self, *key: Any) -> Column:
         """Return the least value of a column in each block."""
-        return self.tree.summary(np.minimum if self.level else None, self.level, key)[self.blocks]
+        return self.tree.summary(np.minimum if self.level else None, self.level, key).take(self.blocks)
 
     def greatest(self, *key: Any) -> Column:
         """Return the greatest value of a column in each block."""
-        return self.tree.summary(np.maximum if self.level else None, self.level, key)[self.blocks]
+        return self.tree.summary(np.maximum if self.level else None, self.level, key).take(self.blocks)
 
     def total(self, *key: Any) -> Column:
         """Return the sum of a column over each block."""
-        return self.tree.summary(np.add if self.level else None, self.level, key)[self.blocks]
+        return self.tree.summary(np.add if self.level else None, self.level, key).take(self.blocks)
 
     def span(self, *key: Any) -> tuple[Column, Column]:
         """Return `least` and `greatest`."""
         least = self.least(*key)
         return least, self.greatest(*key) if self.level else least
 
-    def at(self, rows: Numbers | Marks) -> "Blocks":
+    def at(self, rows: Numbers) -> "Blocks":
         """Return the blocks of some rows."""
-        return Blocks(self.tree, self.level, self.blocks[rows])
+        return Blocks(self.tree, self.level, self.blocks.take(rows))

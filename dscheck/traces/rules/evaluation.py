@@ -46,7 +46,7 @@ class TooMuchWork(Exception):
     """The budget of work is spent. The argument is the quantifier that used most of it."""
 
 
-def rows_of(bindings: Bindings, rows: Numbers | Marks) -> dict[Variable, Blocks]:
+def rows_of(bindings: Bindings, rows: Numbers) -> dict[Variable, Blocks]:
     """Return some rows of the bindings."""
     return {variable: blocks.at(rows) for variable, blocks in bindings.items()}
 
@@ -198,18 +198,23 @@ class Evaluation:
         return bindings[atom.variable].span(*(("rank", atom, ranks) if ranks else ("number", atom)))
 
     def _ordered(self, operator: str, one: Blocks, other: Blocks) -> Bounds:
-        same, may_be_same = _equal(one.span("identity"), other.span("identity"))
-        before, after = self._precedes(one, other), self._precedes(other, one)
+        positions = one.span("position"), other.span("position")
+        before = self._precedes(one, other, positions[0][1], positions[1][0])
+        after = self._precedes(other, one, positions[1][1], positions[0][0])
         if len(self.log.twins):
-            before, after = before & ~may_be_same, after & ~may_be_same
-        possible = ~(after | same)
+            same, may_be_same = _equal(one.span("identity"), other.span("identity"))
+            before, after = before & ~may_be_same, (after & ~may_be_same) | same
+        elif one.level == other.level == 0:
+            after |= positions[0][0] == positions[1][0]
+        possible = ~after
         if operator == "->":
             return before, possible
         return possible & ~before & (one.level == other.level == 0), possible & ~before
 
-    def _precedes(self, one: Blocks, other: Blocks) -> Marks:
-        """Return whether all events of one block are known to precede all of the other."""
-        last, first = one.greatest("position"), other.least("position")
+    def _precedes(self, one: Blocks, other: Blocks, last: Numbers, first: Numbers) -> Marks:
+        """Return whether one block, which ends at `last`, is known to precede another, which begins at `first`."""
+        if self.log.is_total:
+            return last < first
         before: Marks = last < other.least("floor")
         if len(rows := np.flatnonzero((last < first) & ~before)):
             one, other, log = one.at(rows), other.at(rows), self.log

@@ -98,8 +98,8 @@ def listing(paths: Iterable[str], form: str | None, options: ReadOptions) -> lis
         words = re.findall(r"[a-z]+", HOLE.sub(" ", template).lower())
         name = "_".join(words[: _MAX_NAME_WORDS - 1] + words[_MAX_NAME_WORDS - 1 :][-1:]) if template else action
         name = f"{name}_line".lstrip("_") if template and len(words) < 2 else name  # One word may be reserved.
-        names[name] += 1
-        name += f"_{names[name]}" * (names[name] > 1)
+        names[name] += bool(template)
+        name += f"_{names[name]}" * bool(template and names[name] > 1)
         keys = [key for key in fields[action, template] if not (key.startswith("@") or is_time_key(key))]
         found.append(Listed(name, template, count, tuple(key for key in keys if key not in (*TEXT_KEYS, *LEVEL_KEYS))))
     return found
@@ -117,7 +117,7 @@ def _kinds(path: str, form: str | None, options: ReadOptions) -> Iterator[tuple[
                 action = event.action or event.other.get("event") or f"({event.function or event.kind})"
                 yield str(action), "", (*event.other, *event.arguments, *event.variables)
         return
-    for _, envelope, text in log_lines(source, name, options, SkippedLines(path, permitted=True)):
+    for _, envelope, text in log_lines(source, name, options, SkippedLines(path, permitted=True), lambda: None):
         try:
             parsed = record_of(text)
         except DamagedLine:

@@ -5,15 +5,16 @@ logs without templates, are left to their usual readers.
 """
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache, partial
+from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from dscheck.host.interpreter import gc_paused
-from dscheck.language.rules.templates import Template
+from dscheck.language.rules.templates import HOLE, Template
 from dscheck.language.rules.terms import Field, RuleFile, uses
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.durations import NANOSECONDS
@@ -32,7 +33,7 @@ from dscheck.traces.formats.mapping.mapping_parser import mapping_of, with_mappe
 from dscheck.traces.formats.readers import choose, read_source, service_log, text_log
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_envelopes import LoggedLine, plain_lines
+from dscheck.traces.formats.service_logs.log_envelopes import LoggedLine, unwrapped_lines
 from dscheck.traces.formats.service_logs.log_fields import (
     TEXT_KEYS,
     lift_nested_fields,
@@ -45,15 +46,18 @@ from dscheck.traces.formats.service_logs.log_lines import (
     FILE,
     TEXT,
     TIME,
+    TRACEBACK_START,
     LogRecord,
     StackTraces,
     TextRecord,
     leading_time,
     parse_line,
+    split_prefix,
 )
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, NODE_KEYS
 from dscheck.traces.formats.service_logs.system_logs import recognized_mappings
 from dscheck.traces.formats.skipped_lines import (
+    SIGNALS,
     SkippedLines,
     is_truncated,
     repeats_previous_line,
@@ -63,6 +67,10 @@ from dscheck.traces.formats.sources import Source, open_source
 from dscheck.traces.formats.time_bases import timing_of
 from dscheck.traces.formats.timestamps import DATE_PATTERN, TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.plans import Plans
+from dscheck.traces.reading.prefilter import Prefilter
+from dscheck.traces.reading.relevance import Relevance
+from dscheck.traces.reading.word_queries import NO_LINE, Word, all_of, any_of, pattern_query, phrase_query
 
 LOG_FORMATS = (service_log.NAME, service_log.JSON, text_log.NAME, journald.NAME, cloudwatch.NAME)
 _MESSAGE_KEYS = (*(key for key in TEXT_KEYS if key != TEXT), "@m", "short_message", "body", "Body", "Message", "text")
@@ -72,19 +80,28 @@ _ORDER_WORDS = ("send", "recv")
 _CLOCKS: tuple[str, ...] = ("ts_err", "vc", "seq")
 _DATE = lazy_pattern(rf"(?<![\w.:-])(?:{DATE_PATTERN})", re.ASCII)
 _VARYING = str.maketrans("", "", "0123456789abcdefABCDEF")
-_MAX_EXAMPLES = 20_000
+_MAX_EXAMPLES = 2000
+_MAX_WORDS = 3  # of a template, to look for similar lines by
+_MAX_SEARCHED = 500_000  # lines of a file
 
 
-def log_lines(source: Source, form: str, options: ReadOptions, skipped: SkippedLines) -> Iterator[LoggedLine]:
-    """Yield the lines of a log without their envelopes, except blank ones and the frames of stack traces."""
+def log_lines(
+    source: Source, form: str, options: ReadOptions, skipped: SkippedLines, relevance: Callable[[], Relevance | None]
+) -> Iterator[LoggedLine]:
+    """Yield the lines of a log without their envelopes, except blank ones and the frames of stack traces.
+
+    Args:
+        relevance: returns the lines that the prefilter must let through, or None for all.
+    """
+    stack_traces = StackTraces()
     if form in (journald.NAME, cloudwatch.NAME):
         read = journald.lines if form == journald.NAME else partial(cloudwatch.lines, defaults=options.times)
         lines = read(source, skipped)
     elif starts_array_of_objects(source.head):
         lines = ((number, {}, text) for number, _, text in objects_in_array(source.text(), source.name))
     else:
-        lines = plain_lines(source, skipped)
-    stack_traces = StackTraces()
+        prefilter = Prefilter(relevance, skipped, lambda: stack_traces.is_open() or skipped.awaits_part())
+        lines = unwrapped_lines(prefilter.lines(source.line_blocks(errors="backslashreplace")), skipped)
     for line in lines:
         number, envelope, text = line
         # A frame quotes source code, which may be the very statement that logs an event.
@@ -94,14 +111,14 @@ def log_lines(source: Source, form: str, options: ReadOptions, skipped: SkippedL
             yield line
 
 
-def record_of(text: str) -> LogRecord:
+def record_of(text: str, parse: Callable[[str], LogRecord] = parse_line) -> LogRecord:
     """Parse a line. Prose may end anywhere, so only a line that is a record can be damaged.
 
     Raises:
         DamagedLine: the record is incomplete.
     """
     try:
-        record = parse_line(text)
+        record = parse(text)
     except DamagedLine:
         if _RECORD.match(text):
             raise
@@ -146,7 +163,6 @@ class RuleReader:
         doubts: for each event, the first line that may be one although it was not read as one.
         ends: the least and the greatest timestamp of the other lines of each file, in nanoseconds, if a rule needs it.
         unmatched: the templates that no line has matched.
-        examples: a line of each shape, for as long as a template is unmatched.
         file_nodes: the nodes that are named after their file.
     """
 
@@ -154,7 +170,8 @@ class RuleReader:
         self.doubts: dict[str, Doubt] = {}
         self.ends: dict[str, list[int]] = {}
         self.unmatched = set(rules.templates)
-        self.examples: dict[str, str] = {}
+        self._examples: dict[str, str] = {}  # a line of each shape, for as long as a template is unmatched
+        self._filtered: set[str] = set()  # the files of which the prefilter has skipped lines
         self.file_nodes: set[str] = set()
         terms = rules.terms()
         self._templates = rules.templates
@@ -190,6 +207,24 @@ class RuleReader:
     def candidates(self, text: str) -> list[Template]:
         """Return the templates that may match a line. This is much cheaper than parsing it."""
         return [template for literal, template in self._literals if literal in text]
+
+    def _relevance(self, file: str) -> Relevance:
+        """Return the lines that may match a template, order events, or raise a doubt."""
+        self._filtered.add(file)
+        # A word of a template may be a part of one in the line, as in `v{number}`.
+        words = (re.findall("[a-z]+", " ".join(template.words).lower()) for template in self._templates)
+        queries = [*(all_of(map(Word, own)) for own in words), *map(pattern_query, SIGNALS)]
+        return Relevance(any_of((*queries, phrase_query(TRACEBACK_START))), NO_LINE, NO_LINE)
+
+    def lines_like(self, template: str) -> Iterable[str]:
+        """Return a line of each shape, including those that the prefilter has skipped and that resemble a template."""
+        words = sorted(re.findall(r"[A-Za-z]+", HOLE.sub(" ", template)), key=len)[-_MAX_WORDS:]
+        examples, has_word = dict(self._examples), re.compile("|".join(words)).search
+        for file in filter(lambda name: Path(name).is_file(), sorted(self._filtered)):
+            for _, line in islice(open_source(file).lines("backslashreplace"), _MAX_SEARCHED):
+                if len(examples) < 2 * _MAX_EXAMPLES and has_word(line):
+                    examples.setdefault(line.translate(_VARYING), line)
+        return (split_prefix(line)[1] for line in examples.values())
 
     def _trace(self, source: Source, form: str, why: str, options: ReadOptions) -> Trace:
         skipped = SkippedLines(source.name, permitted=options.unmatched == "skip")
@@ -235,12 +270,14 @@ class RuleReader:
         pattern = options.pattern or mapping.pattern
         layout = compiled(pattern, Place(source.name, 0), ()) if pattern else None
         reads_all = self._needs_ends or not self._templates or (self._needs_order and bool(mapping.rules))
+        relevance = (lambda: None) if reads_all else partial(self._relevance, source.name)
+        parse = partial(Plans().parse, envelope={})
         previous: Sequence[str] = ()
-        for number, envelope, text in log_lines(source, form, options, skipped):
+        for number, envelope, text in log_lines(source, form, options, skipped, relevance):
             place = Place(source.name, number)
             skipped.watch_for_loss(number, text, envelope.get(CONTAINER, ""))
-            if self.unmatched and len(self.examples) < _MAX_EXAMPLES:
-                self.examples.setdefault(text.translate(_VARYING), text)
+            if self.unmatched and len(self._examples) < _MAX_EXAMPLES:
+                self._examples.setdefault(text.translate(_VARYING), text)
             is_repetition = "message repeated" in text
             repeated, previous = previous if is_repetition and repeats_previous_line(text) else (), ()
             templates = self.candidates(text)
@@ -249,7 +286,7 @@ class RuleReader:
                 skipped.add(number)
                 continue
             try:
-                record = record_of(text)
+                record = record_of(text, parse)
             except DamagedLine:
                 is_cut_off = number == source.unterminated_line and is_truncated(text)
                 (skipped.add_truncated if is_cut_off else skipped.add_damaged)(number, text)

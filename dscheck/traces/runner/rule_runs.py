@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from time import perf_counter
 
@@ -83,7 +83,7 @@ class RuleRun:
         """Add to a result the finding of each rule, the count of each event, and notes on those without matches."""
         reader = self.reader
         ends = [end for name in trace.files or (result.file,) for end in reader.ends.get(name, ())]
-        nearest = partial(nearest_template, lines=reader.examples.values())
+        nearest = cache(lambda template: nearest_template(template, reader.lines_like(template)))
         knows_unit = self._options.reading.times.unit is not None
         checker = RuleChecker(
             self.rules, trace, Surroundings(reader.doubts, ends, nearest, frozenset(reader.file_nodes), knows_unit)

@@ -12,6 +12,7 @@ from dscheck.inputs import find_specs
 from dscheck.integrations.pytest_support.expected_trace import difference, expected_of
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.source import SourceFile
+from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.rules import evaluation
 from dscheck.traces.runner import verification
 from dscheck.traces.verdict import TraceReport
@@ -44,6 +45,7 @@ CASES = {
     "closing punctuation": ('event done = "done {id}"\n' + ONCE, "done 7. ; (done 7)", "rejected"),
     "word boundaries": (DONE + ONCE, "Task 7 succeeded ; SubTask 7 succeeded", "accepted"),
     "quoted value": (DONE + ONCE, 'Task "7" succeeded ; Task 7 succeeded', "rejected"),
+    "word beside a hole": ('event done = "Task{id}ok"\n' + ONCE, "Taskaok ; Taskaok", "rejected"),
     "second wording": (DONE + 'event done = "ok {id}"\n' + ONCE, "Task 7 succeeded ; ok 7", "rejected"),
     "JSON message": (DONE + ONCE, '{"msg": "Task é succeeded"} ; {"msg": "Task \\u00e9 succeeded"}', "rejected"),
     "other JSON field": (
@@ -132,8 +134,10 @@ CASES = {
 
 @pytest.mark.parametrize(("rules", "log", "expected"), CASES.values(), ids=CASES)
 def test_verdict(tmp_path: Path, rules: str, log: str, expected: str) -> None:
-    report = verified(tmp_path, rules, log)
-    assert verdict(report) == expected, str(report)
+    for thresholds in (NEVER, AT_ONCE):
+        with fast_path(thresholds):
+            report = verified(tmp_path, rules, f"{log} ; stopping ; stopped")
+        assert verdict(report) == expected, str(report)
 
 
 # For each rule in the table of the guide: a healthy log, and a line that makes it violate the rule.
@@ -198,9 +202,9 @@ def test_spent_budget_is_unknown_and_names_the_quantifier(tmp_path: Path, monkey
 
 
 def test_unmatched_wording_is_listed_with_its_nearest_template(tmp_path: Path) -> None:
-    report = verified(
-        tmp_path, DONE + 'optional event lost = "workr {_} lost"\n' + ONCE, "Task 7 succeeded ; worker 2 lost"
-    )
+    rules = DONE + 'optional event lost = "worker {_} lsot"\n' + ONCE
+    with fast_path(AT_ONCE):
+        report = verified(tmp_path, rules, "Task 7 succeeded ; worker 2 lost ; stopped")
     assert report.ok
     assert any("worker {_} lost" in note for note in report.traces[0].notes)
 

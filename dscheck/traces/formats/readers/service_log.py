@@ -53,6 +53,7 @@ from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import decoded_if_valid, may_have_tags
 from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.prefilter import Prefilter
+from dscheck.traces.reading.relevance import relevance_under
 
 NAME = "log"
 JSON = "ndjson"
@@ -218,7 +219,7 @@ def _relevant_lines(
     def needs_next_line() -> bool:
         return stack_traces.is_open() or skipped.awaits_part() or reader.awaits_header()
 
-    prefilter = Prefilter(reader.mapping, skipped, needs_next_line)
+    prefilter = Prefilter(lambda: relevance_under(reader.mapping, has_spec=skipped.has_spec), skipped, needs_next_line)
     return unwrapped_lines(prefilter.lines(source.line_blocks(errors="backslashreplace")), skipped)
 
 
