@@ -56,11 +56,10 @@ from dscheck.traces.formats.service_logs.log_lines import (
 )
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, NODE_KEYS
 from dscheck.traces.formats.service_logs.system_logs import recognized_mappings
+from dscheck.traces.formats.signals import SIGNALS, repeats_previous_line
 from dscheck.traces.formats.skipped_lines import (
-    SIGNALS,
     SkippedLines,
     is_truncated,
-    repeats_previous_line,
     with_doubts_of_source,
 )
 from dscheck.traces.formats.sources import Source, open_source
