@@ -41,9 +41,14 @@ def failure_text(failed: Failed) -> str:
 
 
 def timer_of(system: System, key: Value) -> str:
-    """Return the name of the timer with this key in a zone, such as `Node[1].lease`."""
+    """Return the name of the timer with this key in a zone, such as `Node[1].lease` or `Node[1].retry[2]`."""
     process, _, timer = key[0].removeprefix("timer ").partition(".")
-    return f"{system.process_name(process, key[1])}.{timer}"
+    name = f"{system.process_name(process, key[1])}.{timer}"
+    if len(key) == 2:
+        return name
+    return (
+        f"{name}[{show(key[2], domains.element_of(system.variable(f'{process}.{timer}').domain), system.singletons)}]"
+    )
 
 
 def started_timers(changes: Iterable[Value]) -> Iterator[ZoneChange]:
@@ -116,15 +121,25 @@ class Describer:
                 continue  # A link within one process set is stored twice.
             yield slot, self.variable_text(variable, indices), variable.domain
 
+    def _entries(self, state: State) -> Iterator[tuple[str, Value, Domain]]:
+        """Yield the name, value and domain of each displayed variable. An indexed timer is a Boolean for each index."""
+        for slot, name, domain in self.shown_slots():
+            if self.layout.slots[slot][0].role == "timer" and isinstance(domain, domains.Set):
+                for index in domains.members(domain.element):
+                    text = show(index, domain.element, self.system.singletons)
+                    yield f"{name}[{text}]", index in state[slot], domains.Bool()
+            else:
+                yield name, state[slot], domain
+
     def values(self, state: State) -> Iterator[tuple[str, str]]:
         """Yield the name and printed value of each displayed variable."""
-        for slot, name, domain in self.shown_slots():
-            yield name, show(state[slot], domain, self.system.singletons)
+        for name, value, domain in self._entries(state):
+            yield name, show(value, domain, self.system.singletons)
 
     def json_values(self, state: State) -> Iterator[tuple[str, object]]:
         """Yield the name and JSON value of each displayed variable."""
-        for slot, name, domain in self.shown_slots():
-            yield name, as_json(state[slot], domain, self.system.singletons)
+        for name, value, domain in self._entries(state):
+            yield name, as_json(value, domain, self.system.singletons)
 
     def held(self, channel: Variable, value: Value) -> str:
         """Format the messages in a channel."""
@@ -167,6 +182,8 @@ class Describer:
         failed = transition.failed
         changes = tuple(self._changes(before, transition.successor))
         timers = {self.variable_text(*slot) for slot in self.layout.slots if slot[0].role == "timer"}
+        indexed = tuple(f"{timer}[" for timer in timers)
+        changed = (change.variable for change in changes)
         starts = started_timers(() if failed else transition.timing)
         return Step(
             process=process,
@@ -181,7 +198,7 @@ class Describer:
             failure="" if failed is None else failure_text(failed),
             line=self.system.source.line_of(rule.span),
             head=self._head(rule),
-            timers=tuple(change.variable for change in changes if change.variable in timers),
+            timers=tuple(name for name in changed if name in timers or name.startswith(indexed)),
             expiries={timer_of(self.system, start.key): "" for start in starts},
         )
 
@@ -215,7 +232,7 @@ class Describer:
             case "hold":
                 return f"{bindings['message']} from {bindings['sender']} to {bindings['receiver']} arrives and waits"
             case "expiry":
-                return f"{process} timer {rule.about} expires and waits"
+                return f"{process} timer {rule.about} expires and waits{shown}"
             case "pause" | "resume":
                 return f"{process} {rule.kind}s"
             case "discard":
@@ -273,9 +290,7 @@ class Describer:
         if after is None:
             return
         singletons = self.system.singletons
-        for slot, name, domain in self.shown_slots():
-            old = before[slot]
-            new = after[slot]
+        for (name, old, domain), (_, new, _) in zip(self._entries(before), self._entries(after), strict=True):
             if old != new:
                 yield Change(
                     name,

@@ -206,7 +206,8 @@ def _due(rule: Rule, scope: EvaluationScope) -> tuple[str, bool]:
     """Describe why the deadline of a step cannot be the next, in the form of `_needed`."""
     if rule.kind != "arrival":
         variable = f"paused {rule.process}" if rule.kind == "resume" else f"{rule.process}.{rule.about}"
-        if not scope.state[scope.layout.slot(variable, (scope.bindings["self"],))]:
+        held = scope.state[scope.layout.slot(variable, (scope.bindings["self"],))]
+        if not (scope.bindings.get(rule.parameters[-1].name) in held if isinstance(held, frozenset) else held):
             return "to be paused" if rule.kind == "resume" else _BY_ROLE["timer"], True
     return NOT_DUE, False
 

@@ -1,7 +1,7 @@
 """Confirmation and explanation of liveness counterexamples (lassos), using only the reference semantics."""
 
 from collections.abc import Callable, Iterator, Sequence
-from itertools import islice
+from itertools import islice, product
 
 from dscheck.explanations.disabled_actions import DisabledStep, disabled_at
 from dscheck.explanations.obstacles import Obstacles, cycle_sample, obstacles_to
@@ -10,6 +10,7 @@ from dscheck.internal_errors import NotConfirmed
 from dscheck.model.domains import Clock, Message, Stamp
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import State, layout_of
+from dscheck.model.lowering.timers import ODD_EPOCH
 from dscheck.model.system import Instance, Property, Rule, System
 from dscheck.model.values import show, show_message
 from dscheck.record import record
@@ -74,8 +75,9 @@ def explain_lasso(system: System, prop: Property, loop: Loop, run: Run, label: L
     fairness = [
         _reason(system, condition, loop, steps, label)
         for condition in conditions
-        if not _is_implied(system, condition, conditions)
+        if not _is_implied(system, condition, conditions) and not _changes_epoch(condition, conditions)
     ]
+    fairness += _restarted_entries(system, conditions, loop, steps, label)
     goal: Expression | None = instance.goal
     if instance.formula is None:
         why = tuple(_why(system, prop, instance, loop, run))
@@ -148,6 +150,28 @@ def _is_implied(system: System, standing: ObligationStatus, listed: Sequence[Obl
     )
 
 
+def _changes_epoch(standing: ObligationStatus, listed: Sequence[ObligationStatus]) -> list[ObligationStatus]:
+    """Return both obligations of an entry of an indexed timer, if the cycle enables both and so restarts it."""
+    group = standing.obligation.group.removesuffix(ODD_EPOCH)
+    same = [
+        other
+        for other in listed
+        if other.obligation.group.removesuffix(ODD_EPOCH) == group and other.keyed[1:] == standing.keyed[1:]
+    ]
+    return same if len({other.obligation.group for other in same}) > 1 else []
+
+
+def _restarted_entries(
+    system: System, conditions: Sequence[ObligationStatus], loop: Loop, steps: Sequence[Transition], label: Label
+) -> Iterator[Reason]:
+    for condition in conditions:
+        if condition.obligation.group.endswith(ODD_EPOCH) and (both := _changes_epoch(condition, conditions)):
+            if taken := next((one for one in both if one.taken), None):
+                yield _reason(system, taken, loop, steps, label)
+            else:
+                yield Reason(_describe_condition(system, condition, label), "stopped or restarted in each round")
+
+
 def _reason(
     system: System, standing: ObligationStatus, loop: Loop, steps: Sequence[Transition], label: Label
 ) -> Reason:
@@ -196,8 +220,8 @@ def _never_enabled(
     for rule in system.rules:
         if rule.process is None or not _has_own_fairness(rule):
             continue
-        group = rule.obligations[0].group
-        idle = [number for number in range(system.processes[rule.process]) if (group, number) not in met]
+        groups = (rule.obligations[0].group, rule.obligations[0].group + ODD_EPOCH)
+        idle = [number for number in range(system.processes[rule.process]) if met.isdisjoint(product(groups, [number]))]
         if not idle:
             continue
         names = ", ".join(system.process_name(rule.process, number) for number in idle)
@@ -232,13 +256,14 @@ def _starved_steps(
 
 def _starved_timers(system: System, conditions: Sequence[ObligationStatus], cycle: Sequence[State]) -> Iterator[Reason]:
     """Suggest strong fairness for the timers that keep running and can expire in the cycle, but never do."""
-    slots = layout_of(system).slots
+    layout = layout_of(system)
     starved: dict[str, None] = {}
     for condition in conditions:
         rule = system.rules[condition.example.rule]
-        if rule.kind == "timeout" and not condition.taken:
-            slot = slots.index((system.variable(f"{rule.process}.{rule.about}"), condition.keyed[1:]))
-            if all(state[slot] for state in cycle):
+        if rule.kind == "timeout" and not condition.taken and not _changes_epoch(condition, conditions):
+            _, owner, *index = condition.keyed
+            slot = layout.slot(f"{rule.process}.{rule.about}", (owner,))
+            if all(index[0] in state[slot] if index else state[slot] for state in cycle):
                 starved[rule.about] = None
     for timer in starved:
         yield Reason(f"`strong fair on timeout {timer}` would assume that this starved timer expires", "")

@@ -62,6 +62,8 @@ class ChangeNeed:
         """What a step must do, such as `set mode` or `start retry`."""
         variable, _ = self.scope.layout.slots[self.slot]
         name = variable.name.rpartition(".")[2]
+        if variable.role == "timer" and isinstance(self.scope.state[self.slot], frozenset):
+            return f"start or stop {name}"
         if variable.role == "timer":
             return f"{'stop' if self.scope.state[self.slot] else 'start'} {name}"
         return f"set {name}"

@@ -34,6 +34,10 @@ def check_assumptions(ctx: Context) -> None:
         if len(owners) != 1:
             _report_timer(ctx, node, owners)
             continue
+        if symbols.processes[owners[0]].timers[node.timer.name].index is not None:
+            message = f"`assume` does not apply to the indexed timer `{node.timer.name}`"
+            advice = "give the timer a duration instead"
+            ctx.findings.error("DS0760", message, node.timer.span, "it has several entries", advice=advice)
         _check_names(ctx, node, seen.setdefault((owners[0], node.timer.name), node))
         check_condition(ctx.at(Scope("assumption", owners[0])), node.condition)
     for check in symbols.checks.values():

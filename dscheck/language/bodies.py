@@ -9,11 +9,12 @@ from dscheck.language.message_flow import Sends, sender_type
 from dscheck.language.restrictions import check_guards_first
 from dscheck.language.scopes import PROPERTY, Context, Scope
 from dscheck.language.typechecking.bounds import check_bound, check_mean
+from dscheck.language.typechecking.builtin_calls import timer_index_type
 from dscheck.language.typechecking.calls import check_count, expand_with
 from dscheck.language.typechecking.expectations import bind_all, check, check_condition
 from dscheck.language.typechecking.operations import check_linearizable
 from dscheck.language.typechecking.referenced_specs import check_refines
-from dscheck.language.typechecking.statements import check_block, check_timer, report_unknown_message
+from dscheck.language.typechecking.statements import check_block, report_unknown_message, timer_owner
 from dscheck.language.typechecking.temporal import check_leads_to, check_temporal_property
 from dscheck.language.types import Int, Map, Set, Type, Unknown
 
@@ -38,7 +39,11 @@ def check_bodies(ctx: Context, sends: Sends, *, last: bool) -> None:
             _check_handler(ctx, process, handler, sends, last=last)
         for timeout in process.timeouts:
             scope = ctx.at(Scope("body", process.name, body="timeout"))
-            check_timer(scope, timeout.timer)
+            index_type: Type = Unknown()
+            if timer_owner(scope, timeout.timer):
+                index_type = timer_index_type(scope, process, timeout.timer, timeout.index)
+            if timeout.index is not None:
+                scope = scope.bind(timeout.index, index_type, "the index of the timer")
             _check_step(scope, timeout.when, timeout.body)
         for hook in process.hooks.values():
             _check_step(ctx.at(Scope("body", process.name, body=hook.event)), None, hook.body)

@@ -295,6 +295,7 @@ def _enumerations(declaration: syntax.Declaration) -> Iterator[syntax.EnumType |
             written.append(declaration.type)
         case syntax.Process(_, _, _, members):
             written += [member.type for member in members if isinstance(member, syntax.Variable)]
+            written += [member.index for member in members if isinstance(member, syntax.Timer) and member.index]
             written += [member.parameters for member in members if isinstance(member, syntax.Helper | syntax.Function)]
         case _:
             pass

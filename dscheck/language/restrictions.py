@@ -95,12 +95,13 @@ def check_timers(ctx: Context, process: ProcessInfo) -> None:
     handled = {timeout.timer.name for timeout in process.timeouts}
     for name, timer in process.timers.items():
         if name not in handled and handled <= set(process.timers):
+            index = "" if timer.index is None else "[i]"
             ctx.findings.error(
                 "DS0409",
                 f"nothing happens when the timer `{name}` expires",
                 timer.name.span,
                 "this timer has no handler",
-                advice=f"add `on timeout {name}:` to `{process.name}`; its body may be `pass`",
+                advice=f"add `on timeout {name}{index}:` to `{process.name}`; its body may be `pass`",
             )
         elif name in handled and (process.name, name) not in ctx.usage.started:
             ctx.findings.warning(

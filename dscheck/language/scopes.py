@@ -72,12 +72,14 @@ class DeclaredTypes:
 
     Attributes:
         variables: Keyed by (process, name). The process of a shared variable is `""`.
+        timer_indices: The index type of each indexed timer, keyed likewise.
         messages: The field types of each message.
         records: The field types of each record.
     """
 
     constants: dict[str, Type] = field(default_factory=dict)
     variables: dict[tuple[str, str], Type] = field(default_factory=dict)
+    timer_indices: dict[tuple[str, str], Type] = field(default_factory=dict)
     messages: dict[str, tuple[Type, ...]] = field(default_factory=dict)
     records: dict[str, tuple[Type, ...]] = field(default_factory=dict)
     aliases: dict[str, Type] = field(default_factory=dict)

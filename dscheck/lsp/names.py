@@ -218,7 +218,10 @@ def _bound_names(node: object) -> Iterator[tuple[str, Span]]:
             names = [generator.binder.name for generator in syntax.generators_of(node)]
         case syntax.For() | syntax.Choose():
             names = [node.binder.name]
-        case syntax.VariableMapping(index=syntax.Identifier() as index):
+        case (
+            syntax.VariableMapping(index=syntax.Identifier() as index)
+            | syntax.Timeout(index=syntax.Identifier() as index)
+        ):
             names = [index]
         case syntax.Aggregate():
             names = [generator.binder.name for generator in node.generators]

@@ -56,9 +56,11 @@ from dscheck.model.lowering.timed_settings import (
     refuse_instant_cycles,
     validate_real_time,
 )
+from dscheck.model.lowering.timers import epoch_name
 from dscheck.model.range_checks import fit
 from dscheck.model.settings import Configuration, referenced_configuration
 from dscheck.model.system import Rule, System, Variable
+from dscheck.model.timer_entries import stopping_all
 
 
 def lower(
@@ -197,7 +199,10 @@ def _variables(lowering: Lowering) -> list[Variable]:
                 Variable(f"{name}.{variable}", ids, lowering.domain(item.type), ghost=ghost, span=item.span)
             )
         for timer, declared in info.timers.items():
-            variables.append(Variable(f"{name}.{timer}", ids, BOOL, "timer", span=declared.span))
+            entries = BOOL if declared.index is None else domains.Set(lowering.domain(declared.index))
+            variables.append(Variable(f"{name}.{timer}", ids, entries, "timer", span=declared.span))
+            if declared.index is not None and lowering.checks_liveness:
+                variables.append(Variable(epoch_name(f"{name}.{timer}"), ids, entries, "time", hidden=True))
     for pair in channels(lowering):
         ends = (lowering.id_domain(pair[0]), lowering.id_domain(pair[1]))
         variables.append(Variable(channel_name(*pair), ends, channel_domain(lowering, *pair), "channel"))
@@ -257,7 +262,8 @@ def _initial_process(lowering: Lowering, info: ProcessInfo) -> Effects:
             blank = Write(f"{info.name}.{variable.name.name}", (own,), Literal(next(domains.members(of)), of))
             first = (If(lowering.is_honest(own), first, (blank,)),)
         effects.extend(first)
-    effects.extend(Write(f"{info.name}.{timer}", (own,), FALSE) for timer in info.timers)
+    names = (name for timer in info.timers for name in (f"{info.name}.{timer}", epoch_name(f"{info.name}.{timer}")))
+    effects.extend(stopping_all(lowering.variables[name], own) for name in names if name in lowering.variables)
     return tuple(effects)
 
 

@@ -14,6 +14,7 @@ Zones are ordinary values of ordinary variables, so stores, threads, checkpoints
 A deadline is named by a *key*, which is a tagged value like a message:
 
     ("timer Node.lease", owner)
+    ("timer Node.retry", owner, index)              for an entry of an indexed timer
     ("channel A->B", sender, receiver)              in a FIFO network
     ("channel A->B", sender, receiver, message)     in an unordered one
     ("pause Node", owner)

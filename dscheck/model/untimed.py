@@ -10,13 +10,13 @@ from dataclasses import replace
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.effects import Effect, Effects, Write
-from dscheck.model.expressions import Bound, Read
 from dscheck.model.lower import lower
-from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, negation
+from dscheck.model.lowering.context import Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.failure_conditions import true_or_failing
-from dscheck.model.lowering.real_time import also_when_expired
+from dscheck.model.lowering.real_time import also_when_expired, for_entry
 from dscheck.model.settings import Configuration
 from dscheck.model.system import Rule, System, Variable
+from dscheck.model.timer_entries import entry_of, entry_set_by, is_running, setting, stopping_all
 
 
 def lower_without_time(checked: CheckedSpec, configuration: Configuration, *, keeps_pauses: bool = False) -> System:
@@ -37,7 +37,10 @@ def lower_without_time(checked: CheckedSpec, configuration: Configuration, *, ke
     timed = lower(checked, replace(configuration, durations=timers_only, only=frozenset(), assumptions=frozenset()))
     expiries = {f"{rule.process}.{rule.about}": rule for rule in timed.rules if rule.kind == "expiry"}
     flags = {
-        name: Variable(f"{name} expired", timed.variable(name).indices, BOOL, "time", hidden=True) for name in expiries
+        name: Variable(
+            f"{name} expired", timed.variable(name).indices, timed.variable(name).domain, "time", hidden=True
+        )
+        for name in expiries
     }
     system = lower(checked, untimed, for_traces=True, expired=flags)
     unordered = Lowering(checked, untimed).unordered
@@ -49,25 +52,26 @@ def lower_without_time(checked: CheckedSpec, configuration: Configuration, *, ke
 
 def _with_expiry(system: System, expiry: Rule, flag: Variable, unordered: frozenset[str], *, may_pause: bool) -> System:
     """Let the timer of a timed `expiry` rule expire whenever no handler accepts it, or its process may be paused."""
-    (owner,) = expiry.parameters
-    own = Bound(owner.name, owner.domain)
+    entry = entry_of(expiry)
     timer = system.variable(f"{expiry.process}.{expiry.about}")
 
     def is_handler(rule: Rule) -> bool:
         return (rule.kind, rule.process, rule.about) == ("timeout", expiry.process, expiry.about)
 
     def cancelling(effect: Effect) -> Effects | None:
-        is_set = isinstance(effect, Write) and effect.variable == timer.name
-        return (effect, Write(flag.name, (own,), FALSE)) if is_set else None
+        if not isinstance(effect, Write) or effect.variable != timer.name:
+            return None
+        changed = entry_set_by(effect)
+        return effect, stopping_all(flag, entry[0]) if changed is None else setting(flag, changed, running=False)
 
     def changed(rule: Rule) -> Rule:
-        guard = also_when_expired(rule, Read(flag.name, (own,), BOOL)) if is_handler(rule) else rule.guard
+        guard = also_when_expired(rule, timer, is_running(flag, entry_of(rule))) if is_handler(rule) else rule.guard
         return replace(rule, guard=guard, body=map_effects(rule.body, cancelling))
 
-    body = Write(timer.name, (own,), FALSE), Write(flag.name, (own,), TRUE)
+    body = setting(timer, entry, running=False), setting(flag, entry, running=True)
     handlers = () if may_pause else (rule for rule in system.rules if is_handler(rule) and not rule.is_fault)
-    is_handled = disjunction(*(true_or_failing(rule.guard, unordered) for rule in handlers))
-    guard = conjunction(Read(timer.name, (own,), BOOL), negation(is_handled))
+    is_handled = disjunction(*(for_entry(rule, entry, true_or_failing(rule.guard, unordered)) for rule in handlers))
+    guard = conjunction(is_running(timer, entry), negation(is_handled))
     expires = replace(expiry, guard=guard, body=body, obligations=())
     pauses = (f"{expiry.process} may pause any number of times",) if may_pause else ()
     return replace(

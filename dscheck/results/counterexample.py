@@ -134,9 +134,9 @@ class Step:
 
 def expires_in(step: Step, timer: str) -> bool:
     """Return whether the timer with this full name runs out in a step, which may also stop other timers."""
-    subject = step.label.removeprefix(f"{step.process} ").partition(" ")[2]
-    name = timer.removeprefix(f"{step.process}.")
-    return step.kind in {"timeout", "expiry"} and re.match(rf"{re.escape(name)}($|[ ,])", subject) is not None
+    name = f"{step.process}.{step.action}"
+    index = re.split(r"[,)]", step.label.partition(" = ")[2])[0]  # It is the first binding in the label.
+    return step.kind in {"timeout", "expiry"} and timer in {name, f"{name}[{index}]"}
 
 
 @record

@@ -17,6 +17,7 @@ from dscheck.tla.iteration import element_type, members_of
 from dscheck.tla.scope import ExportScope, Value, fails, failure_kinds
 from dscheck.tla.statements import guarded, require
 from dscheck.tla.steps import Binders, Catalogue, ExportedStep, define_step, enabled
+from dscheck.tla.timers import TimerEntry, any_entry
 
 
 @record
@@ -196,7 +197,7 @@ def add_timer(context: Context, catalogue: Catalogue, role: str, timer: str) -> 
     """Define the expiry of a timer. Its handlers share weak fairness, and each may add strong fairness."""
     timeouts = [timeout for timeout in context.spec.processes[role].timeouts if timeout.timer.name == timer]
     steps = [_add_timeout(context, catalogue, role, timeout) for timeout in timeouts]
-    binders = context.self_binders(role)
+    binders, entry = any_entry(context, role, timer)
     if countdowns.has_duration(context, role, timer):
         handled = tla.disjunction(*(tla.call(step.name, *dict(binders)) for step in steps))
         catalogue.accepted_timeouts[role, timer] = enabled(handled)
@@ -207,7 +208,7 @@ def add_timer(context: Context, catalogue: Catalogue, role: str, timer: str) -> 
     expires = tla.disjunction(*(step.either(*dict(binders)) for step in steps))
     if epoch := context.epochs.get((role, timer)):
         binders = [*binders, ("epoch", "BOOLEAN")]
-        expires = tla.conjunction(f"{epoch.own} = epoch", expires)
+        expires = tla.conjunction(f"{tla.group(entry.is_set(epoch.own))} = epoch", expires)
     catalogue.add_fairness(
         binders, expires, strong=False, is_deterministic=len(steps) == 1 and steps[0].is_deterministic
     )
@@ -215,12 +216,17 @@ def add_timer(context: Context, catalogue: Catalogue, role: str, timer: str) -> 
 
 def _add_timeout(context: Context, catalogue: Catalogue, role: str, timeout: syntax.Timeout) -> ExportedStep:
     timer = timeout.timer.name
-    binders = context.self_binders(role)
+    binders, expiring = any_entry(context, role, timer)
     names = [name for name, _ in binders]
     is_awake = countdowns.is_awake(context, context.address(role))
-    entry = guarded(ExportScope.top(context, role), tla.conjunction(_is_due(context, role, timer), is_awake))
+    top = ExportScope.top(context, role)
+    if timeout.index is not None:
+        top = top.bind(
+            timeout.index.name, Value(expiring.index, domains.element_of(context.timers[role, timer].domain))
+        )
+    entry = guarded(top, tla.conjunction(_is_due(context, role, expiring), is_awake))
     entry = entry.then(partial(require, condition=timeout.when))
-    entry = entry.then(lambda scope: Flow.of(effects.tick(_expired(scope, timer), timeout.body)))
+    entry = entry.then(lambda scope: Flow.of(effects.tick(_expired(scope, expiring), timeout.body)))
     step = define_step(context, role, f"timeout_{timer}", names, entry, timeout)
 
     for assumption in context.features.assumptions:
@@ -239,29 +245,33 @@ def _add_timeout(context: Context, catalogue: Catalogue, role: str, timeout: syn
     return step
 
 
-def _expired(scope: ExportScope, timer: str) -> ExportScope:
-    context = scope.context
+def _expired(scope: ExportScope, entry: TimerEntry) -> ExportScope:
+    context, timer = scope.context, entry.name
     if countdowns.has_duration(context, scope.role, timer):
         own = context.countdowns[scope.role].own
-        scope = scope.write(own, f"ExpireCountdown({own}, {tla.string(timer)})")
-    return scope.write(context.timers[scope.role, timer].own, tla.FALSE)
+        scope = scope.write(own, f"ExpireCountdown({own}, {entry.key})")
+    running = context.timers[scope.role, timer].own
+    return scope.write(running, entry.updated(running, value=False))
 
 
 def is_stopped_everywhere(context: Context, role: str, timer: str) -> str:
     """Return the condition that a timer runs or waits at no process. The timers of a crashed process are stopped."""
-    if countdowns.has_duration(context, role, timer):
-        variable = context.countdowns[role]
-        is_stopped = tla.negation(countdowns.is_counting(variable.name + "[proc]" * bool(variable.ids), timer))
-        return tla.forall("proc", variable.ids, is_stopped) if variable.ids else is_stopped
-    variable = context.timers[role, timer]
-    return tla.forall("proc", variable.ids, f"~{variable.name}[proc]") if variable.ids else f"~{variable.name}"
+    binders, entry = any_entry(context, role, timer, "anyEntry")
+    has_duration = countdowns.has_duration(context, role, timer)
+    variable = context.countdowns[role] if has_duration else context.timers[role, timer]
+    held = variable.name + "[proc]" * bool(variable.ids)
+    is_stopped = tla.negation(countdowns.is_counting(held, entry) if has_duration else entry.is_set(held))
+    if entry.index:
+        is_stopped = tla.forall(*binders[-1], is_stopped)
+    return tla.forall("proc", variable.ids, is_stopped) if variable.ids else is_stopped
 
 
-def _is_due(context: Context, role: str, timer: str) -> str:
+def _is_due(context: Context, role: str, entry: TimerEntry) -> str:
+    timer = entry.name
     if countdowns.has_duration(context, role, timer):
         own = context.countdowns[role].own
-        return tla.conjunction(countdowns.is_counting(own, timer), f"{own}[{tla.string(timer)}].least = 0")
-    running = context.timers[role, timer].own
+        return tla.conjunction(countdowns.is_counting(own, entry), f"{own}[{entry.key}].least = 0")
+    running = entry.is_set(context.timers[role, timer].own)
     timers = context.spec.processes[role].timers
     after = timers[timer].after
     if after is None or context.settings.early:

@@ -12,6 +12,7 @@ from dscheck.language import syntax
 from dscheck.model.durations import ANY_TIME, Duration, Durations
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Variable
+from dscheck.tla.timers import TimerEntry
 
 NO_LIMIT = "2147483647"  # as `NoTimeLimit` expects
 
@@ -73,17 +74,17 @@ def has_duration(context: Context, role: str, timer: str) -> bool:
     return (role, timer) in context.settings.durations.timers
 
 
-def started(context: Context, role: str, countdowns: str, timer: str, bounds: tuple[str, str] | None) -> str:
+def started(context: Context, role: str, countdowns: str, entry: TimerEntry, bounds: tuple[str, str] | None) -> str:
     """Return the countdowns of a process after it starts a timer, by default for its declared duration."""
     durations = context.settings.durations
-    declared = durations.timers[role, timer]
+    declared = durations.timers[role, entry.name]
     bounds = bounds or (str(declared.low), str(declared.high or NO_LIMIT))
-    return tla.call("StartCountdown", countdowns, tla.string(timer), *bounds, *map(str, _unit_lengths(durations, role)))
+    return tla.call("StartCountdown", countdowns, entry.key, *bounds, *map(str, _unit_lengths(durations, role)))
 
 
-def is_counting(countdowns: str, timer: str) -> str:
+def is_counting(countdowns: str, entry: TimerEntry) -> str:
     """Return the condition that a timer runs or waits."""
-    return tla.member(tla.string(timer), f"DOMAIN {countdowns}")
+    return tla.member(entry.key, f"DOMAIN {countdowns}")
 
 
 def is_awake(context: Context, address: str) -> str:

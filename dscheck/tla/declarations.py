@@ -131,14 +131,15 @@ def _spec_variables(context: Context) -> Iterator[Variable]:
             yield declared(role, node, group, ids)
         for timer, declaration in process.timers.items():
             name = document.derive(f"{timer}Running")
-            context.timers[role, timer] = Variable(
-                name, group, context.remarks(declaration), tla.FALSE, domains.BOOLEAN, ids
-            )
+            is_indexed = declaration.index is not None
+            stopped = "{}" if is_indexed else tla.FALSE
+            flags = domains.Set(domain_of(context, declaration.index)) if is_indexed else domains.BOOLEAN
+            context.timers[role, timer] = Variable(name, group, context.remarks(declaration), stopped, flags, ids)
             yield context.timers[role, timer]
             if context.features.has_liveness and _may_restart(context, role, timer):
                 remark = "flips when the timer is stopped, which interrupts the fairness of its timeout"
                 name = document.derive(f"{timer}Epoch")
-                context.epochs[role, timer] = Variable(name, group, remark, tla.FALSE, domains.BOOLEAN, ids)
+                context.epochs[role, timer] = Variable(name, group, remark, stopped, flags, ids)
                 yield context.epochs[role, timer]
         if role in context.features.clocks:
             stamp = domains.Timestamp(context.members(role) if process.clock == "vector" else "")

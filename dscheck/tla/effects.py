@@ -95,7 +95,7 @@ def go_down(body: Body, scope: ExportScope) -> Flow:
     address = context.address(scope.role)
     scope = add_to(scope, "downSet", f"{{{address}}}")
     for timer in process.timers:
-        scope = scope.write(context.timers[scope.role, timer].own, tla.FALSE)
+        scope = scope.write(context.timers[scope.role, timer].own, context.timers[scope.role, timer].initial)
     if scope.role in context.countdowns:
         scope = scope.write(context.countdowns[scope.role].own, tla.EMPTY)
     if scope.role in context.features.pausing:

@@ -607,9 +607,13 @@ def _call(scope: ExportScope, node: syntax.Call) -> Value:
         case meanings.BuiltinMeaning("old"):
             return translate(replace(scope, primed=False), node.arguments[0])
         case meanings.BuiltinMeaning("running", (role, timer)):
-            (argument,) = node.arguments
+            argument, index = syntax.timer_and_index(node.arguments[0])
             process = text_of(scope, argument.base) if isinstance(argument, syntax.Attribute) else context.self_of(role)
-            return Value(_entry(scope, role, process, context.timers[role, timer]))
+            running = context.timers[role, timer]
+            flags = _entry(scope, role, process, running)
+            if index is None:
+                return Value(flags)
+            return Value(tla.member(unwrapped(scope, index, translate(scope, index)).text, flags))
         case meanings.BuiltinMeaning(action=(role, action)):
             return Value(_enabled(scope, role, action, *node.arguments))
         case meanings.BuiltinMeaning("signed" | "said"):

@@ -21,6 +21,7 @@ from dscheck.tla.flow import Choice, Flow, Fork, Guard, Instruction, Leaf, Let, 
 from dscheck.tla.iteration import iterate, members_of
 from dscheck.tla.network import may_drop
 from dscheck.tla.scope import OUTBOX, ExportScope, Value, fails
+from dscheck.tla.timers import TimerEntry
 from dscheck.tla.weights import has_distinct_keys
 
 MAX_INLINE_LENGTH = 60  # a longer value gets a name, since it may be used many times
@@ -148,17 +149,24 @@ class Body:
         context = self.context
         timer = node.timer.name
         is_start = isinstance(node, syntax.StartTimer)
-        values = {context.timers[scope.role, timer].own: tla.TRUE if is_start else tla.FALSE}
+        running = context.timers[scope.role, timer]
+        entry = TimerEntry(timer)
+        if node.index is not None:
+            entry = TimerEntry(timer, expressions.stored(scope, node.index, domains.element_of(running.domain)).text)
+        values = {running.own: entry.updated(scope.read(running.own), value=is_start)}
         epoch = context.epochs.get((scope.role, timer))
         if epoch and not is_start and not scope.is_initial:
             values[epoch.own] = tla.negation(epoch.own)
+            if entry.index:
+                even, odd = (entry.updated(scope.read(epoch.own), value=bit) for bit in (False, True))
+                values[epoch.own] = f"(IF {entry.is_set(epoch.own)} THEN {even} ELSE {odd})"
         if countdowns.has_duration(context, scope.role, timer):
             own = context.countdowns[scope.role].own
             if isinstance(node, syntax.StartTimer):
                 bounds = _computed_duration(scope, node.duration) if node.duration else None
-                values[own] = countdowns.started(context, scope.role, scope.read(own), timer, bounds)
+                values[own] = countdowns.started(context, scope.role, scope.read(own), entry, bounds)
             else:
-                values[own] = f"StopCountdown({scope.read(own)}, {tla.string(timer)})"
+                values[own] = f"StopCountdown({scope.read(own)}, {entry.key})"
         return self.assign(scope, values)
 
     def _assignment(self, scope: ExportScope, node: syntax.Assign) -> Flow:

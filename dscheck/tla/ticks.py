@@ -10,6 +10,7 @@ from dscheck.tla.flow import Choice, Flow, Guard, Let
 from dscheck.tla.scope import ExportScope
 from dscheck.tla.statements import guarded
 from dscheck.tla.steps import Catalogue, enabled
+from dscheck.tla.timers import any_entry
 
 
 def add_timed_steps(context: Context, catalogue: Catalogue) -> None:
@@ -51,11 +52,12 @@ def _has_delays(context: Context) -> bool:
 def _define_expiry(context: Context, role: str, timer: str, is_accepted: str) -> str:
     own = context.countdowns[role].own
     running = context.timers[role, timer].own
-    key = tla.string(timer)
-    scope = ExportScope.top(context, role).write(running, tla.FALSE).write(own, f"HoldCountdown({own}, {key})")
-    binders = context.self_binders(role)
+    binders, entry = any_entry(context, role, timer)
+    key = entry.key
+    scope = ExportScope.top(context, role).write(running, entry.updated(running, value=False))
+    scope = scope.write(own, f"HoldCountdown({own}, {key})")
     head = tla.call(context.document.derive(f"{role}_expire_{timer}"), *dict(binders))
-    flow = guarded(scope, tla.conjunction(running, f"MayEnd({own}[{key}])", tla.negation(is_accepted)))
+    flow = guarded(scope, tla.conjunction(entry.is_set(running), f"MayEnd({own}[{key}])", tla.negation(is_accepted)))
     effects.define_action(context, head, flow, "The timer expires, and waits until a handler accepts it.")
     return effects.for_some(binders, head)
 
@@ -112,8 +114,9 @@ def _countdown_sets(context: Context) -> Iterator[str]:
 def _define_tick(context: Context, catalogue: Catalogue) -> None:
     urgent = [tla.exists("evt", "ActiveCountdowns", "MustEnd(evt)")]
     for (role, timer), is_accepted in catalogue.accepted_timeouts.items():
-        waits = tla.negation(context.timers[role, timer].own)  # if a handler accepts it
-        urgent.append(effects.for_some(context.self_binders(role), tla.conjunction(waits, is_accepted)))
+        binders, entry = any_entry(context, role, timer)
+        waits = tla.negation(entry.is_set(context.timers[role, timer].own))  # if a handler accepts it
+        urgent.append(effects.for_some(binders, tla.conjunction(waits, is_accepted)))
     scope = ExportScope.top(context)
     for variable in context.countdowns.values():
         of_all = context.table("proc", variable.ids, f"AllAfterTick({variable.name}[proc])")

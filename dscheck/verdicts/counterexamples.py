@@ -195,7 +195,12 @@ def _unfinished(system: System, state: State) -> tuple[Reason, ...]:
             sender, receiver = map(describer.id_text, variable.indices, indices)
             reasons.append(Reason(f"in flight from {sender} to {receiver}", describer.held(variable, value)))
         elif variable.role == "timer" and value:
-            reasons.append(Reason(f"timer {describer.variable_text(variable, indices)}", "running"))
+            keys = (
+                [(variable.name, *indices)]
+                if value is True
+                else [(variable.name, *indices, at) for at in sorted(value)]
+            )
+            reasons += (Reason(f"timer {timer_of(system, key)}", "running") for key in keys)
         elif variable.name == WAITING:
             timeouts = (timer_of(system, key) for key in value if key[0].startswith("timer "))
             reasons += (Reason(f"timer {timer}", "expired, but its timeout waits") for timer in timeouts)

@@ -15,6 +15,7 @@ from dscheck.model.expressions import Apply, Expression, Literal
 from dscheck.model.lowering.context import TRUE
 from dscheck.model.system import Property, Rule, System
 from dscheck.model.temporal import Compound, range_test, subformulas
+from dscheck.model.timer_entries import is_start
 from dscheck.property_kinds import KINDS, Claim
 from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
@@ -192,7 +193,7 @@ def _causes(effects: Effects, message: str = "timer", *, written: bool = False) 
     """Yield the sends and timer starts in `effects`. With `written`, include those that the constants disable."""
     for effect in effects:
         match effect:
-            case Write(variable, _, value) if message != "timer" or value == TRUE:
+            case Write(variable) if message != "timer" or is_start(effect, variable):
                 yield variable, message
             case Note("sent", _, _, receiver) if isinstance(receiver.domain, Id):
                 yield f"kept for {receiver.domain.process}", message

@@ -131,7 +131,11 @@ class Vocabulary(OpenConstants):
             )
         for name, variable in info.variables.items():
             self._variable(f"{info.name}.{name}", own, f"{{}}.{name}", variable.type)
-        for timer in info.timers:
+        for timer, declared in info.timers.items():
+            if declared.index is not None:
+                raise Untranslatable(
+                    declared.span, "use a timer without an index, or check a fixed number of processes"
+                )
             self._declare(f"{info.name}.{timer}", own, f"running({{}}.{timer})", domains.Bool(), span)
         if self.lowering.configuration.may_crash(info.name):
             self._declare(f"up {info.name}", own, "up({})", domains.Bool(), span)

@@ -161,8 +161,10 @@ def _handler(tree: Tree) -> syntax.Handler:
 
 
 def _timeout(tree: Tree) -> syntax.Timeout:
-    fairness, timer, when, body = children_of(tree)
-    return syntax.Timeout(identifier(timer), _node(when), _node(body), fairness_of(fairness), span=span_of(tree))
+    fairness, timer, index, when, body = children_of(tree)
+    return syntax.Timeout(
+        identifier(timer), _node(when), _node(body), fairness_of(fairness), identifier(index), span=span_of(tree)
+    )
 
 
 def _progress(tree: Tree) -> syntax.Progress | syntax.TemporalProperty:
@@ -222,8 +224,13 @@ def _process(tree: Tree) -> syntax.Process:
 
 
 def _timer(tree: Tree) -> syntax.Timer:
-    name, duration, after = children_of(tree)
-    return syntax.Timer(identifier(name), identifier(after), _node(duration), span=span_of(tree))
+    name, index, duration, after = children_of(tree)
+    return syntax.Timer(identifier(name), identifier(after), _node(duration), _node(index), span=span_of(tree))
+
+
+def _start(tree: Tree) -> syntax.StartTimer:
+    name, index, duration = children_of(tree)
+    return syntax.StartTimer(identifier(name), _node(duration), _node(index), span=span_of(tree))
 
 
 def _option(tree: Tree) -> syntax.Option:
@@ -374,7 +381,7 @@ BUILDERS: dict[str, Builder] = {
     "clock": build(syntax.Clock, _node, _node),
     "clock_drift": build(syntax.Clock, "", _node),
     "timer": _timer,
-    "timer_anytime": build(syntax.Timer, identifier, None),
+    "timer_anytime": build(syntax.Timer, identifier, None, None, _node),
     "variable": _variable(""),
     "durable_variable": _variable("durable"),
     "ghost_variable": _variable("ghost"),
@@ -387,8 +394,8 @@ BUILDERS: dict[str, Builder] = {
     "assignments": build(syntax.Assignments, [_node]),
     "assignment": build(syntax.Assign, _node, str, _node),
     "send": build(syntax.Send, identifier, _optional_list, _node),
-    "start": build(syntax.StartTimer, identifier, _node),
-    "stop": build(syntax.StopTimer, identifier),
+    "start": _start,
+    "stop": build(syntax.StopTimer, identifier, _node),
     "event": build(syntax.EmitEvent, identifier),
     "assert": build(syntax.Assert, _node, quoted),
     "require": build(syntax.Require, _node),

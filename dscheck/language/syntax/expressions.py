@@ -79,6 +79,11 @@ class Index(Node):
     index: "Expression"
 
 
+def timer_and_index(argument: "Expression") -> tuple["Expression", "Expression | None"]:
+    """Split the argument of `running` into the timer, such as `t` or `p.t`, and its index if it has one."""
+    return (argument.base, argument.index) if isinstance(argument, Index) else (argument, None)
+
+
 @record
 class Slice(Node):
     """`log[1..n]`, `log[1..]`, `log[..n]`; the upper bound is exclusive"""

@@ -33,17 +33,19 @@ class Send(Node):
 
 @record
 class StartTimer(Node):
-    """`start lease`, or `start retry for 100 * tries`; the duration is an integer or an `Interval`"""
+    """`start lease`, or `start retry[p] for 100 * tries`; the duration is an integer or an `Interval`"""
 
     timer: Identifier
     duration: Expression | None = None
+    index: Expression | None = None
 
 
 @record
 class StopTimer(Node):
-    """`stop lease`"""
+    """`stop lease`, or `stop retry[p]`"""
 
     timer: Identifier
+    index: Expression | None = None
 
 
 @record
@@ -167,11 +169,13 @@ class Timer(Node):
     """`timer answer after silence`; `after` is None for anytime, `silence`, or a timer's name.
 
     In `timer election = 150..300`, the duration is a constant integer or an `Interval`.
+    `timer retry[Peer]` has one entry for each value of `index`.
     """
 
     name: Identifier
     after: Identifier | None
     duration: Expression | None = None
+    index: Type | None = None
 
 
 @record
@@ -224,12 +228,13 @@ class Hook(Node):
 
 @record
 class Timeout(Node):
-    """`on timeout lease when e: …`, or `strong fair on timeout …`"""
+    """`on timeout lease when e: …`, or `strong fair on timeout retry[p] …`, which binds `index`"""
 
     timer: Identifier
     when: Expression | None
     body: Block
     fairness: Literal["", "fair", "strong fair"] = ""
+    index: Identifier | None = None
 
 
 @record

@@ -253,10 +253,11 @@ def _neighbour(ctx: Context, node: syntax.Call) -> Type:
 
 
 def _running(ctx: Context, node: syntax.Call) -> Type:
-    argument = node.arguments[0]
+    argument, index = syntax.timer_and_index(node.arguments[0])
     own = ctx.process() if ctx.scope.sees_own else None
     match argument:
         case syntax.Name(name) if own is not None and name in own.timers:
+            check_timer_index(ctx, own, syntax.Identifier(name, span=argument.span), index)
             ctx.tables.call[id(node)] = BuiltinMeaning("running", (own.name, name))
         case syntax.Attribute(base, timer):
             process = _process_of(ctx, base)
@@ -275,6 +276,7 @@ def _running(ctx: Context, node: syntax.Call) -> Type:
                     advice="send the information in a message; only properties can read other processes",
                 )
             else:
+                check_timer_index(ctx, info, timer, index)
                 ctx.tables.call[id(node)] = BuiltinMeaning("running", (process, timer.name))
         case syntax.Name(name):
             _report_timer(ctx, syntax.Identifier(name, span=argument.span), own.name if own is not None else None)
@@ -299,6 +301,30 @@ def _enabled(ctx: Context, node: syntax.Call) -> None:
             ctx.findings.error(
                 "DS0428", "`enabled` takes an action of a process", other.span, "not an action", advice=advice
             )
+
+
+def timer_index_type(ctx: Context, process: ProcessInfo, name: syntax.Identifier, index: syntax.Node | None) -> Type:
+    """Return the index type of a timer, and report an error unless it has an index exactly if it is declared so."""
+    declared = process.timers[name.name]
+    if (index is None) != (declared.index is None):
+        if declared.index is None:
+            message, advice = "has no index", f"remove the index, or declare `timer {name.name}[Peer]`"
+        else:
+            message = f"has one entry for each of `{ctx.source.words(declared.index.span)}`, and needs an index"
+            advice = f"write `{name.name}[i]`; a `for` loop or a quantifier covers all entries"
+        related = (Label(declared.name.span, "declared here"),)
+        span = (index or name).span
+        ctx.findings.error("DS0207", f"the timer `{name.name}` {message}", span, "", related=related, advice=advice)
+    return ctx.types.timer_indices.get((process.name, name.name), Unknown())
+
+
+def check_timer_index(
+    ctx: Context, process: ProcessInfo, name: syntax.Identifier, index: syntax.Expression | None
+) -> None:
+    """Check the index with which a statement or `running` names a timer."""
+    wanted = timer_index_type(ctx, process, name, index)
+    if index is not None:
+        check(ctx, index, wanted)
 
 
 def report_no_timer(ctx: Context, name: syntax.Identifier, process: ProcessInfo) -> None:

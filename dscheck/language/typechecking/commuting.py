@@ -175,12 +175,17 @@ def _collect_statement(ctx: Context, node: syntax.Statement, frame: _Frame, effe
                     node.span,
                     f"messages of several iterations to `{ctx.text(target)}` could queue in any order",
                 )
+        case syntax.StartTimer() | syntax.StopTimer() if node.index is not None and frame.is_element(node.index):
+            _collect_reads(node, frame, effects)
+            effects.writes.setdefault(f"timer {node.timer.name}", []).append(Write("own", node.span))
         case syntax.StartTimer(timer, duration):
+            _collect_reads(node.index or (), frame, effects)
             if duration is not None:
                 why = f"the last iteration would decide the duration of `{timer.name}`"
                 effects.fault = effects.fault or (node.span, why)
             effects.writes.setdefault(f"timer {timer.name}", []).append(Write("start", node.span))
         case syntax.StopTimer(timer):
+            _collect_reads(node.index or (), frame, effects)
             effects.writes.setdefault(f"timer {timer.name}", []).append(Write("stop", node.span))
         case syntax.EmitEvent(label):
             why = f"the `{label.name}` events would be ordered relative to each other and to sends"
@@ -275,8 +280,15 @@ def _collect_reads(node: object, frame: _Frame, effects: Effects) -> None:
             effects.tolerated_reads.add(variable)
     for part, tables in walk_with_callees(node, frame.tables):
         match tables.call.get(id(part)):
-            case BuiltinMeaning("running", (_, timer)):
+            case BuiltinMeaning("running", (_, timer)) if not _names_own_entry(part, tables, frame):
                 effects.tolerated_reads.add(f"timer {timer}")
+
+
+def _names_own_entry(call: object, tables: Tables, frame: _Frame) -> bool:
+    """Return whether a call of `running` in the body itself has the loop variable as its index."""
+    assert isinstance(call, syntax.Call)
+    _, index = syntax.timer_and_index(call.arguments[0])
+    return tables is frame.tables and index is not None and frame.is_element(index)
 
 
 def _reads(node: object, frame: _Frame) -> Iterator[tuple[str, bool]]:
@@ -305,6 +317,8 @@ def _reads(node: object, frame: _Frame) -> Iterator[tuple[str, bool]]:
                 elif called == BuiltinMeaning("get") and frame.is_element(arguments[1]):
                     own_bases.add(id(arguments[0]))
                 elif function.name == "running":
-                    yield from ((f"timer {node.name}", False) for node in arguments if isinstance(node, syntax.Name))
+                    for timer, at in map(syntax.timer_and_index, arguments):
+                        if isinstance(timer, syntax.Name):
+                            yield f"timer {timer.name}", at is not None and frame.is_element(at)
             case _:
                 pass

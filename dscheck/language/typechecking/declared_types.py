@@ -164,6 +164,18 @@ def type_declarations(ctx: Context) -> None:
             check(ctx.at(CONSTANT), process.declaration.size, Int())
         for name, variable in process.variables.items():
             ctx.types.variables[process.name, name] = static_type(ctx, variable.type)
+        for name, timer in process.timers.items():
+            if timer.index is not None:
+                ctx.types.timer_indices[process.name, name] = _index_type(ctx, timer.index)
+
+
+def _index_type(ctx: Context, written: syntax.Type) -> Type:
+    a_type = static_type(ctx, written)
+    if isinstance(a_type, Id | Enumeration | Int | Unknown):
+        return a_type
+    advice = "use a process set, an enum or a range, as in `timer retry[Peer]`"
+    ctx.findings.error("DS0207", f"a timer cannot be indexed by {phrase(a_type)}", written.span, "", advice=advice)
+    return Unknown()
 
 
 def _alias_type(ctx: Context, name: str) -> Type:

@@ -5,10 +5,11 @@ from typing import assert_never
 
 from dscheck.diagnostics import Label
 from dscheck.language import syntax
+from dscheck.language.checked import ProcessInfo
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.assignments import assigns_ghost, check_assign, refuse_in_crash
-from dscheck.language.typechecking.builtin_calls import report_no_timer
+from dscheck.language.typechecking.builtin_calls import check_timer_index, report_no_timer
 from dscheck.language.typechecking.calls import check_arguments, expand, report_omitted_feature
 from dscheck.language.typechecking.commuting import check_commutes
 from dscheck.language.typechecking.derived_forms import refuse_counting_values
@@ -68,12 +69,14 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
             _check_send(ctx, node)
         case syntax.StartTimer(timer):
             refuse_in_crash(ctx, node.span, "starts a timer")
-            if check_timer(ctx, timer):
+            if process := timer_owner(ctx, timer):
+                check_timer_index(ctx, process, timer, node.index)
                 ctx.usage.started.add((ctx.scope.process, timer.name))
                 check_start_duration(ctx, node)
         case syntax.StopTimer(timer):
             refuse_in_crash(ctx, node.span, "stops a timer")
-            check_timer(ctx, timer)
+            if process := timer_owner(ctx, timer):
+                check_timer_index(ctx, process, timer, node.index)
         case syntax.EmitEvent(label):
             refuse_in_crash(ctx, node.span, "emits an event")
             ctx.usage.events.setdefault((ctx.scope.process, label.name), label.span)
@@ -150,13 +153,13 @@ def _check_guard_place(ctx: Context, node: syntax.Require | syntax.Defer, word: 
     )
 
 
-def check_timer(ctx: Context, name: syntax.Identifier) -> bool:
-    """Return whether the enclosing process has this timer, and report an error if not."""
+def timer_owner(ctx: Context, name: syntax.Identifier) -> ProcessInfo | None:
+    """Return the enclosing process if it has this timer, and report an error if not."""
     process = ctx.process()
     if process is None or name.name in process.timers:
-        return process is not None
+        return process
     report_no_timer(ctx, name, process)
-    return False
+    return None
 
 
 def _check_send(ctx: Context, node: syntax.Send) -> None:

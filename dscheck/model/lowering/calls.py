@@ -21,12 +21,13 @@ FAULT_PREDICATES = frozenset({"up", "crashed", "linked", "honest", "signed", "sa
 
 
 def value_arguments(call: syntax.Call, builtin: BuiltinMeaning) -> tuple[syntax.Expression, ...]:
-    """Return the arguments to evaluate. A timer or action contributes its owner, and a message its fields."""
+    """Return the arguments to evaluate. A timer or action contributes its owner and index, and a message its fields."""
     first, *rest = call.arguments
     if isinstance(first, syntax.ActionCall):
         return first.action.base, *first.arguments
     if builtin.timer or builtin.action:
-        return (first.base,) if isinstance(first, syntax.Attribute) else ()
+        named, index = syntax.timer_and_index(first)
+        return (*([named.base] if isinstance(named, syntax.Attribute) else []), *([] if index is None else [index]))
     if builtin.message:
         return (*(first.arguments if isinstance(first, syntax.Call) else ()), *rest)
     return call.arguments
@@ -42,7 +43,8 @@ def lower_builtin(
     """Lower a call of a built-in function, given its lowered value arguments."""
     span = call.span
     declared = builtin.timer or builtin.action
-    if declared and arguments and declared[0] in lowering.configuration.byzantine:
+    has_owner = isinstance(syntax.timer_and_index(call.arguments[0])[0], syntax.Attribute | syntax.ActionCall)
+    if declared and has_owner and declared[0] in lowering.configuration.byzantine:
         lowering.approximate(f"`{builtin.name}` is false for a Byzantine {declared[0]}")
     match builtin.name:
         case "len":
@@ -70,8 +72,11 @@ def lower_builtin(
             assert builtin.timer is not None
             process, timer = builtin.timer
             lowering.tested_timers.add((process, timer))
-            owner = arguments[0] if arguments else scope.local["self"]
-            return Read(f"{process}.{timer}", (owner,), BOOL, scope.old, span)
+            owner, *index = arguments if has_owner else (scope.local["self"], *arguments)
+            held = Read(
+                f"{process}.{timer}", (owner,), lowering.variables[f"{process}.{timer}"].domain, scope.old, span
+            )
+            return Apply("in", (*index, held), BOOL, span=span) if index else held
         case "enabled":
             assert builtin.action is not None
             return is_enabled(lowering, builtin.action, arguments, span)

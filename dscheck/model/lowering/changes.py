@@ -32,6 +32,7 @@ from dscheck.model.lowering.persistent_messages import all_mailboxes
 from dscheck.model.lowering.preconditions import GuardTooLarge, precondition
 from dscheck.model.lowering.sending import channel_name, queued_by
 from dscheck.model.system import Rule
+from dscheck.model.timer_entries import is_start
 
 _MAX_RELAYS = 3  # From this many replies on, a reply of a kind that the chain already has counts as an effect.
 _ASSIGNABLE = frozenset({"variable", "shared", "timer"})  # The roles of the variables that a step can set back.
@@ -81,7 +82,7 @@ def _is_new(lowering: Lowering, write: Write) -> Expression:
     variable = lowering.variables[write.variable]
     if variable.role in {"budget", "channel"}:  # A loss is not the step's own effect, and a send always is.
         return Literal(variable.role == "channel", BOOL)
-    if write.value == TRUE and tuple(variable.name.split(".")) in lowering.configuration.durations.timers:
+    if is_start(write, variable.name) and tuple(variable.name.split(".")) in lowering.configuration.durations.timers:
         return TRUE  # It postpones a timer that is already running.
     return Apply("!=", (write.value, Read(write.variable, write.indices, variable.domain)), BOOL)
 

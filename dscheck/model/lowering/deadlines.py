@@ -24,6 +24,7 @@ from dscheck.model.real_time import (
     zone_domain,
 )
 from dscheck.model.system import Variable
+from dscheck.model.timer_entries import Entry, is_running
 
 ZERO = Literal(0, Int(0, 0))
 UNLIMITED = Literal(None, BOUND)
@@ -44,14 +45,14 @@ def timer_kind(process: str, timer: str) -> str:
     return f"timer {process}.{timer}"
 
 
-def has_expired(lowering: Lowering, process: str, timer: str, owner: Expression) -> Expression:
+def has_expired(lowering: Lowering, process: str, timer: str, entry: Entry) -> Expression:
     """Return the formula that a timer is no longer running, but its timeout has not been handled."""
     if flag := lowering.expired.get(f"{process}.{timer}"):
-        return Read(flag.name, (owner,), BOOL)
+        return is_running(flag, entry)
     if (process, timer) not in lowering.configuration.durations.timers:
         return FALSE
     waiting = Read(WAITING, (), lowering.variables[WAITING].domain)
-    return Apply("in", (_key(domains.element_of(waiting.domain), timer_kind(process, timer), owner), waiting), BOOL)
+    return Apply("in", (_key(domains.element_of(waiting.domain), timer_kind(process, timer), *entry), waiting), BOOL)
 
 
 def _key(keys: domains.Domain, kind: str, *fields: Expression) -> Apply:

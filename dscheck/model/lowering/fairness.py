@@ -44,7 +44,7 @@ from dscheck.model.expressions import Apply, Bound, Expression, Literal
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction
 from dscheck.model.lowering.deliveries import is_kind
 from dscheck.model.lowering.happens_before import FIELD
-from dscheck.model.lowering.timers import with_restarts_postponing, with_stops_discharging
+from dscheck.model.lowering.timers import with_epochs, with_restarts_postponing, with_stops_discharging
 from dscheck.model.system import Obligation, Rule
 
 
@@ -60,7 +60,7 @@ def with_obligations(
     if fifo:
         result = _with_heads_leaving(lowering, result)
     if lowering.checks_liveness and not lowering.link_format_1:
-        return with_stops_discharging(lowering, with_restarts_postponing(lowering, result))
+        return with_epochs(lowering, with_stops_discharging(lowering, with_restarts_postponing(lowering, result)))
     return result
 
 
@@ -88,10 +88,10 @@ def _obligations(rule: Rule, has_come: Expression, *, fifo: bool) -> tuple[Oblig
             group = f"{rule.fairness} action {rule.name} of {rule.process}"
             return (Obligation(group, _strength(rule), tuple(bound.values()), TRUE, not rule.torn),)
         case "timeout" if rule.fairness:
-            expiry = Obligation(f"{rule.name} of {rule.process}", "weak", (bound["self"],), TRUE, not rule.torn)
+            expiry = Obligation(f"{rule.name} of {rule.process}", "weak", tuple(bound.values()), TRUE, not rule.torn)
             return (expiry, *_of_handler(rule, expiry, has_come)) if rule.fairness == "strong fair" else (expiry,)
         case "expiry":
-            return (Obligation(f"timeout {rule.about} of {rule.process}", "weak", (bound["self"],)),)
+            return (Obligation(f"timeout {rule.about} of {rule.process}", "weak", tuple(bound.values())),)
         case "hold":
             ends = bound["sender"], bound["receiver"]
             return _delivery_obligations(*ends, bound["message"], fifo=fifo, enables=True)

@@ -49,6 +49,7 @@ from dscheck.model.lowering.sending import (
 from dscheck.model.lowering.statements import lower_block
 from dscheck.model.range_checks import fit
 from dscheck.model.system import Parameter, Rule, Variable
+from dscheck.model.timer_entries import stopping_all
 
 TORN_START = "crashes in start!"  # The choice of whether a process crashes inside `on start`.
 _NO_CHOICE = Failure("choice", "nothing to choose from")
@@ -96,7 +97,7 @@ def crash_is_possible(lowering: Lowering, process: str, own: Expression) -> Expr
 
 def _crash_effects(lowering: Lowering, info: ProcessInfo, own: Expression) -> Effects:
     effects: list[Effect] = [Write(f"up {info.name}", (own,), FALSE)]
-    effects.extend(Write(f"{info.name}.{timer}", (own,), FALSE) for timer in info.timers)
+    effects.extend(stopping_all(lowering.variables[f"{info.name}.{timer}"], own) for timer in info.timers)
     if lowering.configuration.may_pause(info.name):
         effects.append(Write(paused_name(info.name), (own,), FALSE))
     effects.extend(spending(lowering, f"crash {info.name}", "faults in total"))

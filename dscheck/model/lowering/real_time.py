@@ -27,7 +27,7 @@ from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.intervals import as_interval
 from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.analysis.traversal import conjuncts, effects_in
-from dscheck.model.domains import Id, List, element_of
+from dscheck.model.domains import Id, List, Set, element_of
 from dscheck.model.durations import Duration
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import (
@@ -47,25 +47,30 @@ from dscheck.model.lowering.deadlines import UNLIMITED, ZERO, Deadlines, kind_of
 from dscheck.model.lowering.deliveries import deliverable, ends_of, is_kind
 from dscheck.model.lowering.failure_conditions import exists, item_at, length, true_or_failing
 from dscheck.model.lowering.pauses import paused_name
-from dscheck.model.lowering.rules import self_parameter
+from dscheck.model.lowering.rules import index_parameter, self_parameter
 from dscheck.model.lowering.sending import channel, channel_name, channels, message_domain
 from dscheck.model.lowering.starts import Start, start_in
 from dscheck.model.lowering.timed_settings import channel_kind, timeout_may_wait
 from dscheck.model.lowering.within import key_kind, note_overdue, observe, observed
 from dscheck.model.real_time import NATURAL, Operation, Timing
-from dscheck.model.system import Obligation, Parameter, Rule
+from dscheck.model.system import Obligation, Parameter, Rule, Variable
+from dscheck.model.timer_entries import Entry, entry_of, entry_set_by, is_running, setting
 
 _Pair = tuple[str, str]
 
 
-def also_when_expired(handler: Rule, has_expired: Expression) -> Expression:
-    """Return the guard of a handler, in which a timeout also accepts a timer that has expired and no longer runs."""
-    if handler.kind != "timeout":
-        return handler.guard
+def also_when_expired(handler: Rule, timer: Variable, has_expired: Expression) -> Expression:
+    """Return the guard of a timeout that also accepts a timer that has expired and no longer runs."""
     parts = conjuncts(handler.guard)
-    own = Bound("self", handler.parameters[0].domain)
-    at = parts.index(Read(f"{handler.process}.{handler.about}", (own,), BOOL))
+    at = parts.index(is_running(timer, entry_of(handler)))
     return conjunction(*parts[:at], disjunction(parts[at], has_expired), *parts[at + 1 :])
+
+
+def for_entry(handler: Rule, entry: Entry, formula: Expression) -> Expression:
+    """Bind the index of a timeout handler in a formula. Each handler has its own name for it."""
+    for own, given in zip(handler.parameters[1:], entry[1:], strict=True):
+        formula = Let(own.name, given, formula, BOOL)
+    return formula
 
 
 class RealTime:
@@ -115,8 +120,17 @@ class RealTime:
     def _own(self, process: str) -> Bound:
         return Bound("self", self._lowering.id_domain(process))
 
-    def _timer_key(self, name: str, owner: Expression | None = None) -> Apply:
-        return self._deadlines.key(timer_kind(*self._timers[name]), owner or self._own(self._timers[name][0]))
+    def _timer_key(self, name: str, entry: Entry) -> Apply:
+        return self._deadlines.key(timer_kind(*self._timers[name]), *entry)
+
+    def _is_indexed(self, name: str) -> bool:
+        return isinstance(self._lowering.variables[name].domain, Set)
+
+    def _entries(self, name: str) -> tuple[tuple[Parameter, ...], Entry]:
+        """Return the parameters that range over the entries of a timer, and the entry that they name."""
+        indices = [index_parameter(self._lowering.variables[name], "index")] if self._is_indexed(name) else []
+        parameters = (self_parameter(self._lowering, self._timers[name][0]), *indices)
+        return parameters, tuple(Bound(parameter.name, parameter.domain) for parameter in parameters)
 
     def _message_key(self, sender: Expression, receiver: Expression, message: Expression) -> Apply:
         assert isinstance(sender.domain, Id)
@@ -133,7 +147,7 @@ class RealTime:
         """Return the key of the deadline at which a step happens, or None if it can happen at any time."""
         match rule.kind:
             case "timeout" if (name := f"{rule.process}.{rule.about}") in self._timers:
-                return self._timer_key(name)
+                return self._timer_key(name, entry_of(rule))
             case "resume" if rule.process is not None and rule.process in self._pauses.values():
                 return self._deadlines.key(f"pause {rule.process}", self._own(rule.process))
             case "arrival" | "discard" if self._channels and rule.process and rule.fault_variant != "lie":
@@ -185,7 +199,7 @@ class RealTime:
             return replace(rule, body=(wait, *body))
         is_waiting = deadlines.is_waiting(key)
         reach = deadlines.change(Operation.REACH, key)
-        guard = also_when_expired(rule, is_waiting)
+        guard = self._accepts(rule)
         is_time = disjunction(is_waiting, deadlines.is_due(key))
         # A handler that time excludes must not fail. Otherwise the zone is read last, since it is seldom the same.
         guard = conjunction(is_time, guard) if can_fail(guard) else conjunction(guard, is_time)
@@ -220,8 +234,18 @@ class RealTime:
 
     def _is_handled(self, key: Apply) -> Expression:
         """Return the formula that some handler accepts a deadline. One whose guard fails reports that failure."""
-        guards = (also_when_expired(rule, self._deadlines.is_waiting(key)) for rule in self._handlers(kind_of_key(key)))
-        return disjunction(*(true_or_failing(guard, self._lowering.unordered) for guard in guards))
+        cases = []
+        for rule in self._handlers(kind_of_key(key)):
+            accepts = true_or_failing(self._accepts(rule), self._lowering.unordered)
+            cases.append(for_entry(rule, key.arguments[1:], accepts) if rule.kind == "timeout" else accepts)
+        return disjunction(*cases)
+
+    def _accepts(self, rule: Rule) -> Expression:
+        """Return the guard of a step that has a deadline, whether that is pending or waits."""
+        if rule.kind != "timeout":
+            return rule.guard
+        timer = self._lowering.variables[f"{rule.process}.{rule.about}"]
+        return also_when_expired(rule, timer, self._deadlines.is_waiting(self._timer_key(timer.name, entry_of(rule))))
 
     def _waiting_kinds(self) -> Iterator[str]:
         """Yield the kinds of deadline for which the guards do not show that they are always handled when due."""
@@ -246,11 +270,14 @@ class RealTime:
         """Return the formula that a timeout or message waits although it can be handled."""
         lowering = self._lowering
         cases = []
-        for name, (process, _) in self._timers.items():
-            key = self._timer_key(name)
+        for name in self._timers:
+            parameters, entry = self._entries(name)
+            key = self._timer_key(name, entry)
             if kind_of_key(key) in self._deadlines.may_wait:
                 is_ready = conjunction(self._deadlines.is_waiting(key), self._is_handled(key))
-                cases.append(exists("self", lowering.all_ids(process), is_ready))
+                for parameter in reversed(parameters):
+                    is_ready = exists(parameter.name, parameter.over, is_ready)
+                cases.append(is_ready)
         for pair in self._channels.values():
             key = self._delivery_key(pair)
             if kind_of_key(key) in self._deadlines.may_wait:
@@ -268,14 +295,14 @@ class RealTime:
         return reach, stop, self._deadlines.add_waiting(key)
 
     def _expiry(self, name: str) -> Rule | None:
-        key = self._timer_key(name)
+        parameters, entry = self._entries(name)
+        key = self._timer_key(name, entry)
         if kind_of_key(key) not in self._deadlines.may_wait:
             return None
         process, timer = self._timers[name]
-        running = Read(name, (self._own(process),), BOOL)
-        guard = conjunction(running, negation(self._is_handled(key)), self._deadlines.is_due(key))
-        body = (*self._passing(key), Write(name, running.indices, FALSE), *self._epilogue)
-        parameters = (self_parameter(self._lowering, process),)
+        variable = self._lowering.variables[name]
+        guard = conjunction(is_running(variable, entry), negation(self._is_handled(key)), self._deadlines.is_due(key))
+        body = (*self._passing(key), setting(variable, entry, running=False), *self._epilogue)
         return Rule(f"expiry {timer}", "expiry", process, parameters, guard, body, about=timer)
 
     def _hold(self, pair: _Pair) -> Rule | None:
@@ -311,8 +338,8 @@ class RealTime:
             if start := start_in(effect):
                 return (*self._restart(start), start.write)
             match effect:
-                case Write(variable, (owner,)) if variable in self._timers:
-                    return self._deadlines.remove(self._timer_key(variable, owner)), effect
+                case Write(variable) if variable in self._timers:
+                    return self._stop(effect), effect
                 case Write(variable) if variable in self._channels:
                     return (*self._change_channel(effect, rule), effect)
                 case Write(variable, (one, other), value) if variable in self._links:
@@ -326,29 +353,39 @@ class RealTime:
 
         return map_effects(effects, follow)
 
+    def _stop(self, write: Write) -> Effect:
+        if entry := entry_set_by(write):
+            return self._deadlines.remove(self._timer_key(write.variable, entry))
+        (_, indices), _ = self._entries(write.variable)
+        index = self._deadlines.fresh("index", indices.domain)
+        key = self._timer_key(write.variable, (*write.indices, index))
+        return ForEach(index.name, indices.over, (self._deadlines.remove(key),))
+
     def _restart(self, start: Start) -> Effects:
-        name, (owner,) = start.write.variable, start.write.indices
+        name, entry = start.write.variable, entry_set_by(start.write)
+        assert entry is not None
         slow, fast = self._rates(self._timers[name][0])
-        key = self._timer_key(name, owner)
+        key = self._timer_key(name, entry)
         bounds = self._in_ticks(start.low, slow), self._in_ticks(start.high, fast)
-        after = self._earlier_timers(start) if slow != fast else None
+        after = self._earlier_timers(start) if slow != fast and not self._is_indexed(name) else None
         return self._deadlines.remove(key), self._deadlines.change(Operation.START, key, start.source, bounds, after)
 
     def _earlier_timers(self, start: Start) -> Expression:
         """Return the timers of the same process that are never longer than the one that is started.
 
         However their common clock drifts, one that is already running expires first. Without drift the bounds say so.
+        Indexed timers are left out, or the zone would depend on the order of a loop over symmetric processes.
         """
         keys: Expression = self._deadlines.no_keys
         process = self._timers[start.write.variable][0]
         for name in (name for name, (owner, _) in self._timers.items() if owner == process):
             highs = [other.high for other in self._starts if other.write.variable == name]
-            if name == start.write.variable or not highs or UNLIMITED in highs:
+            if name == start.write.variable or self._is_indexed(name) or not highs or UNLIMITED in highs:
                 continue
             longest = max(as_interval(high.domain).high for high in highs)
             if longest > as_interval(start.low.domain).high:
                 continue
-            more: Expression = Apply("list", (self._timer_key(name, start.write.indices[0]),), keys.domain)
+            more: Expression = Apply("list", (self._timer_key(name, start.write.indices),), keys.domain)
             if longest > as_interval(start.low.domain).low:
                 is_shorter = Apply("<=", (number(longest), start.low), BOOL)
                 more = Conditional(is_shorter, more, self._deadlines.no_keys, keys.domain)

@@ -14,13 +14,22 @@ from dscheck.language.clock_ticks import ticks_clock
 from dscheck.model import domains
 from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.traversal import conjuncts, has_requirement, parts_of
-from dscheck.model.domains import element_of
+from dscheck.model.domains import Set, element_of, members
 from dscheck.model.effects import Count, Effects, If, Require, Write
-from dscheck.model.expressions import Apply, Bound, Conditional, Expression, Invoke, Quantified, Read, empty_collection
+from dscheck.model.expressions import (
+    Apply,
+    Bound,
+    Conditional,
+    Expression,
+    Invoke,
+    Literal,
+    Quantified,
+    Read,
+    empty_collection,
+)
 from dscheck.model.lowering.assumptions import assumed, assumption_guard
 from dscheck.model.lowering.context import (
     BOOL,
-    FALSE,
     TRUE,
     Lowering,
     conjunction,
@@ -34,7 +43,8 @@ from dscheck.model.lowering.scope import LoweringScope, RuleNotes
 from dscheck.model.lowering.sending import ONE
 from dscheck.model.lowering.signatures import forging_paths, honest_paths, honestly_signed, needs_signatures
 from dscheck.model.lowering.statements import lower_block
-from dscheck.model.system import FaultVariant, Parameter, Rule
+from dscheck.model.system import FaultVariant, Parameter, Rule, Variable
+from dscheck.model.timer_entries import Entry, is_running, setting
 from dscheck.record import record
 from dscheck.source import Span
 
@@ -81,6 +91,12 @@ def own_scope(lowering: Lowering, info: ProcessInfo) -> LoweringScope:
 def self_parameter(lowering: Lowering, process: str) -> Parameter:
     """Return the parameter for the process that takes the step."""
     return Parameter("self", lowering.all_ids(process), lowering.id_domain(process), shown=False)
+
+
+def index_parameter(timer: Variable, name: str) -> Parameter:
+    """Return a parameter that ranges over the indices of an indexed timer."""
+    of = element_of(timer.domain)
+    return Parameter(name, Literal(frozenset(members(of)), timer.domain), of)
 
 
 def without_leading_requirements(effects: Effects) -> Effects:
@@ -219,11 +235,18 @@ def timeout_step(lowering: Lowering, info: ProcessInfo, timeout: syntax.Timeout)
     scope = own_scope(lowering, info)
     own = scope.local["self"]
     name = timeout.timer.name
+    timer = lowering.variables[f"{info.name}.{name}"]
+    parameters = [self_parameter(lowering, info.name)]
+    entry: Entry = (own,)
+    if timeout.index is not None:
+        scope, index = scope.bind_statement(timeout.index.name, element_of(timer.domain))
+        parameters.append(index_parameter(timer, index))
+        entry += (scope.local[timeout.index.name],)
     when = lower_condition(lowering, timeout.when, scope)
     plain, torn = bodies(lowering, timeout.body, scope)
-    running = Read(f"{info.name}.{name}", (own,), BOOL)
+    running = is_running(timer, entry)
     due = _due(lowering, info, info.timers[name])
-    prelude: Effects = (Write(f"{info.name}.{name}", (own,), FALSE),)
+    prelude: Effects = (setting(timer, entry, running=False),)
     if ticks_clock(timeout.body, scope.tables):
         prelude += tick(lowering, info.name, own)
     if (info.name, name) in assumed(lowering) and has_requirement(plain):
@@ -242,7 +265,7 @@ def timeout_step(lowering: Lowering, info: ProcessInfo, timeout: syntax.Timeout)
         f"timeout {name}",
         "timeout",
         info.name,
-        (self_parameter(lowering, info.name),),
+        tuple(parameters),
         conjunction(ready, allowed),
         (*prelude, *without_leading_requirements(plain)),
         timeout.fairness or "fair",
@@ -267,6 +290,11 @@ def runs_somewhere(lowering: Lowering, process: str, timer: str) -> Expression:
     """Return the formula that the timer is running, or its timeout waits, at some process that is up."""
     # No spec can write this name.
     who = Bound("p·", lowering.id_domain(process))
-    is_open = disjunction(Read(f"{process}.{timer}", (who,), BOOL), has_expired(lowering, process, timer, who))
+    variable = lowering.variables[f"{process}.{timer}"]
+    indices = [index_parameter(variable, "i·")] if isinstance(variable.domain, Set) else []
+    entry = (who, *(Bound(index.name, index.domain) for index in indices))
+    is_open = disjunction(is_running(variable, entry), has_expired(lowering, process, timer, entry))
+    for index in indices:
+        is_open = Quantified("exists", index.name, index.over, is_open, BOOL)
     body = conjunction(is_open, lowering.is_up(process, who))
     return Quantified("exists", "p·", lowering.all_ids(process), body, BOOL)

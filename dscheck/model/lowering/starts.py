@@ -1,4 +1,4 @@
-"""Lowers `start` for a timer that has durations.
+"""Lowers `start` and `stop`.
 
 The duration is evaluated in place, as the value of a `LetIn` around the write that starts the timer. The analyses of
 bodies thus see an ordinary write, and `lowering/real_time.py` later finds the duration there.
@@ -8,15 +8,17 @@ from dscheck.language import syntax
 from dscheck.language.typechecking.durations import start_bounds
 from dscheck.model.analysis.intervals import as_interval
 from dscheck.model.constants import NotConstantError, evaluate_constant
+from dscheck.model.domains import element_of
 from dscheck.model.durations import duration_problem
 from dscheck.model.effects import Assert, Effect, Effects, LetIn, Write
-from dscheck.model.expressions import Apply, Expression, Failure, tuple_of
-from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction
+from dscheck.model.expressions import Apply, Bound, Expression, Failure, tuple_of
+from dscheck.model.lowering.context import BOOL, Lowering, conjunction
 from dscheck.model.lowering.deadlines import UNLIMITED, number
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.failure_conditions import compare
 from dscheck.model.lowering.scope import LoweringScope
-from dscheck.model.range_checks import unwrap
+from dscheck.model.range_checks import fit, unwrap
+from dscheck.model.timer_entries import setting
 from dscheck.record import record
 
 _DURATION = "duration!"
@@ -37,15 +39,34 @@ class Start:
     source: Expression
 
 
-def lower_start(lowering: Lowering, statement: syntax.StartTimer, scope: LoweringScope) -> Effects:
-    """Lower a `start` statement.
+def lower_timer_statement(
+    lowering: Lowering, statement: syntax.StartTimer | syntax.StopTimer, scope: LoweringScope
+) -> Effects:
+    """Lower a `start` or `stop` statement.
 
     Raises:
         SpecError: Its duration is an invalid constant.
     """
+    timer = lowering.variables[f"{scope.process}.{statement.timer.name}"]
+
+    def effects(*index: Expression) -> Effects:
+        write = setting(timer, (scope.local["self"], *index), running=isinstance(statement, syntax.StartTimer))
+        return (
+            _with_duration(lowering, statement, write, scope) if isinstance(statement, syntax.StartTimer) else (write,)
+        )
+
+    if statement.index is None:
+        return effects()
+    of = element_of(timer.domain)
+    what = f"the index of `{statement.timer.name}`"
+    value = fit(lower_expression(lowering, statement.index, scope), of, what, statement.index.span)
+    _, name = scope.bind_statement("index!", of)
+    return (LetIn(name, value, effects(Bound(name, of))),)
+
+
+def _with_duration(lowering: Lowering, statement: syntax.StartTimer, write: Write, scope: LoweringScope) -> Effects:
     assert scope.process is not None
     durations = lowering.configuration.durations
-    write = Write(f"{scope.process}.{statement.timer.name}", (scope.local["self"],), TRUE)
     declared = durations.timers.get((scope.process, statement.timer.name))
     if declared is None:
         return (write,)

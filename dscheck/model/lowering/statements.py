@@ -19,7 +19,7 @@ from dscheck.model.lowering.linearizability import lower_operation
 from dscheck.model.lowering.probabilistic_choice import validate_probabilistic_choices, weighted_choice, with_key_checks
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import lower_send
-from dscheck.model.lowering.starts import lower_start
+from dscheck.model.lowering.starts import lower_timer_statement
 from dscheck.model.lowering.symmetry_whitelist import audit_loop
 from dscheck.model.range_checks import fit, unwrap
 from dscheck.source import Span
@@ -125,10 +125,8 @@ class _Body:
                 return tuple(self.assign(item, scope) for item in items)
             case syntax.Send():
                 return lower_send(lowering, statement, scope, torn=self.torn)
-            case syntax.StartTimer():
-                return lower_start(lowering, statement, scope)
-            case syntax.StopTimer(timer):
-                return (Write(f"{scope.process}.{timer.name}", (scope.local["self"],), FALSE),)
+            case syntax.StartTimer() | syntax.StopTimer():
+                return lower_timer_statement(lowering, statement, scope)
             case syntax.EmitEvent(label):
                 return lower_event(lowering, label.name, scope)
             case syntax.InvokeOperation() | syntax.Respond():

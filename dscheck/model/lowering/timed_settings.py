@@ -5,20 +5,20 @@ from graphlib import CycleError, TopologicalSorter
 
 from dscheck.language import syntax
 from dscheck.model.analysis.traversal import conjuncts, effects_in
-from dscheck.model.domains import Id, Record
+from dscheck.model.domains import Id, Record, Set
 from dscheck.model.effects import LetIn, Note
 from dscheck.model.expressions import (
     Apply,
     Bound,
     Literal,
-    Read,
 )
 from dscheck.model.lowering.assumptions import assumed
-from dscheck.model.lowering.context import BOOL, TRUE, Lowering
+from dscheck.model.lowering.context import TRUE, Lowering
 from dscheck.model.lowering.deadlines import Deadlines, timer_kind
 from dscheck.model.lowering.sending import channels, message_domain
 from dscheck.model.lowering.within import observed, observer_kinds
 from dscheck.model.system import Rule
+from dscheck.model.timer_entries import entry_of, is_running
 from dscheck.property_kinds import Method
 
 _UNSUPPORTED = {
@@ -94,7 +94,11 @@ def deadlines_of(lowering: Lowering) -> Deadlines | None:
     if not (durations.restricts_runs or observed(lowering)):
         return None
     ids = lowering.id_domain
-    kinds = [Record(timer_kind(*timer), (("owner", ids(timer[0])),)) for timer in durations.timers]
+    kinds = []
+    for process, timer in durations.timers:
+        held = lowering.variables[f"{process}.{timer}"].domain
+        index = (("index", held.element),) if isinstance(held, Set) else ()
+        kinds.append(Record(timer_kind(process, timer), (("owner", ids(process)), *index)))
     kinds += [Record(f"pause {process}", (("owner", ids(process)),)) for process in durations.pauses]
     for pair in channels(lowering) if durations.delay else ():
         content = () if lowering.configuration.order == "fifo" else (("message", message_domain(lowering, *pair)),)
@@ -117,6 +121,11 @@ def ignored_expiries(lowering: Lowering, rules: Sequence[Rule]) -> Iterator[str]
 def timeout_may_wait(lowering: Lowering, rules: Sequence[Rule], process: str, timer: str) -> bool:
     """Return whether no guard shows that a timer is always handled when it is due."""
     own = Bound("self", lowering.id_domain(process))
-    given = {TRUE, Read(f"{process}.{timer}", (own,), BOOL), lowering.is_up(process, own)}  # A crash stops it.
+    variable = lowering.variables[f"{process}.{timer}"]
+
+    def is_unconditional(rule: Rule) -> bool:
+        given = {TRUE, is_running(variable, entry_of(rule)), lowering.is_up(process, own)}  # A crash stops it.
+        return set(conjuncts(rule.guard)) <= given
+
     handlers = (rule for rule in rules if (rule.kind, rule.process, rule.about) == ("timeout", process, timer))
-    return not any(not rule.is_fault and set(conjuncts(rule.guard)) <= given for rule in handlers)
+    return not any(not rule.is_fault and is_unconditional(rule) for rule in handlers)

@@ -1,5 +1,6 @@
 """Small timed protocols with faults. Their durations are a few units, so that integer ticks can explore them."""
 
+import re
 from itertools import product
 from random import Random
 
@@ -186,3 +187,27 @@ class _Builder:
             f"eventually e1: {self._closed(self._atom())}",
             "final: true",
         ]
+
+
+def with_indexed_timers(text, index_type):
+    """Return an equivalent spec, in which the timers `a0` and `a1` of process A are entries of one indexed timer.
+
+    `index_type` is a range, an enum or `A`. In a process set, a timer is the entry of its owner. Return None unless
+    the timers are alike: all or none have durations, and no `after` clause or drift relates them.
+    """
+    declared = dict(re.findall(r"(?m)^    timer (a\d)(.*)$", text))
+    is_timed = {bool(rest) or f"start {name} for" in text for name, rest in declared.items()}
+    if len(is_timed) != 1 or "drift" in text or any("after" in rest for rest in declared.values()):
+        return None
+    if index_type == "A" and len(declared) > 1:
+        return None
+    indices = {"0..2": ["2", "0"], "near | far": ["far", "near"], "A": ["self"]}[index_type]
+    text = re.sub(r"(?m)^    timer a1.*\n", "", re.sub(r"(?m)^    timer a0.*", f"    timer a[{index_type}]", text))
+    for (name, rest), index in zip(declared.items(), indices, strict=False):
+        duration = rest.replace(" =", " for") or " for 0..inf" * (True in is_timed)
+        text = re.sub(rf"(?m)start {name}$", f"start {name}{duration}", text)
+        text = re.sub(rf"timeout {name} when (.*):", rf"timeout a[i] when i == {index} and (\1):", text)
+        text = text.replace(f"timeout {name}:", f"timeout a[{name}_at] when {name}_at == {index}:")
+        text = re.sub(rf"(\w+)\.{name}\b", r"\1.a[\1]" if index == "self" else rf"\1.a[{index}]", text)
+        text = re.sub(rf"\b{name}\b", f"a[{index}]", text)
+    return text
