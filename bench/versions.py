@@ -2,6 +2,7 @@
 
     python bench/versions.py symmetric kafka central-9 --baseline /path/to/other/bin/dscheck
     python bench/versions.py default --reduce none values,symmetry values,dead,symmetry all
+    python bench/versions.py timed timed-shipped --runs 3 --filled-cache /tmp/cache --baseline OTHER
     python bench/versions.py threads --threads 2 --wall
 
 An argument is a group, a row, or FILE:CHECK, which runs with default options. Every command starts from an empty cache,
@@ -34,6 +35,16 @@ class Row(NamedTuple):
 SHIPPED = ROOT / "specs"
 TEN_MILLION = ("--reduce", "none", "--max-states", "10000000")
 MILLION = ("--reduce", "none", "--max-states", "1000000")
+TIMED_LIMIT = "--max-states 400000"  # for a baseline that does not merge zones
+TIMED_SPECS = (
+    "bully_timed",
+    "chubby_timed",
+    "drifting_lease",
+    "fischer",
+    "heartbeat",
+    "paused_lock",
+    "raft_leader_lease",
+)
 MODELS = ROOT / "bench" / "models"
 
 
@@ -89,6 +100,20 @@ GROUPS = {
     # No analysis succeeds.
     "kafka": {"kafka": check_of(MODELS / "kafka_epochs.dsc", "three --max-states 23600000")},
     "liveness": {"lock-unreduced": check_of(MODELS / "queue_lock.dsc", "liveness --set N=6 --reduce none")},
+    "timed": {
+        "csma-4": check_of(MODELS / "csma_bus.dsc", f"safe --set N=4 {TIMED_LIMIT}"),
+        "csma-8": check_of(MODELS / "csma_bus.dsc", f"safe --set N=8 {TIMED_LIMIT}"),
+        "kubernetes-3": check_of(MODELS / "kubernetes_lease.dsc", f"defaults --set N=3 {TIMED_LIMIT}"),
+        "election-5": check_of(MODELS / "raft_election.dsc", f"three --set N=5 --set TERMS=1 {TIMED_LIMIT}"),
+        "heartbeats-3": check_of(
+            MODELS / "mutual_heartbeats.dsc", f"enough --set N=3 --set clock.drift=0.001 {TIMED_LIMIT}"
+        ),
+    },
+    "timed-shipped": {
+        f"{name}:{check}": check_of(SHIPPED / f"{name}.dsc", check)
+        for name in TIMED_SPECS
+        for check in re.findall(r"(?m)^check (\w+)", (SHIPPED / f"{name}.dsc").read_text("utf-8"))
+    },
     "huge": {"ra-5": Row(SPECS / "ra.dsc", "N = 5")},  # more than 20 GB without partial-order reduction
 }
 ROWS = {name: row for group in GROUPS.values() for name, row in group.items()}
@@ -156,14 +181,18 @@ def print_table(arguments: argparse.Namespace) -> None:
             measure(program, Row(SPECS / "ra.dsc", "N = 2"), [], cache, wall=False)
     common = ["--workers", "1", "--max-memory", arguments.max_memory]
     ratios = defaultdict(list)
+
+    def fastest(program: list[str], row: Row, options: list[str]) -> Measurement:
+        return min(measure(program, row, options, cache, wall=arguments.wall) for _ in range(arguments.runs))
+
     print(" | ".join(["row", "this checkout", *others]))
     for name, row in (item for argument in arguments.rows for item in rows_named(argument).items()):
-        own = measure(this, row, common, cache, wall=arguments.wall)
+        own = fastest(this, row, common)
         cells = [name, own.cell]
         finished = []
         for title, (program, options) in others.items():
             limit = ["--timeout", f"{2 * own.wall:.1f}"] if title in reductions else []
-            other = measure(program, row, common + options + limit, cache, wall=arguments.wall)
+            other = fastest(program, row, common + options + limit)
             cells.append(f"{other.cell} ({other.seconds / own.seconds:.2f}x)")
             if title not in reductions:
                 ratios[title].append(other.seconds / own.seconds)
@@ -183,6 +212,7 @@ def main() -> None:
     parser.add_argument("--baseline", help="the `dscheck` command of another installation")
     parser.add_argument("--reduce", nargs="+", default=[], help="values to compare with")
     parser.add_argument("--threads", nargs="+", default=[], help="numbers of threads to compare with one thread")
+    parser.add_argument("--runs", type=int, default=1, help="how often each command runs; the fastest counts")
     parser.add_argument("--wall", action="store_true")
     parser.add_argument("--filled-cache", metavar="FOLDER", help="a cache for all commands, filled before the first")
     parser.add_argument("--max-memory", default="3G")

@@ -11,6 +11,7 @@ from contextlib import suppress
 from random import Random
 
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.explanations.state_sample import TIMED_COST
 from dscheck.limits import Deadline, DeadlineExceeded, LimitReached, guarded
 from dscheck.model import domains
 from dscheck.model.constraints import constrained
@@ -23,7 +24,6 @@ from dscheck.record import record
 from dscheck.search.stepper import Formulas
 
 MAX_TRANSITIONS = 2_000
-_TIMED_COST = 4  # A transition with a zone counts as this many.
 _MAX_DIVE = 200  # Steps, after which another branch gets its turn.
 _TIME_BUDGET = Limits(timeout=1)  # CPU time. Only unusually slow steps reach it.
 _FAULTS = {"up": "crashed", "honest": "Byzantine"}  # What it means if the variable with this role is false.
@@ -94,7 +94,7 @@ class _Sampler:
         self._random = Random(0)  # noqa: S311
         self._waiting: dict[State, tuple[int, int]] = {}  # The faults and steps that led to each state.
         self._expanded: set[State] = set()
-        self._cost = 1 if system.timing is None else _TIMED_COST
+        self._cost = 1 if system.timing is None else TIMED_COST
         self._spent = 0
 
     def explore(self, deadline: Deadline) -> None:

@@ -18,6 +18,7 @@ from dscheck.search.stepper import Formulas
 from dscheck.semantics.replay import Schedule, ScheduledStep
 
 MAX_TRANSITIONS = 30_000
+TIMED_COST = 4  # A transition with a zone counts as this many.
 
 
 class Visit(NamedTuple):
@@ -98,7 +99,7 @@ class StateSample:
                 self._add(Visit(state, number, rule, visit.depth + 1, visit.faults + is_fault, used))
         if is_final:
             self.final.add(number)
-        return max(1, len(edges))
+        return max(1, len(edges)) * (1 if self._system.timing is None else TIMED_COST)
 
     def _add(self, visit: Visit) -> None:
         if visit.state not in self._numbers:

@@ -357,7 +357,8 @@ class _Parser(ValueReader):
             raise self._not_a_step(timers)
         self._pattern.kinds, self._pattern.subject = {"expiry"}, self.peek()
         self.position += 1
-        self._ends_inside(("expires", "and", "waits"))
+        if not self.accept("expires", "and", "waits"):
+            self._ends_inside(("expires", "and", "waits"))
 
     def _message_fault(self) -> None:
         message = self._message()

@@ -74,6 +74,12 @@ def test_a_wrong_use_of_an_index_is_an_error(old, new, code):
     ]
 
 
+def test_a_scenario_names_the_entry_that_expires():
+    steps = ["Road timer trip expires and waits (index = fast)", "Road timeout gate", "Road timeout trip (lane = fast)"]
+    text = MIXED + "scenario waiting: only = in_order\n" + "".join(f"    {step}\n" for step in steps)
+    assert check_text(text, CheckOptions(checks=("waiting",))).checks[0].met
+
+
 def test_an_index_outside_its_range_violates_range():
     text = (
         "protocol P\nprocess A:\n    timer t[0..1]\n    action go(i in 0..2): start t[i]\n    on timeout t[i]: pass\n"
