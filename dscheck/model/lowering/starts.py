@@ -60,6 +60,8 @@ def lower_timer_statement(
     of = element_of(timer.domain)
     what = f"the index of `{statement.timer.name}`"
     value = fit(lower_expression(lowering, statement.index, scope), of, what, statement.index.span)
+    if isinstance(value, Bound):  # The analysis of loops recognises an entry of the loop variable.
+        return effects(value)
     _, name = scope.bind_statement("index!", of)
     return (LetIn(name, value, effects(Bound(name, of))),)
 
