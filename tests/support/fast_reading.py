@@ -69,6 +69,9 @@ OTHERS: list[tuple[str, dict[str, Any]]] = [
     ("client dropped 3 messages", {}),
     ("blocked on\tlock", {"note": 'say "hi" \\ café'}),
     ("saw hold: true", {}),
+    ("stored", {"payload": '{"event": "lock acquired", "by": "w1"}'}),
+    ("stored", {"payload": '{"event": "lock acq'}),
+    ("décidé", {"tags": {"a": "<b>"}, "note": "élock ìhold=true"}),
 ]
 RAW_LINES = [
     "",
@@ -90,6 +93,7 @@ MAPPINGS = [
     "keep = msg\n  /^lock (acq|rel)/ -> true\n  * -> false\nnode = worker\naction = msg\n",
     "node = @container\nrole = @text\n  /(?i)\\bbecame (\\w+)/ -> \\1\nterm = @text\n  /term (\\d+)/ -> \\1\n",
     "node = node\nrole = role\nterm = term\nheader.crashes = true\nts = time\n",
+    "hold = payload.event\n  lock acquired -> true\n  * -> null\n",
 ]
 PREFIXES = [
     lambda line, _: line,
@@ -111,6 +115,7 @@ LAYOUTS = [
     lambda time, text, fields: f"{time.replace('T', ' ')} - app1 - INFO - {text} {_pairs(fields)}",
     lambda time, text, fields: f"{time}Z\tINFO\t{text}\t{json.dumps(fields)}",
     lambda time, text, fields: f"Mar 14 {time[11:19]} host1 app[12]: {text} {fields}",
+    lambda _, text, fields: f"INFO {text} {_pairs(fields)}",
 ]
 
 

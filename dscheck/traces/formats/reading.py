@@ -29,7 +29,6 @@ class ReadOptions:
         among_others: the file may be one of several that form a run.
         files: all files being read, so that logs of the same name get distinct nodes.
         unread: event attributes that no check will read, unless the header names a spec.
-        is_trial: only the events, the errors and the doubts matter, so notes and unread text may be left out.
     """
 
     pattern: str | None = None
@@ -45,7 +44,6 @@ class ReadOptions:
     unread: frozenset[str] = frozenset()
     times: TimeDefaults = NO_DEFAULTS
     system: str | None = None
-    is_trial: bool = False
 
 
 NO_OPTIONS = ReadOptions()

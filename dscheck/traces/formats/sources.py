@@ -124,7 +124,7 @@ class Source:
 
     def line_blocks(self, errors: str = "strict", *, limit_length: bool = True) -> Iterator[LineBlock]:
         """Yield the same lines as `lines`, in blocks. Without `limit_length`, a line may have any length."""
-        number = 0
+        number = size = 0
         pending = bytearray()
         for block in self._blocks:
             first_end = block.find(b"\n")
@@ -141,7 +141,8 @@ class Source:
                 line_count = _count_lines(data)
                 yield LineBlock(data, number + 1, line_count)
                 number += line_count
-                if len(block) >= _BLOCK:
+                if (size := size + len(block)) >= _BLOCK:  # A pipe delivers smaller blocks.
+                    size = 0
                     report_progress("lines", number)
             pending += block[end:]
         if pending:

@@ -7,23 +7,34 @@ damaged, and does not continue a stack trace or a split line. Every other line g
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
+from itertools import islice
 from string import ascii_letters, digits
 
 from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.service_logs.key_values import DamagedLine, may_have_open_quote
+from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE, text_in_plain_envelope
 from dscheck.traces.formats.service_logs.log_fields import message_text, resembles_time
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TextRecord, parse_line, split_prefix
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    TextRecord,
+    may_be_damaged,
+    parse_line,
+    split_prefix,
+)
 from dscheck.traces.formats.signals import repeats_previous_line
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import LineBlock
+from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.relevance import Relevance
 from dscheck.traces.reading.thresholds import THRESHOLDS
 from dscheck.traces.reading.word_queries import WordIndex
 
-# The text of a line with one of these may have other words than its bytes: escapes, colours, Python's literals, tagged
-# values, and the characters that equal a letter of ASCII if case is ignored.
-_RESPELLINGS = ("\0", "\\u", "\\x", "\x1b", SYSLOG_ESCAPE, "{'", '"#', "\u0130", "\u0131", "\u017f", "\u212a")
+# The text of a line with one of these may have other words than its bytes: escapes, colours, tagged values, and the
+# characters that equal a letter of ASCII if case is ignored.
+_RESPELLINGS = ("\0", "\\x", "\x1b", SYSLOG_ESCAPE, '"#', "\u0130", "\u0131", "\u017f", "\u212a")
+# The same in JSON's escapes. Loggers use others, for `<` or `é`, which only end a word.
+_ESCAPED_LETTER = lazy_pattern(r"\\u(?i:00(?:[014-7]|2[de])|013[01]|017f|212a)")
+_COLLECTION_IN_STRING = lazy_pattern(r"""["'=]\s*+[\[{(]""")
 _ALPHANUMERIC = f"{ascii_letters}{digits}".encode()
 _MAX_SAMPLES = 2000  # lines
 
@@ -75,18 +86,16 @@ class Prefilter:
         """Return the indices of the lines to read, in order. The last line is always among them."""
         index = WordIndex(data)
         selected = {*index.selected(relevance.always, range(len(lines))), *self._samples(data), len(lines) - 1}
-        for mark in _RESPELLINGS:
-            if all(byte in data for byte in mark.encode()):  # A single byte is found much faster.
-                selected.update(at for at, line in enumerate(lines) if mark in line)
+        selected.update(_with_hidden_words(data, lines, enters_strings=relevance.enters_strings))
         for at in [at for at in selected if "repeated" in lines[at] and repeats_previous_line(lines[at])]:
             selected.update(_up_to_previous_of_container(lines, at))
         others = [at for at in range(len(lines)) if at not in selected]
         if_json = set(index.selected(relevance.if_json, others))
-        unclear = [at for at in others if not _is_plain(lines[at], at in if_json, True)]
-        if_no_message = set(index.selected(relevance.if_no_message, unclear))
-        selected.update(at for at in unclear if at in if_no_message or not _is_plain(lines[at], at in if_json, False))
-        dated = (at for at in reversed(others) if at not in selected and resembles_time(lines[at]))
-        selected.add(next(dated, len(lines) - 1))  # It shows how long the service has run.
+        if_no_message = set(index.selected(relevance.if_no_message, others))
+        selected.update(at for at in others if not _is_plain(lines[at], at in if_json, at in if_no_message))
+        # The last plain line shows that a damaged one did not end the log, and the last date how long it has run.
+        plain = [at for at in reversed(others) if at not in selected]
+        selected.update(plain[:1], islice((at for at in plain if resembles_time(lines[at])), 1))
         return sorted(selected)
 
     def _samples(self, data: bytes) -> Iterator[int]:
@@ -100,6 +109,16 @@ class Prefilter:
                 self._layouts[layout] += 1
                 self._samples_left -= 1
                 yield at
+
+
+def _with_hidden_words(data: bytes, lines: list[str], *, enters_strings: bool) -> Iterator[int]:
+    """Yield the lines whose words may change when they are decoded, or be cut off inside a string."""
+    for mark in _RESPELLINGS:
+        if all(byte in data for byte in mark.encode()):  # A single byte is found much faster.
+            yield from (at for at, line in enumerate(lines) if mark in line)
+    for pattern, applies in ((_ESCAPED_LETTER, b"\\" in data), (_COLLECTION_IN_STRING, enters_strings)):
+        if applies:
+            yield from (at for at, line in enumerate(lines) if pattern.search(line))
 
 
 def _up_to_previous_of_container(lines: list[str], start: int) -> Iterator[int]:
@@ -119,8 +138,8 @@ def _is_plain(line: str, must_be_text: bool, needs_message: bool) -> bool:
         members = None if must_be_text else object_or_none(text)
         return members is not None and (not needs_message or bool(message_text(members)))
     has_message = not needs_message or ("=" in text and '=""' not in text and "=''" not in text)
-    if has_message and "{" not in text and "}" not in text:
-        return bool(text) and not may_have_open_quote(text)
+    if has_message and not ((must_be_text or needs_message) and "{" in text) and not may_be_damaged(text):
+        return bool(text)
     try:
         record = parse_line(text)
     except DamagedLine:

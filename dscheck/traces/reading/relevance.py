@@ -15,6 +15,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     ROLE,
     TERM_ONLY_WITH_ROLE,
+    TEXT_KEYS,
 )
 from dscheck.traces.formats.service_logs.log_lines import FILE, TRACEBACK_START
 from dscheck.traces.formats.signals import SIGNALS
@@ -39,11 +40,13 @@ class Relevance(NamedTuple):
         always: those that may be an event, or raise a doubt.
         if_json: those that may be an event if they hold an object.
         if_no_message: those that may be an event or a header if they have no message.
+        enters_strings: a path may lead into JSON in a string, which raises a doubt if it is cut off.
     """
 
     always: Query
     if_json: Query
     if_no_message: Query
+    enters_strings: bool
 
 
 def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | None:
@@ -59,7 +62,9 @@ def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | Non
     ]
     is_kept = any_of(map(_rule_query, mapping.keep)) if mapping.keep else EVERY_LINE
     has_node = all_of((is_kept, any_of(_rule_query(rule) for rule in mapping.rules if rule.name == "node")))
-    return Relevance(any_of(always), has_node, any_of((has_node, *map(key_query, ("node", *REQUIREMENTS)))))
+    if_no_message = any_of((has_node, *map(key_query, ("node", *REQUIREMENTS))))
+    paths = (names for rule in (*mapping.rules, *mapping.keep) for names, _ in rule.lines[0].paths)
+    return Relevance(any_of(always), has_node, if_no_message, enters_strings=any(len(names) > 1 for names in paths))
 
 
 def _makes_events(rule: Rule) -> bool:
@@ -83,6 +88,8 @@ def _rule_query(rule: Rule) -> Query:
     keys = all_of(phrase_query(names[-1]) for names in paths if not names[-1].startswith("@"))
     if not rule.table or not rule.reads_one_path or paths[0][0] == FILE:
         return keys
+    if not (rule.name == "keep" or rule.drops_on_purpose or paths[0][-1] in TEXT_KEYS):
+        return keys  # A value without a translation gets a warning, unless it is a message.
     rows = (pattern_and_value(line.text, Place("", line.number)) for line in rule.lines[1:])
     no_values = ("null", "false") if rule.name == "keep" else ("null",)
     return all_of((keys, any_of(pattern_query(pattern) for pattern, value, _ in rows if value not in no_values)))

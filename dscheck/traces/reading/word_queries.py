@@ -18,7 +18,7 @@ _KEPT = {ord(one): one.lower() for one in f"{ascii_letters}{_JOINERS.decode()}\n
 _AS_TOKENS = "".join(_KEPT.get(code, " ") for code in range(256)).encode()
 _AS_WORDS = bytes.maketrans(b"0" + _JOINERS, b"    ")
 _LETTERS = re.compile("[a-z]+")
-_ESCAPED_SPACE = re.compile(rb"\\[bfnrt]")
+_ESCAPED_SPACE = re.compile(rb"\\(?:[bfnrt]|u[\da-fA-F]{4})")
 _READ_AS_NULL = " null none "  # The readers write these for `nil` and for an empty value.
 
 

@@ -59,7 +59,7 @@ class _Trials:
 
     def __init__(self, form: str | None, options: ReadOptions) -> None:
         self._form = form
-        self._options = replace(options, mapping_file="the draft", is_trial=True)
+        self._options = replace(options, mapping_file="the draft")
         self._reading = cache(self._read)
 
     def can_read_again(self, files: _Files) -> bool:

@@ -9,8 +9,9 @@ import pytest
 from dscheck.traces.formats.readers import read_source, service_log
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.long_runs import progress_to
 from dscheck.traces.reading import plans
-from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, USUAL
+from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, USUAL, fast_path
 from dscheck.traces.reading.word_queries import WordIndex, pattern_query
 from tests.support.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log
 
@@ -24,6 +25,39 @@ def test_fast_path_agrees_with_general_reader(seeds: range) -> None:
         assert outcome(data, options, AT_ONCE) == expected, seed
         with_events += isinstance(expected, list)
     assert with_events > len(seeds) / 4
+
+
+EVENT = '{"msg":"x","node":"a","lock":"x","hold":true,"body":"{\\"step\\":\\"took\\"}"}\n'
+SERVED = '{"msg":"served","body":"{\\"step\\":\\"other\\"}"}\n'
+
+
+@pytest.mark.parametrize(
+    ("line", "mapping"),
+    [
+        ('{"node":"b","lock":"x","ho\n', None),
+        ('{"msg":"x","body":"{\\"step\\":\\"to"}\n', "hold = body.step\n  took -> true\n  * -> null\n"),
+    ],
+    ids=["record", "object in a string"],
+)
+def test_cut_line_among_irrelevant_ones_is_unreadable(line: str, mapping: str | None) -> None:
+    data = f"{EVENT}{SERVED * 5}{line}{SERVED * 5}\n".encode()
+    with fast_path(AT_ONCE):
+        (trace,) = read_source(Source("service.log", [data]), service_log.NAME, ReadOptions(mapping=mapping))
+    assert trace.unparsed
+
+
+def test_untranslated_value_in_long_log_gets_warning() -> None:
+    data = ("node=a phase=ACTIVE\n" * 600 + "node=b phase=PROMOTED\n" + "served path=/\n" * 20).encode()
+    options = ReadOptions(mapping="role = phase\n  ACTIVE -> leader\n")
+    (trace,) = read_source(Source("service.log", [data]), service_log.NAME, options)
+    assert any("PROMOTED" in note for note in trace.notes)
+
+
+def test_pipe_reports_progress() -> None:
+    reports: list[str] = []
+    with progress_to(reports.append):
+        list(Source("-", [b"x" * 0xFFFF + b"\n"] * 40).line_blocks())
+    assert reports
 
 
 def test_query_selects_every_line_that_its_expression_matches() -> None:

@@ -16,7 +16,7 @@ from dscheck.traces.events.event import NOTHING
 from dscheck.traces.events.recorded_values import Unserializable, exact_number, frozen
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, pairs_in
+from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, may_have_open_quote, pairs_in
 from dscheck.traces.formats.signals import may_hold_event, resembles_event
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.timestamps import DATE_PATTERN, with_plain_spaces
@@ -285,6 +285,15 @@ def parse_line(line: str) -> LogRecord:
             raise DamagedLine
     preamble, text = _split_syslog(line)
     return _record(preamble, text)
+
+
+def may_be_damaged(text: str) -> bool:
+    """Return whether a line that is no object has an open quote or brace. `parse_line` accepts every other one."""
+    if "{" not in text:
+        return "}" in text or may_have_open_quote(text)
+    start = _OBJECT_START.search(text)
+    head = text[: start.start()] if start else ""
+    return text.count("{") != text.count("}") or may_have_open_quote(text) or may_have_open_quote(head)
 
 
 def _ends_in_data(text: str) -> bool:
