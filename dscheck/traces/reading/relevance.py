@@ -46,7 +46,7 @@ class Relevance(NamedTuple):
     always: Query
     if_json: Query
     if_no_message: Query
-    enters_strings: bool
+    enters_strings: bool = False
 
 
 def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | None:
