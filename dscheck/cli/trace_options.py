@@ -67,8 +67,10 @@ def reject_specs(traces: Iterable[str]) -> None:
     """Raise a `UserError` if a spec is given as a trace, since it would be read as a text log."""
     for name in traces:
         if name.endswith(".dsc"):
-            from dscheck.inputs import begins_like_spec
+            from dscheck.inputs import begins_like_spec, holds_rules
 
+            if Path(name).is_file() and holds_rules(Path(name)):
+                raise UserError(f"{name} is a rule file, not a trace", f"pass it as `--rules {name}`")
             if begins_like_spec(Path(name)):
                 command = dscheck_command("check", [name])
                 remedy = f"model-check it with `{command}`, or compare a trace with it by `dscheck verify TRACE --spec`"

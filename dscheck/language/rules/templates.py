@@ -7,7 +7,13 @@ from dscheck.record import record
 HOLE = re.compile(r"(\{[A-Za-z_]\w*\}|\.\.\.)", re.ASCII)
 _SKIP, _DISCARD = "...", "{_}"
 _QUOTE = "[\"']"
-_END_OF_VALUE = r"""(?=[.,;:!?)\]}>"']*+(?:\s|\Z))"""
+_QUOTED = r"""(?:"[^"]*+"|'[^']*+')"""
+# Python's default layout leaves no space before the message, as in `INFO:root:17 done`.
+_START_OF_VALUE = r"(?<!\S)(?:\S*?\b(?:DEBUG|INFO|WARNING|ERROR|CRITICAL)[:|](?:[A-Za-z_][\w.]*+[:|])?(?=\S))?"
+# A value keeps the brackets that it opens, as in `charge[8f2c]`, so that it equals its capture within a template.
+_LAST_VALUE = r"(?>\([^\s()]*+\)|\[[^\s\[\]]*+\]|\{[^\s{}]*+\}|<[^\s<>]*+>|\S)+?"
+# It ends before closing punctuation, or before the next pair of `id=7,took=3`.
+_END_OF_VALUE = r"""(?=[.,;:!?)\]}>"']*+(?:\s|\Z)|[,;](?:[A-Za-z_]\w*+=|["']\w++["']:))"""
 
 
 @record
@@ -18,6 +24,7 @@ class Template:
         line: where the rule file declares it.
         exact: finds it in a message, with a group for each captured value.
         loose: also finds it if a value contains spaces.
+        doubled: finds it twice in a row, as threads that call `print` may write it.
         words: the runs of ASCII letters and digits outside its holes. JSON and logfmt never escape them.
     """
 
@@ -26,6 +33,7 @@ class Template:
     line: int
     exact: re.Pattern[str]
     loose: re.Pattern[str]
+    doubled: re.Pattern[str]
     words: tuple[str, ...]
 
 
@@ -47,21 +55,32 @@ def problem_of(text: str) -> tuple[str, str] | None:
 def template_of(event: str, text: str, line: int) -> Template:
     """Compile a template that has no problem."""
     parts = [part for part in re.split(rf"\s*(\.\.\.)\s*|{HOLE.pattern}", text.strip(), flags=re.ASCII) if part]
-    exact, loose = [], []
-    for at, part in enumerate(parts):
-        starts, ends = at == 0 or parts[at - 1] == _SKIP, at == len(parts) - 1 or parts[at + 1] == _SKIP
+    exact, loose, bare = [], [], []
+    for before, part, after in zip([_SKIP, *parts], parts, [*parts[1:], _SKIP], strict=False):
+        starts, ends = before == _SKIP, after == _SKIP
         if part == _SKIP:
             exact.append("" if starts or ends else ".*?")
+            bare.append(exact[-1])
         elif HOLE.fullmatch(part):
-            group = r"\S+?" if part == _DISCARD else rf"(?P<{part[1:-1]}>\S+?)"
-            exact.append(r"(?<!\S)" * starts + f"{_QUOTE}?{group}{_QUOTE}?" + _END_OF_VALUE * ends)
+            in_quotes = before.endswith("'") and after.startswith("'")
+            value = r"""[^"']+?|\S+?""" if in_quotes else rf"{_QUOTED}|{_LAST_VALUE}" if ends else rf"{_QUOTED}|\S+?"
+            group = f"(?:{value})" if part == _DISCARD else f"(?P<{part[1:-1]}>{value})"
+            exact.append(_START_OF_VALUE * starts + group + _END_OF_VALUE * ends)
+            bare.append(r"(?<!\S)" * (len(bare) == 0) + r"\S+?")
         else:
             literal = _literal(part, starts=starts, ends=ends)
             exact.append(literal)
+            bare.append(_literal(part, starts=False, ends=False))
             loose.append(f"(?>.*?{literal})" if starts else f"(?>.+?{literal})")  # Atomic groups keep the time linear.
     words = re.findall(r"[A-Za-z0-9]+", HOLE.sub(" ", text))
-    patterns = re.compile("".join(exact), re.DOTALL), re.compile(r"\A" + "".join(loose), re.DOTALL)
-    return Template(event, text, line, *patterns, tuple(words))
+    doubled = "".join(bare) + "".join(bare).removeprefix(r"(?<!\S)")
+    patterns = (re.compile(one, re.DOTALL) for one in ("".join(exact), r"\A" + "".join(loose), doubled))
+    return Template(event, text, line, next(patterns), next(patterns), next(patterns), tuple(words))
+
+
+def captures_of(match: re.Match[str]) -> dict[str, str]:
+    """Return the values in a match of `Template.exact`, without their quotes."""
+    return {name: value.strip("\"'") for name, value in match.groupdict().items()}
 
 
 def _literal(text: str, *, starts: bool, ends: bool) -> str:

@@ -96,6 +96,9 @@ class Prefilter:
         # The last plain line shows that a damaged one did not end the log, and the last date how long it has run.
         plain = [at for at in reversed(others) if at not in selected]
         selected.update(plain[:1], islice((at for at in plain if resembles_time(lines[at])), 1))
+        for at in list(selected) if relevance.whole_entries else ():
+            while at > 0 and at - 1 not in selected and split_prefix(lines[at])[1].startswith((" ", "\t")):
+                selected.add(at := at - 1)
         return sorted(selected)
 
     def _samples(self, data: bytes) -> Iterator[int]:

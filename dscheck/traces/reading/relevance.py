@@ -41,12 +41,14 @@ class Relevance(NamedTuple):
         if_json: those that may be an event if they hold an object.
         if_no_message: those that may be an event or a header if they have no message.
         enters_strings: a path may lead into JSON in a string, which raises a doubt if it is cut off.
+        whole_entries: an indented line also needs those before it, back to the first line of its entry.
     """
 
     always: Query
     if_json: Query
     if_no_message: Query
     enters_strings: bool = False
+    whole_entries: bool = False
 
 
 def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | None:

@@ -171,7 +171,7 @@ class _ClaimCheck:
                 run.plan(term)
         gaps = [*self._reading_doubts(), *self._field_doubts()]
         if fatal := [*self._misspelt_fields(), *self._order_doubts()]:
-            return self._unknown([*fatal, *(doubt for doubt, _ in gaps)])
+            return self._unknown([*fatal, *(doubt for doubt, _ in self._reading_doubts())])
         if not possible.any():
             return self._unknown([doubt for doubt, _ in gaps]) if gaps else self._acceptance()
         is_violated = sure.any()

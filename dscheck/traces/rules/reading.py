@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from dscheck.host.interpreter import gc_paused
-from dscheck.language.rules.templates import HOLE, Template
+from dscheck.language.rules.templates import HOLE, Template, captures_of
 from dscheck.language.rules.terms import Field, RuleFile, uses
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.durations import NANOSECONDS
@@ -62,7 +62,7 @@ from dscheck.traces.formats.skipped_lines import (
     is_truncated,
     with_doubts_of_source,
 )
-from dscheck.traces.formats.sources import Source, open_source
+from dscheck.traces.formats.sources import Source, open_source, plain_text
 from dscheck.traces.formats.time_bases import timing_of
 from dscheck.traces.formats.timestamps import DATE_PATTERN, TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -77,7 +77,13 @@ _RECORD = re.compile(r"""\s*(?:\{\s*["']|[\w.@-]+=)""")
 _LOGFMT = re.compile(r"""(?:\s*+[\w.@/-]++=(?:"(?:[^"\\]++|\\.)*+"|'[^']*+'|\S*+))++\s*+""")
 _ORDER_WORDS = ("send", "recv")
 _CLOCKS: tuple[str, ...] = ("ts_err", "vc", "seq")
-_DATE = lazy_pattern(rf"(?<![\w.:-])(?:{DATE_PATTERN})", re.ASCII)
+# The time of a line whose preamble is unusual: in brackets, as in an access log; before any word; or before a level.
+# Any other date is part of the message, as in `next run at …`.
+_DATE = lazy_pattern(
+    rf"(?:(?<=\[)|\A[^a-z]*?(?<![\w.:-])|(?<![\w.:-])(?=.{{8,60}}?\b(?:DEBUG|INFO|WARN|ERROR)))({DATE_PATTERN})",
+    re.ASCII,
+)
+_PRETTY_PRINTED = re.compile(r"[ \t]|\{'.*,\Z")  # a line of an object that spans several
 _VARYING = str.maketrans("", "", "0123456789abcdefABCDEF")
 _MAX_EXAMPLES = 2000
 _MAX_WORDS = 3  # of a template, to look for similar lines by
@@ -103,10 +109,12 @@ def log_lines(
         lines = unwrapped_lines(prefilter.lines(source.line_blocks(errors="backslashreplace")), skipped)
     for line in lines:
         number, envelope, text = line
+        if not text or text.isspace():  # It does not end a traceback, since loguru writes one between frames.
+            continue
         # A frame quotes source code, which may be the very statement that logs an event.
-        if stack_traces.includes(text, envelope.get(CONTAINER)) and text[0] in " \t":
+        if stack_traces.includes(text, envelope.get(CONTAINER)) and text[0] in " \t>│╰":
             skipped.add(number)
-        elif text and not text.isspace():
+        else:
             yield line
 
 
@@ -119,7 +127,7 @@ def record_of(text: str, parse: Callable[[str], LogRecord] = parse_line) -> LogR
     try:
         record = parse(text)
     except DamagedLine:
-        if _RECORD.match(text):
+        if _RECORD.match(text) and not _PRETTY_PRINTED.match(text):
             raise
         return TextRecord({TEXT: text, TIME: leading_time(text)})
     if isinstance(inner := record.get("record"), dict) and isinstance(inner.get("time"), dict):  # loguru
@@ -131,7 +139,7 @@ def record_of(text: str, parse: Callable[[str], LogRecord] = parse_line) -> LogR
 
 def messages_of(text: str, record: LogRecord) -> list[str]:
     """Return the texts in which templates are searched: the message of a record, or else the whole line."""
-    messages = [message for key in _MESSAGE_KEYS if isinstance(message := record.get(key), str)]
+    messages = [plain_text(message) for key in _MESSAGE_KEYS if isinstance(message := record.get(key), str)]
     is_record = messages and (_LOGFMT.fullmatch(text) if TEXT in record else _RECORD.match(text))
     return messages if is_record else [*messages, text]
 
@@ -159,14 +167,14 @@ class RuleReader:
     """Reads the files of one verification, and collects what it sees beside the events.
 
     Attributes:
-        doubts: for each event, the first line that may be one although it was not read as one.
         ends: the least and the greatest timestamp of the other lines of each file, in nanoseconds, if a rule needs it.
         unmatched: the templates that no line has matched.
         file_nodes: the nodes that are named after their file.
     """
 
     def __init__(self, rules: RuleFile) -> None:
-        self.doubts: dict[str, Doubt] = {}
+        self._doubts: dict[str, Doubt] = {}
+        self._in_fields: dict[Template, Doubt] = {}
         self.ends: dict[str, list[int]] = {}
         self.unmatched = set(rules.templates)
         self._examples: dict[str, str] = {}  # a line of each shape, for as long as a template is unmatched
@@ -177,7 +185,13 @@ class RuleReader:
         self._needs_ends = uses(terms, "elapsed", "remaining")
         self._needs_order = uses(terms, "->", "||")
         self._fields = {term.name for term in terms if isinstance(term, Field)}
+        self._is_about_seq = "seq" in self._fields or any("seq={" in one.text for one in rules.templates)
         self._literals = [(max(one.words, key=len, default=""), one) for one in rules.templates]
+
+    @property
+    def doubts(self) -> dict[str, Doubt]:
+        """For each event, the first line that may be one although it was not read as one."""
+        return {one.event: doubt for one, doubt in self._in_fields.items() if one in self.unmatched} | self._doubts
 
     def read(self, paths: Sequence[str], form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
         """Read files, like `read_traces`."""
@@ -213,7 +227,7 @@ class RuleReader:
         # A word of a template may be a part of one in the line, as in `v{number}`.
         words = (re.findall("[a-z]+", " ".join(template.words).lower()) for template in self._templates)
         queries = [*(all_of(map(Word, own)) for own in words), *map(pattern_query, SIGNALS)]
-        return Relevance(any_of((*queries, phrase_query(TRACEBACK_START))), NO_LINE, NO_LINE)
+        return Relevance(any_of((*queries, phrase_query(TRACEBACK_START))), NO_LINE, NO_LINE, whole_entries=True)
 
     def lines_like(self, template: str) -> Iterable[str]:
         """Return a line of each shape, including those that the prefilter has skipped and that resemble a template."""
@@ -272,8 +286,14 @@ class RuleReader:
         relevance = (lambda: None) if reads_all else partial(self._relevance, source.name)
         parse = partial(Plans().parse, envelope={})
         previous: Sequence[str] = ()
+        heading, following = "", (0, None)  # the first line of the entry; the number and container of its next line
         for number, envelope, text in log_lines(source, form, options, skipped, relevance):
             place = Place(source.name, number)
+            if text[0] not in " \t":
+                heading = text
+            elif following != (number, envelope.get(CONTAINER)):
+                heading = ""
+            following = number + 1, envelope.get(CONTAINER)
             skipped.watch_for_loss(number, text, envelope.get(CONTAINER, ""))
             if self.unmatched and len(self._examples) < _MAX_EXAMPLES:
                 self._examples.setdefault(text.translate(_VARYING), text)
@@ -290,12 +310,16 @@ class RuleReader:
                 is_cut_off = number == source.unterminated_line and is_truncated(text)
                 (skipped.add_truncated if is_cut_off else skipped.add_damaged)(number, text)
                 continue
-            messages = messages_of(text, record) if templates else []
+            if heading is not text and record.get(TIME) is None:
+                _continue_entry(record, heading)
+            has_own_time = record.get(TIME) is not None
             record.update((key, value) for key, value in envelope.items() if key == TIME or record.get(key) is None)
             record.update(matched_groups(match) if layout and (match := layout.search(text)) else ())
             record[FILE] = file_node
             native = mapping.record(record, place, native_record(record))
-            found = self._matches(templates, messages, place, permitted=skipped.permitted)
+            if has_own_time:  # A `time=` after the timestamp of the line is data.
+                native["timestamp"] = record[TIME]
+            found = self._matches(templates, text, record, place, permitted=skipped.permitted)
             previous = list(found) if self._templates else _names_in(native, record)
             for name in (*repeated, *(previous if is_repetition else ())):
                 self._doubt(name, place, "stands for several lines", "Switch off syslog's reduction of repeated lines.")
@@ -305,30 +329,47 @@ class RuleReader:
             yield from entries
 
     def _doubt(self, name: str, place: Place, problem: str, remedy: str) -> None:
-        self.doubts.setdefault(name, Doubt(Cause.UNREADABLE, f"{place} {problem}.", remedy, place, lines=1))
+        self._doubts.setdefault(name, Doubt(Cause.UNREADABLE, f"{place} {problem}.", remedy, place, lines=1))
 
     def _matches(
-        self, templates: list[Template], messages: list[str], place: Place, *, permitted: bool
+        self, templates: list[Template], text: str, record: LogRecord, place: Place, *, permitted: bool
     ) -> dict[str, dict[str, str]]:
         """Return the captures of each event that a line matches. Doubt those that it nearly matches."""
         found: dict[str, dict[str, str]] = {}
         matched, missed = [], []
+        own = messages_of(text, record) if templates else []
         for template in templates:
+            messages = [*own, text] if "=" in template.text and TEXT in record else own  # It spells pairs of logfmt.
             if match := next(filter(None, map(template.exact.search, messages)), None):
-                found.setdefault(template.event, match.groupdict())
+                found.setdefault(template.event, captures_of(match))
                 matched.append(template)
                 self.unmatched.discard(template)
-            elif not permitted and any(map(template.loose.match, messages)):
+            if permitted:
+                continue
+            if _holds_several(template, match.string if match else messages[0], match):
+                remedy = "Write each event on a line of its own, or make the template longer."
+                self._doubt(template.event, place, f"matches `{template.event}` more than once", remedy)
+            elif not match and any(map(template.loose.match, messages)):
                 missed.append(template)
+            elif template in self.unmatched and template not in self._in_fields:
+                self._search_fields(template, record, place)
         for template in missed:
             # A more specific template says what else the line is.
             if template.event not in found and not any({*template.words} < {*other.words} for other in matched):
-                problem = f"has the words of `{template.event}`, but a value is not one word: {shortened(messages[0])}"
+                problem = f"has the words of `{template.event}`, but a value is not one word: {shortened(own[0])}"
                 remedy = (
                     "Add a wording for it, skip words with `...`, or declare it as an event with a longer template."
                 )
                 self._doubt(template.event, place, problem, remedy)
         return found
+
+    def _search_fields(self, template: Template, record: LogRecord, place: Place) -> None:
+        """Remember a template that matches a field other than the message, such as the level or the exception."""
+        for key, value in record.items():
+            if isinstance(value, str) and not key.startswith("@") and template.exact.search(value):
+                problem = f'"{template.text}" matches no message, but the field `{key}` at {place}.'
+                remedy = "Use words of the message, or test the field of `events` in a rule file without templates."
+                self._in_fields[template] = Doubt(Cause.SETUP, problem, remedy, place)
 
     def _entries_of(
         self, place: Place, record: LogRecord, native: dict[str, Any], found: Mapping[str, Any], *, is_mapped: bool
@@ -339,11 +380,11 @@ class RuleReader:
         node = str(node) if node is not None else _first_name(record, (*NODE_KEYS, CONTAINER))
         time = native.get("ts", native.get("timestamp"))
         if time is None and isinstance(record, TextRecord) and (date := _DATE.search(record[TEXT])):
-            time = date[0]  # as in an access log
+            time = date[1]
         if is_mapped:
             fields |= {key: value for key, value in native.items() if key != "other"} | native.get("other", {})
         order = {key: native[key] for key in _CLOCKS if key in native and is_valid(key, native[key])}
-        if "seq" in self._fields:  # A rule about these numbers must not be made true by sorting.
+        if self._is_about_seq:  # A rule about these numbers must not be made true by sorting.
             order.pop("seq", None)
         if native.get("kind") in _ORDER_WORDS and is_valid("msg", native.get("msg")):
             order |= {key: native[key] for key in ("kind", "msg", "peer") if is_valid(key, native.get(key))}
@@ -366,6 +407,23 @@ class RuleReader:
             yield _Entry(
                 place.line, {**located, **(order if carries_order else {}), "action": name, "other": own}, host, time
             )
+
+
+def _continue_entry(record: LogRecord, heading: str) -> None:
+    """Give an indented line the time and the node in the first line of its entry."""
+    with suppress(DamagedLine):
+        first = record_of(heading)
+        if first.get(TIME) is not None:
+            record[TIME] = first[TIME]
+            record.update((key, first[key]) for key in _keys_among(tuple(first), NODE_KEYS) if key not in record)
+
+
+def _holds_several(template: Template, message: str, first: re.Match[str] | None) -> bool:
+    """Return whether a message has a template twice in a row, or again with other values."""
+    if not template.words or message.count(template.words[0]) < 2:
+        return False
+    again = first and any(one.groups() != first.groups() for one in template.exact.finditer(message, first.end()))
+    return bool(again or template.doubled.search(message))
 
 
 def _names_in(native: Mapping[str, Any], record: LogRecord) -> list[str]:

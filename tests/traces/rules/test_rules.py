@@ -23,6 +23,9 @@ DONE = 'event done = "Task {id} succeeded"\n'
 ONCE = "rule r: forall a, b in done: a.id == b.id implies a == b"
 INCREASE = "rule r: forall a, b in grant: a -> b implies a.token < b.token"
 ANSWERED = "rule r: forall q in ask: exists r in reply: r.id == q.id and r.ts - q.ts <= 5s"
+ASK = 'event ask = "ask {id}"\nevent reply = "reply {id}"\n'
+IN_TIME = ASK + ANSWERED.replace("exists", "remaining(q) > 5s implies exists")
+NEVER_SEEN = 'optional event bad = "{}"\nrule r: count(e in bad) == 0'
 GRANT = 'event grant = "granted {token}"\n'
 
 
@@ -45,6 +48,50 @@ CASES = {
     "closing punctuation": ('event done = "done {id}"\n' + ONCE, "done 7. ; (done 7)", "rejected"),
     "word boundaries": (DONE + ONCE, "Task 7 succeeded ; SubTask 7 succeeded", "accepted"),
     "quoted value": (DONE + ONCE, 'Task "7" succeeded ; Task 7 succeeded', "rejected"),
+    "quoted words": ('event done = "done {id}"\n' + ONCE, "done 'a b' ; done 'a c'", "accepted"),
+    "words between quotes": ("event done = \"done '{id}' in\"\n" + ONCE, "done 'a b' in ; done 'a b' in", "rejected"),
+    "brackets of the last value": (
+        DONE + 'event done = "Got {id}"\n' + ONCE,
+        "Task pay[7] succeeded ; (Got pay[7]).",
+        "rejected",
+    ),
+    "next pair": ('event done = "done id={id}"\n' + ONCE, "done id=7,took=3 ; done id=7,took=4", "rejected"),
+    "default layout of logging": (
+        'event done = "{id} done"\n' + ONCE,
+        "INFO:root:7 done ; ERROR:a.b:7 done",
+        "rejected",
+    ),
+    "colon in the first value": ('event done = "{id} done"\n' + ONCE, "INFO a:7 done ; INFO b:7 done", "accepted"),
+    "colours in JSON": (DONE + ONCE, 'Task 7 succeeded ; {"msg": "\\u001b[1mTask 7 succeeded"}', "rejected"),
+    "two events in a line": (DONE + ONCE, "Task 7 succeeded, Task 8 succeeded ; Task 8 succeeded", "unreadable"),
+    "lines of two threads": (DONE + ONCE, "Task 7 succeededTask 8 succeeded ; Task 8 succeeded", "unreadable"),
+    "pairs of logfmt": (NEVER_SEEN.format("status=500"), "level=info msg=served status=500", "rejected"),
+    "level of a record": (NEVER_SEEN.format("ERROR"), '{"level": "ERROR", "msg": "no disk"}', "setup"),
+    "key of a record": (NEVER_SEEN.format("timeout"), '{"timeout": 3, "msg": "up"}', "accepted"),
+    "traceback of loguru": (
+        DONE + ONCE,
+        'Task 7 succeeded ; Traceback (most recent call last): ;  ; > File "a.py" ;     log("Task 7 succeeded")',
+        "accepted",
+    ),
+    "traceback of Rich": (
+        DONE + ONCE,
+        'Task 7 succeeded ; ╭── Traceback (most recent call last) ──╮ ; │ 4 log("Task 7 succeeded") │ ; ╰──╯',
+        "accepted",
+    ),
+    "pretty-printed dict": (DONE + ONCE, "Task 7 succeeded ; {'a': 1, ;  'b': 2}", "accepted"),
+    "indented lines of an entry": (IN_TIME, "@1 batch: ;   first ;   ask 1 ; @2 reply 1 ; @50 idle", "accepted"),
+    "late indented line": (IN_TIME, "@1 ask 1 ; @9 batch: ;   first ;   reply 1 ; @50 idle", "rejected"),
+    "indented line with few others": (
+        ASK + ANSWERED,
+        "@1 ask 1 ; @2 up ; @9 batch: ;   first ;   reply 1 ; @10 up",
+        "rejected",
+    ),
+    "date in prose": (IN_TIME, "@1 ask 1 ; @2 reply 1 ; @20 ask 2 ; next run at @59", "accepted"),
+    "date in a field": (IN_TIME, "@1 ask 1 ; @2 reply 1 ; @20 ask 2 ; @21 scheduled time=@59", "accepted"),
+    "timestamp as data": (IN_TIME, "@1 ask 1 ; @20 reply 1 timestamp=@2", "rejected"),
+    "date in brackets": (ASK + ANSWERED, "10.0.0.1 - bob [@1] ask 1 ; 10.0.0.1 - bob [@9] reply 1", "rejected"),
+    "date before a level": (ASK + ANSWERED, "eu shop 7 @1 INFO ask 1 ; eu shop 7 @9 INFO reply 1", "rejected"),
+    "captured seq": ('event grant = "got seq={token}"\n' + INCREASE, "got seq=2 ; got seq=1", "rejected"),
     "word beside a hole": ('event done = "Task{id}ok"\n' + ONCE, "Taskaok ; Taskaok", "rejected"),
     "second wording": (DONE + 'event done = "ok {id}"\n' + ONCE, "Task 7 succeeded ; ok 7", "rejected"),
     "JSON message": (DONE + ONCE, '{"msg": "Task é succeeded"} ; {"msg": "Task \\u00e9 succeeded"}', "rejected"),
@@ -251,6 +298,11 @@ def test_rule_files_are_formatted_but_not_model_checked() -> None:
     source = SourceFile("r.dsc", 'optional  event a="x {y}"\nrule r:forall e in a:elapsed(e)<1.5s\n')
     assert format_spec(source) == 'optional event a = "x {y}"\n\nrule r: forall e in a: elapsed(e) < 1.5s\n'
     assert find_specs([ROOT / "traces/rules"]) == ([ROOT / "traces/rules"], ())
+
+
+def test_rule_file_among_the_logs_is_an_error(capsys: pytest.CaptureFixture[str]) -> None:
+    assert run(["verify", *JOBS]) == 2
+    assert "--rules" in capsys.readouterr().err
 
 
 def test_words_of_rule_files_remain_names() -> None:

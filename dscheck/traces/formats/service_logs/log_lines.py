@@ -208,11 +208,12 @@ class StackTraces:
 
     def includes(self, line: str, container: str | None = None) -> bool:
         """Return whether the next line of a container is part of a stack trace."""
-        if line.lstrip(" +|").removeprefix("Exception Group ").startswith(TRACEBACK_START):
+        # Rich draws a box around a traceback, and loguru marks one frame with `>`.
+        if line.lstrip(" +|╭─").removeprefix("Exception Group ").startswith(TRACEBACK_START.removesuffix(":")):
             self._in_traceback.add(container)
             return True
         if container in self._in_traceback:
-            if line.startswith(("  ", "\t")):
+            if line.startswith(("  ", "\t", "> File ", "│", "╰")):
                 return True
             self._in_traceback.remove(container)
             if _EXCEPTION.match(line[:200]):
