@@ -56,17 +56,18 @@ def template_of(event: str, text: str, line: int) -> Template:
     """Compile a template that has no problem."""
     parts = [part for part in re.split(rf"\s*(\.\.\.)\s*|{HOLE.pattern}", text.strip(), flags=re.ASCII) if part]
     exact, loose, bare = [], [], []
-    for before, part, after in zip([_SKIP, *parts], parts, [*parts[1:], _SKIP], strict=False):
+    for at, (before, part, after) in enumerate(zip([_SKIP, *parts], parts, [*parts[1:], _SKIP], strict=False)):
         starts, ends = before == _SKIP, after == _SKIP
         if part == _SKIP:
-            exact.append("" if starts or ends else ".*?")
+            is_greedy = at == len(parts) - 2 and HOLE.fullmatch(after)  # `... {name}` captures the last word.
+            exact.append("" if starts or ends else ".*" if is_greedy else ".*?")
             bare.append(exact[-1])
         elif HOLE.fullmatch(part):
             in_quotes = before.endswith("'") and after.startswith("'")
             value = r"""[^"']+?|\S+?""" if in_quotes else rf"{_QUOTED}|{_LAST_VALUE}" if ends else rf"{_QUOTED}|\S+?"
             group = f"(?:{value})" if part == _DISCARD else f"(?P<{part[1:-1]}>{value})"
             exact.append(_START_OF_VALUE * starts + group + _END_OF_VALUE * ends)
-            bare.append(r"(?<!\S)" * (len(bare) == 0) + r"\S+?")
+            bare.append(r"(?<!\S)" * (at == 0) + r"\S+?")
         else:
             literal = _literal(part, starts=starts, ends=ends)
             exact.append(literal)

@@ -5,6 +5,7 @@ logs without templates, are left to their usual readers.
 """
 
 import re
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -16,7 +17,7 @@ from typing import Any, NamedTuple
 from dscheck.host.interpreter import gc_paused
 from dscheck.language.rules.templates import HOLE, Template, captures_of
 from dscheck.language.rules.terms import Field, RuleFile, uses
-from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace, TraceHeader
@@ -64,7 +65,7 @@ from dscheck.traces.formats.skipped_lines import (
 )
 from dscheck.traces.formats.sources import Source, open_source, plain_text
 from dscheck.traces.formats.time_bases import timing_of
-from dscheck.traces.formats.timestamps import DATE_PATTERN, TimestampParser
+from dscheck.traces.formats.timestamps import DATE_PATTERN, UTC, TimestampParser, TimeUnit, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.prefilter import Prefilter
@@ -167,7 +168,7 @@ class RuleReader:
     """Reads the files of one verification, and collects what it sees beside the events.
 
     Attributes:
-        ends: the least and the greatest timestamp of the other lines of each file, in nanoseconds, if a rule needs it.
+        has_read: some file was read, so the events are not all given in memory.
         unmatched: the templates that no line has matched.
         file_nodes: the nodes that are named after their file.
     """
@@ -175,7 +176,8 @@ class RuleReader:
     def __init__(self, rules: RuleFile) -> None:
         self._doubts: dict[str, Doubt] = {}
         self._in_fields: dict[Template, Doubt] = {}
-        self.ends: dict[str, list[int]] = {}
+        self._ends: dict[str, list[tuple[str, int]]] = {}  # the scale and the first and last time of each writer
+        self.has_read = False
         self.unmatched = set(rules.templates)
         self._examples: dict[str, str] = {}  # a line of each shape, for as long as a template is unmatched
         self._filtered: set[str] = set()  # the files of which the prefilter has skipped lines
@@ -193,8 +195,14 @@ class RuleReader:
         """For each event, the first line that may be one although it was not read as one."""
         return {one.event: doubt for one, doubt in self._in_fields.items() if one in self.unmatched} | self._doubts
 
+    def ends(self, trace: Trace, file: str) -> list[int]:
+        """Return the first and last times, in nanoseconds, of the lines whose clocks compare with the events'."""
+        scales = {base.scale for base in trace.time_bases.values()}
+        return [end for name in trace.files or (file,) for scale, end in self._ends.get(name, ()) if scale in scales]
+
     def read(self, paths: Sequence[str], form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
         """Read files, like `read_traces`."""
+        self.has_read = True
         return tuple(trace for path in paths for trace in self._read(path, form, options))
 
     def _read(self, path: str, form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
@@ -212,9 +220,8 @@ class RuleReader:
             ends = RuleReader(RuleFile("", (), frozenset(), {}))
             ends._needs_ends = True
             with suppress(TraceError):
-                whole = ends._trace(open_source(path), reader.name, why, with_mapped_settings(options))
-                scales = [{base.scale for base in trace.time_bases.values()} for trace in (whole, *traces)]
-                self.ends |= ends.ends if scales[0] <= scales[-1] else {}
+                ends._trace(open_source(path), reader.name, why, with_mapped_settings(options))
+                self._ends |= ends._ends
         return traces
 
     def candidates(self, text: str) -> list[Template]:
@@ -248,7 +255,8 @@ class RuleReader:
         has_hosts = len({entry.host for entry in entries if "other" in entry.native} - {None}) > 1
         numbers = [(entry.native.get("node"), entry.native.get("seq")) for entry in entries if "other" in entry.native]
         is_numbered = all(seq is not None for _, seq in numbers) and len(set(numbers)) == len(numbers)
-        times, builder, events, others = TimestampParser(".", options.times), EventBuilder(), EventList(), []
+        times, builder, events = TimestampParser(".", options.times), EventBuilder(), EventList()
+        written: dict[str, list[int]] = defaultdict(list)
         for line, native, host, time in entries:
             place = Place(source.name, line)
             if "node" not in native:
@@ -256,16 +264,17 @@ class RuleReader:
                 self.file_nodes |= {file_node} if native["node"] is file_node else set()
             if time is not None and (time := times.optional(time, place, native["node"])) is not None:
                 native["ts"] = time
-                others += [time] if self._needs_ends else []
+                if self._needs_ends:
+                    written[native["node"]].append(time)
             if not is_numbered:
                 native.pop("seq", None)
             if "other" in native:
                 events.append(builder.event(native, place))
-        # The unit of plain numbers is inferred from the events, so a file without any has none.
         timing = timing_of(events.events(), times, mapping.unit)
-        if others and (timing.bases or not times.are_whole):
-            size = NANOSECONDS[timing.unit] if times.are_whole else 1
-            self.ends[source.name] = [min(others) * size, max(others) * size]
+        self._ends[source.name] = list(_ends_of(written, times, timing.unit if timing.bases else options.times.unit))
+        if self._needs_order and is_numbered and (line := _first_against_seq(entries)):
+            note = f"The field `seq` is taken to order the events of a node, against the lines at {source.name}:{line}."
+            skipped.assume(Assumption(AssumptionKind.READING, note, EVERY_SUBJECT))
         header = mapping.header(TraceHeader(options.order or "per-node", unit=timing.unit), None, options.order)
         ordered, _, facts = in_order_of_time(timing.events, builder, header, keeps_direction=form == journald.NAME)
         ordered, notes = with_names(ordered, header.nodes, source.name, among_others=options.among_others)
@@ -316,6 +325,12 @@ class RuleReader:
             record.update((key, value) for key, value in envelope.items() if key == TIME or record.get(key) is None)
             record.update(matched_groups(match) if layout and (match := layout.search(text)) else ())
             record[FILE] = file_node
+            if not mapping.keeps(record):
+                if any(template.exact.search(text) for template in templates):
+                    note = f"The mapping's `keep` drops lines that match a template, first {place}."
+                    skipped.assume(Assumption(AssumptionKind.READING, note, EVERY_SUBJECT), "keep")
+                skipped.add(number)
+                continue
             native = mapping.record(record, place, native_record(record))
             if has_own_time:  # A `time=` after the timestamp of the line is data.
                 native["timestamp"] = record[TIME]
@@ -407,6 +422,31 @@ class RuleReader:
             yield _Entry(
                 place.line, {**located, **(order if carries_order else {}), "action": name, "other": own}, host, time
             )
+
+
+def _first_against_seq(entries: Iterable[_Entry]) -> int | None:
+    """Return the first line whose `seq` is less than the previous one of its node."""
+    last: dict[str, int] = {}
+    for line, native, _, _ in (entry for entry in entries if "seq" in entry.native):
+        if native["seq"] < last.get(native["node"], native["seq"]):
+            return line
+        last[native["node"]] = native["seq"]
+    return None
+
+
+def _ends_of(
+    written: Mapping[str, list[int]], times: TimestampParser, unit: TimeUnit | None
+) -> Iterator[tuple[str, int]]:
+    """Yield the least and the greatest time of each node with their scale, if that and the unit are known."""
+    scales = defaultdict(set)
+    for node, scale, _ in times.spellings:
+        scales[node].add(scale)
+    for node, own in written.items():
+        for end in (min(own), max(own)):
+            if times.are_whole and (known := unix_unit(end) or unit):
+                yield UTC if unix_unit(end) else "", end * NANOSECONDS[known]
+            elif not times.are_whole and len(scales[node]) <= 1:
+                yield next(iter(scales[node]), UTC), end
 
 
 def _continue_entry(record: LogRecord, heading: str) -> None:

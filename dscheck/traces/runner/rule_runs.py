@@ -82,7 +82,10 @@ class RuleRun:
     def check(self, trace: Trace, result: TraceResult, supervised: Supervisor) -> TraceResult:
         """Add to a result the finding of each rule, the count of each event, and notes on those without matches."""
         reader = self.reader
-        ends = [end for name in trace.files or (result.file,) for end in reader.ends.get(name, ())]
+        if self.rules.templates and not reader.has_read:
+            problem = f"{self._options.rules} has templates, but recorded events have no lines of text"
+            raise WrongQuestion(problem, "remove the templates, and name the actions in the rules")
+        ends = reader.ends(trace, result.file)
         nearest = cache(lambda template: nearest_template(template, reader.lines_like(template)))
         knows_unit = self._options.reading.times.unit is not None
         checker = RuleChecker(

@@ -8,6 +8,7 @@ import pytest
 
 import dscheck
 from dscheck.cli.commands import run
+from dscheck.diagnostics import UserError
 from dscheck.inputs import find_specs
 from dscheck.integrations.pytest_support.expected_trace import difference, expected_of
 from dscheck.language.formatting.formatter import format_spec
@@ -91,6 +92,12 @@ CASES = {
     "timestamp as data": (IN_TIME, "@1 ask 1 ; @20 reply 1 timestamp=@2", "rejected"),
     "date in brackets": (ASK + ANSWERED, "10.0.0.1 - bob [@1] ask 1 ; 10.0.0.1 - bob [@9] reply 1", "rejected"),
     "date before a level": (ASK + ANSWERED, "eu shop 7 @1 INFO ask 1 ; eu shop 7 @9 INFO reply 1", "rejected"),
+    "clock of another container": (
+        IN_TIME,
+        "a | @1 ask 1 ; a | @2 reply 1 ; a | @20 ask 2 ; db | 2025-04-02 10:00:02 idle",
+        "accepted",
+    ),
+    "last word": ('event done = "Backup ... {id}"\n' + ONCE, "Backup of a ; Backup of b", "accepted"),
     "captured seq": ('event grant = "got seq={token}"\n' + INCREASE, "got seq=2 ; got seq=1", "rejected"),
     "word beside a hole": ('event done = "Task{id}ok"\n' + ONCE, "Taskaok ; Taskaok", "rejected"),
     "second wording": (DONE + 'event done = "ok {id}"\n' + ONCE, "Task 7 succeeded ; ok 7", "rejected"),
@@ -194,7 +201,7 @@ COMMON = [
     ("granted token=1 key=k ; granted token=2 key=k", "granted token=2 key=k"),
     ("applied index=1 command=x", "applied index=1 command=y"),
     ("paid order=1 ; shipped order=1", "shipped order=2"),
-    ("asked id=1 ; answered id=1", "asked id=2"),
+    ("asked id=1 ; answered id=1", "asked id=1"),
     ("used session=1 ; closed session=1", "used session=1"),
     ("stored index=1 node=a ; stored index=1 node=b ; committed index=1", "committed index=2"),
     ("started ; started ; finished ; started", "started"),
@@ -215,6 +222,32 @@ def test_ends_of_a_mapped_log_include_lines_without_events(tmp_path: Path) -> No
     rules = "optional event reply\nrule r: forall q in ask: remaining(q) > 5s implies exists r in reply: r.id == q.id"
     report = verified(tmp_path, rules, "ts=@1 node=a what=ask id=1 ; ts=@9 node=a idle", mapping="action = what")
     assert verdict(report) == "rejected"
+
+
+def test_keep_of_a_mapping_applies_to_templates(tmp_path: Path) -> None:
+    log, mapping = "Task 1 succeeded env=prod ; Task 1 succeeded env=test", "keep = env\n  prod -> true\n  * -> false"
+    report = verified(tmp_path, DONE + ONCE, log, mapping=mapping)
+    assert report.ok
+    assert "`keep`" in str(report)
+
+
+def test_file_without_events_shows_that_time_passed(tmp_path: Path) -> None:
+    (tmp_path / "a.log").write_text('{"time": 1743580801500, "msg": "ask 1"}\n', "utf-8")
+    (tmp_path / "b.log").write_text('{"time": 1743580890500, "msg": "idle"}\n', "utf-8")
+    (tmp_path / "rules.dsc").write_text("optional event reply\n" + IN_TIME, "utf-8")
+    assert verdict(dscheck.verify(tmp_path, rules=tmp_path / "rules.dsc")) == "rejected"
+
+
+def test_order_by_seq_against_the_lines_is_stated(tmp_path: Path) -> None:
+    assert "`seq`" in str(verified(tmp_path, GRANT + INCREASE, "granted 2 seq=2 ; granted 1 seq=1"))
+
+
+def test_templates_on_a_recording_are_an_error(tmp_path: Path) -> None:
+    (tmp_path / "rules.dsc").write_text(NEVER_SEEN.format("lost"), "utf-8")
+    recorder = dscheck.TraceRecorder()
+    recorder.event("n1", "lost")
+    with pytest.raises(UserError, match="templates"):
+        dscheck.verify(recorder, rules=tmp_path / "rules.dsc")
 
 
 def test_files_are_one_run(tmp_path: Path) -> None:
