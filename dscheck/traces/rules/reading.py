@@ -168,7 +168,6 @@ class RuleReader:
     """Reads the files of one verification, and collects what it sees beside the events.
 
     Attributes:
-        has_read: some file was read, so the events are not all given in memory.
         unmatched: the templates that no line has matched.
         file_nodes: the nodes that are named after their file.
     """
@@ -177,7 +176,6 @@ class RuleReader:
         self._doubts: dict[str, Doubt] = {}
         self._in_fields: dict[Template, Doubt] = {}
         self._ends: dict[str, list[tuple[str, int]]] = {}  # the scale and the first and last time of each writer
-        self.has_read = False
         self.unmatched = set(rules.templates)
         self._examples: dict[str, str] = {}  # a line of each shape, for as long as a template is unmatched
         self._filtered: set[str] = set()  # the files of which the prefilter has skipped lines
@@ -202,7 +200,6 @@ class RuleReader:
 
     def read(self, paths: Sequence[str], form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
         """Read files, like `read_traces`."""
-        self.has_read = True
         return tuple(trace for path in paths for trace in self._read(path, form, options))
 
     def _read(self, path: str, form: str | None, options: ReadOptions) -> tuple[Trace, ...]:

@@ -1,11 +1,13 @@
 """Connects a rule file to the runner: reads the traces for its rules, and checks those."""
 
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import cache, partial
 from pathlib import Path
 from time import perf_counter
 
+from dscheck.diagnostics import SpecError
 from dscheck.language.rules.lowering import read_rules
 from dscheck.source import SourceFile
 from dscheck.traces.checks import WrongQuestion
@@ -32,7 +34,7 @@ def verify_with_rules(
     """Check the rules on all sources as one run. Other checks read the sources again, in their own way.
 
     Raises:
-        WrongQuestion: standard input would have to be read twice.
+        WrongQuestion: standard input would have to be read twice, or templates would have to match a recording.
     """
     options = replace(options, reading=replace(options.reading, presumes_one_run=True))
     asks_for_more = any(map(options.is_set, _OF_OTHER_CHECKS))
@@ -40,6 +42,10 @@ def verify_with_rules(
         isinstance(one, str) and (one == STANDARD_INPUT or Path(one).is_fifo()) for one in sources
     ):
         raise WrongQuestion("rules and other checks cannot share a pipe", "save the log to a file")
+    with suppress(OSError, SpecError):  # `verify` reports these with their locations.
+        if any(isinstance(one, Trace) for one in sources) and RuleRun(options).rules.templates:
+            problem = f"{options.rules} has templates, but recorded events have no lines of text"
+            raise WrongQuestion(problem, "remove the templates, and name the actions in the rules")
     start_time = perf_counter()
     report = verify(replace(options, checks=(), spec=None, model=None))
     if not asks_for_more:
@@ -82,9 +88,6 @@ class RuleRun:
     def check(self, trace: Trace, result: TraceResult, supervised: Supervisor) -> TraceResult:
         """Add to a result the finding of each rule, the count of each event, and notes on those without matches."""
         reader = self.reader
-        if self.rules.templates and not reader.has_read:
-            problem = f"{self._options.rules} has templates, but recorded events have no lines of text"
-            raise WrongQuestion(problem, "remove the templates, and name the actions in the rules")
         ends = reader.ends(trace, result.file)
         nearest = cache(lambda template: nearest_template(template, reader.lines_like(template)))
         knows_unit = self._options.reading.times.unit is not None
