@@ -269,8 +269,8 @@ class RuleReader:
                 events.append(builder.event(native, place))
         timing = timing_of(events.events(), times, mapping.unit)
         self._ends[source.name] = list(_ends_of(written, times, timing.unit if timing.bases else options.times.unit))
-        if self._needs_order and is_numbered and (line := _first_against_seq(entries)):
-            note = f"The field `seq` is taken to order the events of a node, against the lines at {source.name}:{line}."
+        if self._needs_order and is_numbered and (against := _first_against_seq(entries)):
+            note = f"The field `seq` is taken to order events, against the lines at {Place(source.name, against)}."
             skipped.assume(Assumption(AssumptionKind.READING, note, EVERY_SUBJECT))
         header = mapping.header(TraceHeader(options.order or "per-node", unit=timing.unit), None, options.order)
         ordered, _, facts = in_order_of_time(timing.events, builder, header, keeps_direction=form == journald.NAME)
