@@ -23,6 +23,16 @@ _NOTES: dict[Fact, tuple[AssumptionKind, str, frozenset[Subject]]] = {
         "The operations are sorted by timestamp, assuming that all come from one clock.",
         frozenset({Subject.OPERATIONS}),
     ),
+    Fact.BY_CAUSES: (
+        AssumptionKind.ORDER,
+        "The operations are sorted by `seq`, messages and vector clocks, against the lines.",
+        frozenset({Subject.OPERATIONS}),
+    ),
+    Fact.BY_LINES: (
+        AssumptionKind.ORDER,
+        "The operations lack timestamps, so their lines are assumed to be in real-time order.",
+        frozenset({Subject.OPERATIONS}),
+    ),
     Fact.CLOCKS_RESTART: (
         AssumptionKind.CLOCKS,
         "Vector clocks restart in another file and are ignored; messages determine the order.",

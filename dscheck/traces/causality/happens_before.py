@@ -13,6 +13,7 @@ from functools import cached_property
 from typing import Literal
 
 from dscheck.record import record
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, matched_messages
 from dscheck.traces.causality.vector_rules import VectorResult, check_vectors
@@ -126,6 +127,11 @@ class NoOrder:
 
     reason: str
     cycle: tuple[int, ...] = ()
+
+    def doubt(self) -> Doubt:
+        """Return the doubt of a check that needs the order."""
+        remedy = "Correct or omit the vector clocks and message ids; --checks causality shows what is wrong."
+        return Doubt(Cause.ORDER, f"The trace has no causal order: {self.reason}.", remedy)
 
 
 @once_per_trace

@@ -11,7 +11,7 @@ from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, recorded_intervals
-from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event, Fact, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, sequence_numbers, times_of
 from dscheck.traces.facts import with_facts
@@ -19,14 +19,7 @@ from dscheck.traces.formats.header_fields import header_value, header_with_field
 from dscheck.traces.options import VerifyOptions
 
 _OF_HISTORIES = ("invoke", "ok", "fail", "info")
-BY_CAUSES = (
-    "The operations are sorted by their sequence numbers, messages and vector clocks, which contradict the lines."
-)
-OF_LINES = (
-    "The operations lack timestamps, so their lines are assumed to be in real-time order, as if the header "
-    "said `order`: `total`."
-)
-IF_LINES_ARE_ORDERED = "if the operations are in real-time order. If they are, pass --order total; if not, record `ts`."
+NAME_PROCESSES = "Give each process its own name, or continue `seq` across its files."
 _AFTER_SORTING = "--order {} applies to the events after sorting, which assumes that the clocks agree."
 
 
@@ -57,16 +50,8 @@ def in_real_time_order(trace: Trace) -> Trace:
         return trace
     trace = _sorted_by_time(trace)
     if _lines_contradict_causes(trace) and isinstance(order := known_order(trace), KnownOrder):
-        return _reordered(trace, order.linear_extension, BY_CAUSES)
-    return replace(trace, notes=(*trace.notes, OF_LINES)) if _rests_on_lines(trace) else trace
-
-
-def _reordered(trace: Trace, order: Numbers, note: str) -> Trace:
-    return _noted(replace(trace, events=packed(trace.events).reordered(order)), note)
-
-
-def _noted(trace: Trace, note: str) -> Trace:
-    return trace if note in trace.notes else replace(trace, notes=(*trace.notes, note))
+        return with_facts(replace(trace, events=packed(trace.events).reordered(order.linear_extension)), Fact.BY_CAUSES)
+    return with_facts(trace, Fact.BY_LINES) if _rests_on_lines(trace) else trace
 
 
 def _backwards(trace: Trace) -> tuple[str, ...]:
@@ -118,7 +103,7 @@ def _lines_are_recorded(trace: Trace) -> bool:
     """Whether the events are in the order in which one file recorded them, or one rotated log with timestamps."""
     is_joined = trace.files and not (trace.edges.is_one_log and _is_timed(trace))
     is_sorted = header_value(trace.header, "sort") or Fact.OPERATIONS_SORTED in trace.edges.facts
-    return not (is_joined or is_sorted or BY_CAUSES in trace.notes)
+    return not (is_joined or is_sorted or Fact.BY_CAUSES in trace.edges.facts)
 
 
 def rests_on_timestamps(trace: Trace) -> bool:
@@ -206,7 +191,7 @@ def why_numbers_are_ambiguous(trace: Trace) -> str:
     columns = columns_of(trace)
     at_one_node = np.diff(columns.node) == 0
     repeats = np.flatnonzero(at_one_node & (np.diff(columns.events.numbers("seq")[columns.index]) == 0))
-    if not len(repeats) or not (BY_CAUSES in trace.notes or (np.diff(columns.index)[at_one_node] < 0).any()):
+    if not len(repeats) or not (Fact.BY_CAUSES in trace.edges.facts or (np.diff(columns.index)[at_one_node] < 0).any()):
         return ""
     first, second = (columns.event(int(repeats[0]) + offset) for offset in (0, 1))
     return f"Two events of {first.node} have the number {first.seq} ({first.place}, {second.place})."
@@ -232,7 +217,7 @@ def _rests_on_lines(trace: Trace) -> bool:
 
 def order_by_lines(trace: Trace) -> KnownOrder | None:
     """Return the order of all events if the operations are assumed to be in that of their lines; otherwise None."""
-    if OF_LINES not in trace.notes or not isinstance(causal := happens_before(trace), HappensBefore):
+    if Fact.BY_LINES not in trace.edges.facts or not isinstance(causal := happens_before(trace), HappensBefore):
         return None
     line = causal.columns.index
     counts = kinds_of(trace.events, _OF_HISTORIES)[line]
@@ -314,11 +299,11 @@ def why_unordered(trace: Trace, *, accepted: bool) -> str:
         return ""
     if reason := why_files_overlap(trace) or _why_causes_are_unusable(trace):
         return reason
-    if BY_CAUSES in trace.notes and (reason := _why_causes_do_not_suffice(trace)):
+    if Fact.BY_CAUSES in trace.edges.facts and (reason := _why_causes_do_not_suffice(trace)):
         return reason
     if _is_spread_over_files(trace) and (not _causes_relate_processes(trace) or order_is_uncertain(trace)):
         return "The operations are in several files, and nothing orders them. Record timestamps in `ts`."
-    if BY_CAUSES in trace.notes or not _lines_contradict_timestamps(trace):
+    if Fact.BY_CAUSES in trace.edges.facts or not _lines_contradict_timestamps(trace):
         return ""
     if not _is_timed(trace):
         return "Some events lack timestamps, and the others contradict the order of the lines. Record `ts` for all."
@@ -332,7 +317,7 @@ def why_unordered(trace: Trace, *, accepted: bool) -> str:
 
 def why_files_overlap(trace: Trace) -> str:
     """Return a sentence and a remedy if the operations of a process in several files have no order."""
-    return trace.overlap and f"{trace.overlap} Give each process its own name, or continue `seq` across its files."
+    return trace.overlap and f"{trace.overlap} {NAME_PROCESSES}"
 
 
 def _why_causes_are_unusable(trace: Trace) -> str:
@@ -342,7 +327,7 @@ def _why_causes_are_unusable(trace: Trace) -> str:
 
 def _causes_relate_processes(trace: Trace) -> bool:
     """Return whether the order has a source besides the lines. `seq` alone suffices only for a single process."""
-    order = happens_before(trace) if BY_CAUSES in trace.notes or _has_causes(trace) else None
+    order = happens_before(trace) if Fact.BY_CAUSES in trace.edges.facts or _has_causes(trace) else None
     if not isinstance(order, HappensBefore):
         return False
     return order.relates_nodes() or not np.ptp(packed(trace.events).nodes()[1][kinds_of(trace.events, _OF_HISTORIES)])

@@ -36,6 +36,8 @@ from dscheck.traces.time_formatting import format_duration
 
 IF_CLOCKS_AGREE = "if the clocks of the nodes agree"
 DECLARE_SKEW = "Pass --skew with the largest error of a clock, or --skew 0 if all timestamps come from one clock."
+DECLARE_ORDER = "Record `ts`, or pass --order total if the lines are in real-time order."
+CLOCKS_AGREE = Assumption(AssumptionKind.CLOCKS, "The clocks of the nodes agree; --skew bounds their error.")
 _MAX_ORDINARY_SKEW = 100 * NANOSECONDS["ms"]  # NTP keeps the clocks of hosts closer than this.
 
 

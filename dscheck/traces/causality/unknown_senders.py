@@ -11,6 +11,7 @@ from heapq import heapify, heappop, heappush
 from itertools import chain, pairwise
 from operator import itemgetter, sub
 
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import (
     HappensBefore,
@@ -25,7 +26,14 @@ from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
-from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.finding import (
+    Fault,
+    TraceFinding,
+    TraceOutcome,
+    rejected,
+    unconfirmed,
+    unknown,
+)
 from dscheck.traces.formats.header_fields import header_value
 
 _UNKNOWN_SENDER = "unknown sender"
@@ -48,7 +56,7 @@ def confirmed_for_some_senders(
         return finding
     chosen = _with_senders(trace)
     if isinstance(chosen, NoOrder):
-        reason = f"The senders of some deliveries cannot be determined: {chosen.reason}. {_REMEDY}"
+        problem = f"The senders of some deliveries cannot be determined: {chosen.reason}."
         if chosen.cycle and cycle_kind is not None and not (trace.header.gaps or has_anonymous_sends(trace)):
             core = tuple(witness(trace.events[at]) for at in chosen.cycle)
             return rejected(finding.check, Fault(cycle_kind, chosen.reason, core), finding.counts, {})
@@ -57,11 +65,11 @@ def confirmed_for_some_senders(
         assumes_more = repeated.data.keys() - finding.data.keys()
         return repeated if may_be_cyclic or has_omissions or assumes_more else finding
     else:
-        reason = (
-            f"Several nodes send one id, and no senders were found that fit its deliveries. {_REMEDY}\n"
-            f"With the likeliest ones: {repeated.reason}"
-        )
-    return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind=_UNKNOWN_SENDER, counts=finding.counts)
+        problem = "Several nodes send one id, and no senders were found that fit its deliveries."
+    place = trace.events[next(got for got, sent in matching_of(trace).ambiguous.items() if sent is None)].place
+    return unknown(
+        finding.check, _UNKNOWN_SENDER, Doubt(Cause.AMBIGUOUS, problem, _REMEDY, place), counts=finding.counts
+    )
 
 
 def may_have_unrecorded_copies(trace: Trace) -> bool:
@@ -70,14 +78,16 @@ def may_have_unrecorded_copies(trace: Trace) -> bool:
     return allows_copies and (trace.header.gaps or has_anonymous_sends(trace))
 
 
-def describe_assumed_messages(trace: Trace) -> str:
-    """Return a clause for each assumption without which the messages might order nothing, or an empty string."""
+def message_assumptions(trace: Trace) -> list[Assumption]:
+    """Return the assumptions without which the messages might order nothing."""
     matching = matching_of(trace)
-    clauses = {
-        "; no unrecorded copy of a message is assumed to have arrived": may_have_unrecorded_copies(trace),
-        "; a peer without events is assumed to be another name of a node": matching.unconfirmed,
+    texts = {
+        "No unrecorded copy of a message has arrived.": may_have_unrecorded_copies(trace),
+        "A peer without events is another name of a node.": matching.unconfirmed,
     }
-    return "".join(clause for clause, is_assumed in clauses.items() if is_assumed and matching.edges())
+    return [
+        Assumption(AssumptionKind.IDENTITY, text) for text, is_used in texts.items() if is_used and matching.edges()
+    ]
 
 
 def unless_a_copy_is_unrecorded(trace: Trace, check: Callable[[Trace], TraceFinding]) -> TraceFinding:
@@ -99,11 +109,10 @@ def unless_a_copy_is_unrecorded(trace: Trace, check: Callable[[Trace], TraceFind
             events[got] = replace(events[got], msg=None)
     if check(replace(trace, events=packed(events))).outcome is TraceOutcome.REJECTED:
         return finding
-    doubt = "a send without an id may be the copy that arrived. Record its `msg`."
+    doubt = Doubt(Cause.INCOMPLETE, "A send without an id may be the copy that arrived.", "Record its `msg`.")
     if in_gap:
-        doubt = "the trace has gaps, so the copy that arrived may be missing."
-    reason = f"{finding.reason}\nHowever, {doubt}"
-    return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind=_UNKNOWN_SENDER)
+        doubt = Doubt(Cause.INCOMPLETE, "The copy that arrived may be in a gap of the trace.", "Verify a complete one.")
+    return unconfirmed(finding, _UNKNOWN_SENDER, doubt)
 
 
 @once_per_trace

@@ -6,6 +6,7 @@ With `gaps` a write may be missing. The same rule then bounds what its writer ca
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DANGLING
 from dscheck.traces.causality.version_events import Key, VersionedEvents
 from dscheck.traces.causality.version_records import (
@@ -120,7 +121,8 @@ class IncludedWrites:
         if key in self._writes.dots and key not in self._trace.incomplete:
             return Fault(DANGLING, reason, (witness(event, f"knows {format_dot(entry)}"),))
         remedy = "Record each write with `vv` or `dot`, or set `gaps` in the header."
-        self.unrecorded = self.unrecorded or Fault(UNRECORDED, f"{reason}. {remedy}", (witness(event),))
+        doubt = Doubt(Cause.INCOMPLETE, f"{reason}.", remedy, event.place)
+        self.unrecorded = self.unrecorded or Fault(UNRECORDED, doubt, (witness(event),))
         return None
 
     def _order_fault(self, index: int, entry: Dot, number: int, write: Event) -> Fault:

@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from dscheck.limits import LimitReached
-from dscheck.traces.account import Subject
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
 from dscheck.traces.causality.happens_before import (
@@ -22,8 +22,9 @@ from dscheck.traces.causality.happens_before import (
     message_cycle,
     with_messages,
 )
-from dscheck.traces.causality.history_order import IF_LINES_ARE_ORDERED, order_by_lines
+from dscheck.traces.causality.history_order import order_by_lines
 from dscheck.traces.causality.known_order import (
+    DECLARE_ORDER,
     DECLARE_SKEW,
     IF_CLOCKS_AGREE,
     KnownOrder,
@@ -51,7 +52,16 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, assuming, rejected
+from dscheck.traces.finding import (
+    Evidence,
+    Fault,
+    TraceFinding,
+    TraceOutcome,
+    accepted,
+    assuming,
+    rejected,
+    unknown,
+)
 from dscheck.wording import counted
 
 CHECK = "causality"
@@ -59,7 +69,8 @@ EFFECT_FIRST = "effect before cause"
 TOO_LARGE = "too large"
 _CLOCKS = "clocks"
 _AMBIGUOUS = "ambiguous send"
-_DOUBTS = (UNRECORDED, _CLOCKS, _AMBIGUOUS)  # the kinds of fault that make the result unknown
+_DOUBTS = (UNRECORDED, _CLOCKS, _AMBIGUOUS)  # the kinds of fault whose reason is a `Doubt`
+_OWN_IDS = "Give each send its own id."
 _MAX_EVENTS_FOR_CULPRIT = 50_000  # It takes one check per suspect, and changes only the explanation.
 _SUBJECTS = ("vector clocks", "Lamport clocks", "hybrid clocks", "versions", "messages")
 _CAUSAL_FIELDS = ("msg", "vector", "lamport", "hybrid", *VERSION_FIELDS)
@@ -90,14 +101,26 @@ def _against_timestamps(trace: Trace, finding: TraceFinding) -> TraceFinding:
     if (fault := _timestamp_fault(trace, assumed=False)) is not None:
         return rejected(CHECK, fault, finding.counts, {"by_timestamps": True})
     if finding.outcome is TraceOutcome.ACCEPTED and (fault := _timestamp_fault(trace, assumed=True)) is not None:
-        reason = f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, fault.core, fault.core, _CLOCKS, finding.counts)
+        return _undecided(_unless_clocks_differ(fault), finding.counts)
     if finding.outcome is TraceOutcome.ACCEPTED and matching_of(trace).candidates and has_partial_vectors(trace):
         sends = possible_sends(trace)
         if not sends.allow_together(sends.earliest(matching_of(trace).edges(), assumed=False), assumed=True):
-            reason = "The copies that vector clocks prove do not fit other clocks. Give each send its own id."
-            return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind=_AMBIGUOUS, counts=finding.counts)
+            doubt = Doubt(Cause.AMBIGUOUS, "The copies that vector clocks prove do not fit other clocks.", _OWN_IDS)
+            return unknown(CHECK, _AMBIGUOUS, doubt, counts=finding.counts)
     return assuming(finding, *skew_assumptions(trace)) if finding.outcome is TraceOutcome.ACCEPTED else finding
+
+
+def _doubtful(fault: Fault, kind: str, cause: Cause, clause: str, remedy: str) -> Fault:
+    """Qualify a fault with the condition under which it is one."""
+    return Fault(kind, Doubt(cause, f"{fault.reason}, {clause}.", remedy), fault.core)
+
+
+def _unless_clocks_differ(fault: Fault) -> Fault:
+    return _doubtful(fault, _CLOCKS, Cause.ORDER, IF_CLOCKS_AGREE, DECLARE_SKEW)
+
+
+def _undecided(fault: Fault, counts: Mapping[str, int]) -> TraceFinding:
+    return unknown(CHECK, fault.kind, as_doubt(fault.reason), events=fault.core, core=fault.core, counts=counts)
 
 
 def _timestamp_fault(trace: Trace, *, assumed: bool) -> Fault | None:
@@ -144,29 +167,28 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     columns = columns_of(trace)
     matching = matching_of(trace)
     counts = {"events": len(trace.events), "nodes": len(columns.nodes)}
-    summary: list[str] = []
+    unchecked: list[str] = []
     data: dict[str, Any] = {}
     try:
-        fault = _clock_fault(trace, columns, matching, counts, summary, data)
+        fault = _clock_fault(trace, columns, matching, counts, unchecked, data)
         if fault is None or fault.kind in _DOUBTS:
-            fault = _sequence_fault(trace, columns) or _order_fault(trace, columns, matching, counts, summary) or fault
+            fault = _sequence_fault(trace, columns) or _order_fault(trace, columns, matching, counts) or fault
     except TableTooLarge as error:
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, str(error), kind=TOO_LARGE, counts=counts)
+        doubt = Doubt(Cause.UNFINISHED, f"{error}.", "Verify a shorter trace, or use a machine with more memory.")
+        return unknown(CHECK, TOO_LARGE, doubt, counts=counts)
     if fault is not None and fault.kind in _DOUBTS:
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, fault.reason, kind=fault.kind, counts=counts)
+        return _undecided(fault, counts)
     if fault is not None and fault.kind == TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
-        reason = f"{fault.reason}. The trace records sends but no delivery. Record them, or pass --sends-only"
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, fault.core, fault.core, fault.kind, counts)
+        clause, remedy = "but the trace records sends and no delivery", "Record them, or pass --sends-only."
+        return _undecided(_doubtful(fault, TOO_MUCH, Cause.INCOMPLETE, clause, remedy), counts)
     if fault is not None:
         return rejected(CHECK, fault, counts, data)
     if not (subjects := tuple(name for name in _SUBJECTS if name in counts)):
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, _NOTHING_RECORDED, counts=counts)
     evidence = Evidence(len(trace.events), subjects)
-    reason = "; ".join(summary)
-    plain = "" if data else reason  # `data` holds what the clocks leave open.
-    return TraceFinding(
-        CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, data=data, evidence=evidence, unconditional=plain
-    )
+    tested = ", ".join(counted(counts[name], name.removesuffix("s")) for name in subjects)
+    assumptions = (Assumption(AssumptionKind.SCOPE, f"{text[0].upper()}{text[1:]}.") for text in unchecked)
+    return accepted(CHECK, tested, *assumptions, counts=counts, data=data, evidence=evidence)
 
 
 def _clock_fault(
@@ -174,10 +196,10 @@ def _clock_fault(
     columns: Columns,
     matching: Matching,
     counts: dict[str, int],
-    summary: list[str],
+    unchecked: list[str],
     data: dict[str, Any],
 ) -> Fault | None:
-    """Return the first invalid clock of any kind, and add what was verified to the counts and the summary."""
+    """Return the first invalid clock of any kind, and count what was verified. Add a clause for what was not."""
     vectors = int(marks_of(trace.events, "vector").sum())
     if vectors:
         counts["vector clocks"] = vectors
@@ -186,51 +208,43 @@ def _clock_fault(
         counts["receipts with known sending"] = result.deliveries
         if result.fault is not None:
             return result.fault
-        which, are = ("one vector clock", "is") if vectors == 1 else (f"{vectors:,} vector clocks", "are")
-        summary.append(
-            f"the {which} of {counted(len(columns.nodes), 'node')} {are} consistent "
-            "(every causal past is closed and acyclic)"
-        )
-        if result.exact:
-            summary.append(
-                f"{counted_with(result.exact, 'receive event', 'merges', 'merge')} exactly the sender's clock"
-            )
-        if bounded := result.deliveries - result.exact:
-            summary.append(f"{counted_with(bounded, 'receive event', 'includes', 'include')} what the sender knew")
         if result.unexplained:
-            summary.append(f"{counted(result.unexplained, 'clock')} may have merged a message whose send is not known")
+            unchecked.append(
+                f"{counted(result.unexplained, 'clock')} may have merged a message whose send is not known"
+            )
             data["unexplained"] = result.unexplained
         if result.matrix.missing_count:
             lacking = "that the trace does not have" if trace.header.gaps else "without a clock"
-            summary.append(f"{counted(result.matrix.missing_count, 'reference')} to events {lacking}")
+            unchecked.append(
+                f"{counted(result.matrix.missing_count, 'reference')} to events {lacking} cannot be checked"
+            )
             data["missing"] = [
                 {"node": columns.nodes[column], "event": number} for _, column, number in result.matrix.missing[:10]
             ]
     versions = _versions_of_any_copy(trace)
-    for name, verbs, right, (fault, count) in (
-        ("Lamport clocks", ("grows", "grow"), "along every causal edge", lamport_fault(trace, matching)),
-        ("hybrid clocks", ("grows", "grow"), "along every causal edge", hybrid_fault(trace, matching)),
-        ("versions", ("keeps", "keep"), "the rules for writes and siblings", (versions.fault, versions.checked)),
+    for name, (fault, count) in (
+        ("Lamport clocks", lamport_fault(trace, matching)),
+        ("hybrid clocks", hybrid_fault(trace, matching)),
+        ("versions", (versions.fault, versions.checked)),
     ):
         if count:
             counts[name] = count
-            summary.append(f"{counted_with(count, name.removesuffix('s'), *verbs)} {right}")
         if fault is not None:
             return fault
     if "versions" in counts and isinstance(order := happens_before(trace), NoOrder) and not order.cycle:
         raise TableTooLarge(order.reason)
     if "versions" in counts and (names := unknown_functions(trace.events, paired_operations(trace).invocations)):
-        summary.append(f"these operations are assumed to write no version: {listed_values(names)}")
+        unchecked.append(f"these operations are assumed to write no version: {listed_values(names)}")
         data["taken_for_reads"] = names
     if "versions" in counts and (keyless := _versions_without_key(trace)):
-        summary.append(f"{counted(keyless, 'version')} without `key` not compared with those that have one")
+        unchecked.append(f"{counted(keyless, 'version')} without `key` not compared with those that have one")
         data["without_key"] = keyless
     for name, count, clause in versions.assumptions:
-        summary.append(clause)
+        unchecked.append(clause)
         data[name] = count
     unmatched = int(kinds_of(trace.events, ("recv",)).sum()) - len(matching.send_of) - len(matching.candidates)
-    if (summary or matching.send_of) and unmatched and "unexplained" not in data:
-        summary.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")
+    if (not counts.keys().isdisjoint(_SUBJECTS) or matching.send_of) and unmatched and "unexplained" not in data:
+        unchecked.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")
         data["unmatched"] = unmatched
     return None
 
@@ -265,8 +279,8 @@ def _versions_of_any_copy(trace: Trace) -> VersionResult:
     resent = (got for got, sent in matching_of(trace).ambiguous.items() if sent is not None)
     copies = SendOf.of({got: _copy_shown_by(trace, got) for got in resent})
     if copies and possible_sends(trace).allow_together(copies, assumed=False) and not _versions(trace, copies).fault:
-        reason = f"{fault.reason}. However, a later copy of a message may have arrived. Give each send its own id."
-        return result._replace(fault=replace(fault, kind=_AMBIGUOUS, reason=reason))
+        clause = "unless a later copy of a message has arrived"
+        return result._replace(fault=_doubtful(fault, _AMBIGUOUS, Cause.AMBIGUOUS, clause, _OWN_IDS))
     return result
 
 
@@ -312,15 +326,16 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
         store = next(event for event in trace.events if event.place == fault.core[0].place)
         unexplained = (trace.events[got] for got in matching.candidates.keys() - copies.keys() - alike.keys())
         if any(got.node == store.node and got.seq < store.seq for got in unexplained):
-            reason = f"{fault.reason}. However, a delivery may have brought it. Record the sender in `peer`."
-            fault = replace(fault, kind=_AMBIGUOUS, reason=reason)
+            fault = _doubtful(
+                fault, _AMBIGUOUS, Cause.AMBIGUOUS, "unless a delivery brought it", "Record the sender in `peer`."
+            )
     assumed = known_order(trace) if trace.header.drift_ppm is None else None
     if fault is None and isinstance(assumed, KnownOrder) and assumed.assumes_clocks_agree:
         fault = checked(before(assumed)).fault
-        fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_CLOCKS_AGREE}. {DECLARE_SKEW}")
+        fault = fault and _unless_clocks_differ(fault)
     if fault is None and (by_lines := order_by_lines(trace)) is not None:
         fault = checked(before(by_lines)).fault
-        fault = fault and replace(fault, kind=_CLOCKS, reason=f"{fault.reason}, {IF_LINES_ARE_ORDERED}")
+        fault = fault and _doubtful(fault, _CLOCKS, Cause.ORDER, "if the lines are in real-time order", DECLARE_ORDER)
     return result._replace(fault=fault)
 
 
@@ -375,9 +390,7 @@ def _sequence_fault(trace: Trace, columns: Columns) -> Fault | None:
     return Fault(GAP, reason, core if previous is None else (*core, witness(previous, f"event {previous.seq}")))
 
 
-def _order_fault(
-    trace: Trace, columns: Columns, matching: Matching, counts: dict[str, int], summary: list[str]
-) -> Fault | None:
+def _order_fault(trace: Trace, columns: Columns, matching: Matching, counts: dict[str, int]) -> Fault | None:
     """Find a cycle of messages, or an effect that precedes its cause in a file that declares an order."""
     edges = matching.edges()
     whole = counts.get("vector clocks") == len(trace.events)
@@ -390,10 +403,6 @@ def _order_fault(
         if isinstance(cyclic, NoOrder) and cyclic.cycle:
             core = tuple(witness(trace.events[at]) for at in cyclic.cycle)
             return Fault(CYCLE, _describe_cycle(trace, cyclic.cycle), core)
-        if edges and "vector clocks" not in counts:
-            those = "it" if len(edges) == 1 else "them"
-            form = counted_with(len(edges), "message", "forms", "form")
-            summary.append(f"{form} no cycle, and clocks can be rebuilt from {those}")
     if trace.header.order == "per-node":
         return None
     pair = effect_before_cause(trace, columns, edges)
@@ -404,8 +413,6 @@ def _order_fault(
             f"after {placed(cause)}, which appears later in the file"
         )
         return Fault(EFFECT_FIRST, reason, (witness(event, "effect"), witness(cause, "cause")))
-    if edges or counts.get("vector clocks"):
-        summary.append(f"the order of the file is {trace.header.order}, as declared")
     return None
 
 

@@ -10,6 +10,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.checks.elections import (
@@ -32,6 +33,7 @@ from dscheck.traces.events.event import (
     NOTHING,
     REPORTED_LEADER,
     Event,
+    Place,
     Trace,
     is_observation,
 )
@@ -44,7 +46,7 @@ from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.real_time.lease_overlap import events_beyond_lease, released_sections
 
 CLAIMED_NAMES = ("role", "hold", "term", "lock", REPORTED_LEADER)
-_Unchecked = tuple[bool, str, str]  # whether a claim prevents an acceptance, its name, and a sentence about it
+_Unchecked = tuple[str, Doubt | Assumption]  # the name of a claim, and what follows from it
 
 
 class Claim(NamedTuple):
@@ -126,14 +128,21 @@ def with_unchecked_claims(trace: Trace, words: Mapping[str, str], *, reads_varia
         words: replacement names for roles, by their recorded names in lower case.
         reads_variables: false if the variables mean what a spec says.
     """
-    first: dict[tuple[bool, str], str] = {}
-    for is_doubt, name, text in _Coverage(trace, words, reads_variables).unchecked():
-        first.setdefault((is_doubt, name), text)
+    first: dict[tuple[type, str], str] = {}
+    for name, text in _Coverage(trace, words, reads_variables).unchecked():
+        first.setdefault((type(text), name), text)
     if not first:
         return trace
-    notes = [text for (is_doubt, _), text in first.items() if not is_doubt]
-    doubts = [text for (is_doubt, _), text in first.items() if is_doubt]
+    notes = [text for text in first.values() if isinstance(text, Assumption)]
+    doubts = [text for text in first.values() if isinstance(text, Doubt)]
     return replace(trace, notes=(*trace.notes, *notes), unparsed=(*trace.unparsed, *doubts))
+
+
+def _unchecked(name: str, problem: str, remedy: str = "", place: Place | None = None) -> _Unchecked:
+    """Return a doubt about a claim if there is a remedy for it, and otherwise an assumption."""
+    if remedy:
+        return name, Doubt(Cause.INCOMPLETE, problem, remedy, place)
+    return name, Assumption(AssumptionKind.SCOPE, problem, EVERY_SUBJECT)
 
 
 class _Coverage:
@@ -217,7 +226,7 @@ class _Coverage:
     def _unread(claim: Claim, default_owner: str, where: str, *, is_of_node: bool) -> _Unchecked:
         text = f"The variable `{claim.name}` of {claim.owner or default_owner} {where} is not checked."
         is_doubt = is_of_node and claim.name in ("role", "hold")
-        return is_doubt, claim.name, text + (" Record it in the fields of an event of that node." if is_doubt else "")
+        return _unchecked(claim.name, text, "Record it in the fields of an event of that node." if is_doubt else "")
 
     def _is_unlisted_role(self, claim: Claim) -> bool:
         """Whether a claim has an unknown role that the single-leader check does not see, and so does not list."""
@@ -227,7 +236,7 @@ class _Coverage:
 
     @staticmethod
     def _unlisted_role(claim: Claim, where: str) -> _Unchecked:
-        return False, "other role", f"The role `{shortened(claim.value)}` {where} is assumed not to be a leader's."
+        return _unchecked("other role", f"The role `{shortened(claim.value)}` {where} is assumed not to be a leader's.")
 
     def _judge_holder(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
         states = (event.variables, event.before) if self._reads_variables else ()
@@ -235,12 +244,14 @@ class _Coverage:
         lock = next((field_value("lock", one) or str(one) for one in map(plain, names) if one not in (None, "")), None)
         since = [start for name, start in self._held[event.node].items() if lock in (None, name)]
         lease = header_value(self._trace.header, "lease")
-        subject = f"{event.node} is observed with a lock"
+        subject = f"{event.node} is observed with a lock ({event.place})"
         if not since:
             is_doubt = field_value("hold", claim.value) is not None or marks_of(self._trace.events, "holds").any()
-            return bool(is_doubt), "hold", f"{subject} without an acquire ({event.place}). Record the acquire."
+            return _unchecked(
+                "hold", f"{subject} without an acquire.", "Record the acquire." if is_doubt else "", event.place
+            )
         if not (since := [one for one in since if one == at or one not in self._unreleased]):
-            return True, "hold", f"{subject} in a section whose release is missing ({event.place}). Record the release."
+            return _unchecked("hold", f"{subject} in a section whose release is missing.", "Record it.", event.place)
         if lease is None or at in since:
             return None
         if not (since := [one for one in since if not self._has_expired(one, at, lease)]):
@@ -248,13 +259,13 @@ class _Coverage:
         start = max(since, key=columns_of(self._trace).row.__getitem__)
         self._leased.append(Section(event.node, start, at))
         if None in (self._trace.events[start].time, event.time):
-            return False, "lease", f"{subject} ({event.place}), and assumed to be within its lease: a `ts` is missing."
+            return _unchecked("lease", f"{subject}, and assumed to be within its lease: a `ts` is missing.")
         return None
 
     @staticmethod
     def _beyond_lease(event: Event) -> _Unchecked:
-        text = f"{event.node} is observed with a lock beyond its lease ({event.place}). Record each renewal."
-        return True, "hold", text
+        text = f"{event.node} is observed with a lock beyond its lease ({event.place})."
+        return _unchecked("hold", text, "Record each renewal.", event.place)
 
     def _judge_leader(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
         member = self._member(event, claim.state)
@@ -271,9 +282,10 @@ class _Coverage:
             if is_within and (term is None or one.term in (None, term)):
                 return None
         if claim.state is NOTHING and last_term is None and event.term is not None:
-            return False, "role", f"{event.node} has led before {event.place}, in a term that is not checked."
-        text = f"{event.node} is a leader at {event.place} outside its recorded leaderships. Record when it became one."
-        return bool(field_value("role", claim.value) is not None or self._leaderships), "role", text
+            return _unchecked("role", f"{event.node} has led before {event.place}, in a term that is not checked.")
+        text = f"{event.node} is a leader at {event.place} outside its recorded leaderships."
+        is_doubt = field_value("role", claim.value) is not None or self._leaderships
+        return _unchecked("role", text, "Record when it became one." if is_doubt else "", event.place)
 
     def _member(self, event: Event, state: Mapping[str, Any]) -> tuple[str, str | None]:
         """Return the node of an event, and the election that a state of it belongs to."""

@@ -14,9 +14,9 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from dscheck.traces.account import Subject
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.happens_before import matching_of
-from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE
+from dscheck.traces.causality.known_order import CLOCKS_AGREE, DECLARE_SKEW, IF_CLOCKS_AGREE
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.time_intervals import has_declared_error
@@ -25,20 +25,33 @@ from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds, words_of
 from dscheck.traces.checks.mutual_exclusion import unrecorded_holders, with_operations_noted
 from dscheck.traces.durations import in_unit
-from dscheck.traces.event_descriptions import all_of, counted_with, placed
+from dscheck.traces.event_descriptions import counted_with, placed
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.sections import Section, acquires_and_releases, leases_by_lock
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.finding import (
+    Evidence,
+    Omission,
+    TraceFinding,
+    TraceOutcome,
+    accepted,
+    assuming,
+    rejected,
+    unconfirmed,
+)
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import ClockModel, TimeSystem, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle, Times
-from dscheck.traces.real_time.lease_overlap import describe_limits, find_lease_overlap, late_release, released_sections
+from dscheck.traces.real_time.lease_overlap import (
+    find_lease_overlap,
+    late_release,
+    lease_assumptions,
+    released_sections,
+)
 from dscheck.traces.real_time.proofs import contradiction, describe_step, steps_of
 from dscheck.wording import counted
 
 CHECK = "clock-bounds"
-_MAX_OFFSETS = 3  # in the message; `data` has up to 100
 
 
 def check(trace: Trace) -> TraceFinding:
@@ -51,9 +64,9 @@ def check(trace: Trace) -> TraceFinding:
         return finding
     assumed = _check_bounds(replace(trace, header=replace(trace.header, skew=0)))
     if assumed.outcome is TraceOutcome.REJECTED:
-        reason = f"{assumed.reason}\nThis holds {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
-        return replace(assumed, outcome=TraceOutcome.UNKNOWN, kind="clocks", reason=reason)
-    return replace(assumed, reason=f"{IF_CLOCKS_AGREE}, {assumed.reason}")
+        doubt = Doubt(Cause.ORDER, f"A delay violates its bound {IF_CLOCKS_AGREE}.", DECLARE_SKEW)
+        return unconfirmed(assumed, "clocks", doubt)
+    return assuming(assumed, CLOCKS_AGREE) if assumed.outcome is TraceOutcome.ACCEPTED else assumed
 
 
 def _has_unbounded_delays(trace: Trace) -> bool:
@@ -78,7 +91,6 @@ def _check_bounds(trace: Trace) -> TraceFinding:
         missing = "the clocks have no known bounds; pass --skew or --drift-ppm, or record `ts_err`"
     data: dict[str, Any] = {"offsets": offsets_of(trace, model.delay_min)[:100] if timed else [], "by_timestamps": True}
     if missing:
-        missing += _describe_offsets(data["offsets"], header.unit)
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, missing, data=data)
     leases = leases_by_lock(trace) if model.lease is not None else {}
     released = released_sections(trace, leases)
@@ -88,31 +100,25 @@ def _check_bounds(trace: Trace) -> TraceFinding:
     if isinstance(solved, NegativeCycle):
         steps = steps_of(system, solved.bounds, cycle=True)
         if header.gaps and (late := late_release(trace, system, steps)) is not None:
-            return TraceFinding(CHECK, late.outcome, late.reason, late.core, late.core, late.kind, counts, data=data)
+            return late.finding(CHECK, "", counts=counts, data=data)
         proof = {"bounds": [describe_step(system, step, header.unit) for step in steps[:100]]}
         return rejected(CHECK, contradiction(system, steps, header.unit), counts, data | proof)
-    shared = find_lease_overlap(trace, system, solved, leases) if leases else None
-    if shared is not None:
-        return TraceFinding(
-            CHECK, shared.outcome, shared.reason, shared.core, shared.core, shared.kind, counts, data=data
-        )
-    reason = f"the timestamps satisfy {all_of(len(system.why), 'bound')} ({_describe_model(model, header.unit)})"
-    if leases:
-        reason += f"; no two nodes can have held {'the lock' if len(leases) == 1 else 'a lock'} simultaneously"
-        reason += describe_limits(trace, leases)
-    reason += "".join(f"; {clause}" for clause in _unchecked(trace, model))
-    reason += _describe_offsets(data["offsets"], header.unit)
+    if leases and (shared := find_lease_overlap(trace, system, solved, leases)):
+        return shared.finding(CHECK, "", counts=counts, data=data)
+    tested = f"{counted(timed, 'timestamp')}: {_describe_model(model, header.unit)}"
+    assumptions = [Assumption(AssumptionKind.SCOPE, text) for text in _unchecked(trace, model)]
+    assumptions += lease_assumptions(trace, leases) if leases else ()
     counts["rounds"] = solved.rounds
     evidence = Evidence(timed, (), (*system.omissions, *_unexplained_copies(trace, released, system, solved)))
-    return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, data=data, evidence=evidence)
+    return accepted(CHECK, tested, *assumptions, counts=counts, data=data, evidence=evidence)
 
 
 def _unchecked(trace: Trace, model: ClockModel) -> Iterator[str]:
-    """Yield a clause for each bound that some events lack the data for."""
+    """Yield a sentence for each bound that some events lack the data for."""
     timed = marks_of(trace.events, "time")
     bounded = timed if model.drift_ppm is not None else has_declared_error(trace)
     if unbounded := int((timed & ~bounded).sum()):
-        yield f"{counted_with(unbounded, 'timestamp', 'lacks', 'lack')} `ts_err`, and cannot be checked without --skew"
+        yield f"{counted_with(unbounded, 'timestamp', 'lacks', 'lack')} `ts_err`, and cannot be checked without --skew."
     if model.delay_min or model.delay_max is not None:
         matching = matching_of(trace)
         checked = int((bounded[matching.send_of.deliveries] & bounded[matching.send_of.sends]).sum())
@@ -121,10 +127,10 @@ def _unchecked(trace: Trace, model: ClockModel) -> Iterator[str]:
         )
         deliveries = int(kinds_of(trace.events, ("recv",)).sum())
         if not deliveries:
-            yield "no delay is checked, because no delivery is recorded"
+            yield "No delay is checked, because no delivery is recorded."
         elif checked < deliveries:
             lacking = counted(deliveries - checked, "message")
-            yield f"the delay of {lacking} is not checked, because an id, a send or a usable timestamp is missing"
+            yield f"The delay of {lacking} is not checked: an id, a send or a timestamp is missing."
 
 
 def _unexplained_copies(
@@ -158,7 +164,7 @@ def _unexplained_copies(
     if is_too_slow or (resent and not logical_clocks_allow(trace, resent, assumed=False)):
         worst = trace.events[max(copies, key=lambda got: excess(got, copies[got]))]
         reason = f"{placed(worst)}, which was sent several times, and no send was found that fits the bounds."
-        yield Omission("ambiguous send", reason, "Give each send its own id.")
+        yield Omission("ambiguous send", reason, "Give each send its own id.", Cause.AMBIGUOUS, worst.place)
 
 
 def _describe_model(model: ClockModel, unit: str) -> str:
@@ -167,13 +173,13 @@ def _describe_model(model: ClockModel, unit: str) -> str:
         for name, value, of in (
             ("skew", model.skew, unit),
             ("drift", model.drift_ppm, "ppm"),
-            ("delay at least", model.delay_min, unit),
+            ("delay at least", model.delay_min or None, unit),
             ("delay at most", model.delay_max, unit),
             ("lease", model.lease, unit),
         )
         if value is not None
     ]
-    return ", ".join(parts)
+    return ", ".join(parts) or "their own errors"
 
 
 def offsets_of(trace: Trace, delay_min: int = 0) -> list[dict[str, Any]]:
@@ -202,26 +208,6 @@ def offsets_of(trace: Trace, delay_min: int = 0) -> list[dict[str, Any]]:
         }
         for (node, other), messages in sorted(count.items())
     ]
-
-
-def _describe_offsets(offsets: list[dict[str, Any]], unit: str) -> str:
-    """Describe the clock offsets, assuming equal rates, as Cristian's algorithm and NTP do."""
-    parts = []
-    for offset in offsets[:_MAX_OFFSETS]:
-        least = offset["least"]
-        most = offset["most"]
-        if least is None or most is None:
-            bound = f"at least {least} {unit}" if most is None else f"at most {most} {unit}"
-        elif least > most:
-            parts.append(f"{offset['other']} and {offset['node']} have no constant offset")
-            continue
-        else:
-            bound = f"{least} to {most} {unit}"
-        parts.append(f"{offset['other']} is ahead of {offset['node']} by {bound}")
-    if not parts:
-        return ""
-    more = f", and {counted(len(offsets) - _MAX_OFFSETS, 'pair')} more" if len(offsets) > _MAX_OFFSETS else ""
-    return f"; clock offsets inferred from messages: {', '.join(parts)}{more}"
 
 
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:

@@ -10,10 +10,17 @@ from fractions import Fraction
 from functools import partial
 from typing import Any
 
-from dscheck.traces.account import Subject
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.happens_before import NoOrder, matching_of
-from dscheck.traces.causality.history_order import IF_LINES_ARE_ORDERED, order_by_lines
-from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, KnownOrder, certain_order, known_order
+from dscheck.traces.causality.history_order import order_by_lines
+from dscheck.traces.causality.known_order import (
+    DECLARE_ORDER,
+    DECLARE_SKEW,
+    IF_CLOCKS_AGREE,
+    KnownOrder,
+    certain_order,
+    known_order,
+)
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
@@ -21,7 +28,17 @@ from dscheck.traces.event_descriptions import described, placed
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import marks_of
-from dscheck.traces.finding import Evidence, TraceFinding, TraceOutcome, Witness
+from dscheck.traces.finding import (
+    Evidence,
+    Fault,
+    TraceFinding,
+    TraceOutcome,
+    Witness,
+    accepted,
+    assuming,
+    rejected,
+    unknown,
+)
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import RealTime, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
@@ -32,6 +49,7 @@ CHECK = "could-precede"
 IMPOSSIBLE = "impossible"
 POSSIBLE = "possible"
 CERTAIN = "certain"
+_BETWEEN_COPIES = Assumption(AssumptionKind.IDENTITY, "A message with several sends can arrive between its copies.")
 
 
 def check(trace: Trace, first: str, second: str) -> TraceFinding:
@@ -45,14 +63,15 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
     wrong = [reference for reference in named if isinstance(reference, str)]
     one, two = (0, 0) if wrong else (reference for reference in named if isinstance(reference, int))
     if wrong or one == two:
-        reason = "; ".join(wrong) or f"`{first}` and `{second}` are the same event"
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="which event")
+        problem = "; ".join(wrong) or f"`{first}` and `{second}` are the same event"
+        remedy = "Name each event as :LINE, FILE:LINE, NODE#NUMBER or by its action."
+        return unknown(CHECK, "which event", Doubt(Cause.SETUP, f"{problem}.", remedy))
     system = time_system(trace, clock_model(trace))
     solved = system.solved()
     if isinstance(solved, NegativeCycle):
-        reason = "the timestamps contradict the bounds; run the clock-bounds check for details"
+        doubt = Doubt(Cause.SETUP, "The timestamps contradict the bounds.", "Run the clock-bounds check for details.")
         core = witnesses(system, steps_of(system, solved.bounds, cycle=True), trace.header.unit)
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, core, core, kind="contradiction")
+        return unknown(CHECK, "contradiction", doubt, events=core, core=core)
     real = RealTime(system, solved)
     unit = trace.header.unit
     most = real.most_between(one, two)
@@ -61,8 +80,7 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
     way = (one, two)
     order = certain_order(trace)
     if isinstance(order, NoOrder) and order.cycle:
-        reason = f"the trace has no causal order: {order.reason}"
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="contradiction")
+        return unknown(CHECK, "contradiction", order.doubt())
     is_cause = isinstance(order, KnownOrder) and order.before(one, two)
     if is_cause and most == 0:
         kind = CERTAIN
@@ -83,18 +101,17 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
         back = f"by up to {format_duration(least, unit)}" if least else "by an unbounded amount"
         verdict = f"yes: {placed(earlier)} can have been before {placed(later)}, {by}"
         verdict += "; it can have been after it too, " + back if least != 0 else ""
-        if trace.header.delay_max is not None and matching_of(trace).ambiguous:
-            verdict += ", assuming that a message with several sends can arrive at any time between its copies"
     steps = steps_of(system, real.why_most_between(*way))
     if steps:
         verdict += f". By the bounds:{describe_steps(system, steps, unit)}"
     core = _core(trace, one, two, witnesses(system, steps, unit))
+    refuted = f"{placed(earlier)} cannot have been before {placed(later)}"
     if kind == POSSIBLE and not is_cause and _is_impossible_if_clocks_agree(trace, one, two):
-        reason = f"{placed(earlier)} cannot have been before {placed(later)} {IF_CLOCKS_AGREE}. {DECLARE_SKEW}"
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, core[:2], core[:2], kind="clocks")
+        doubt = Doubt(Cause.ORDER, f"{refuted} {IF_CLOCKS_AGREE}.", DECLARE_SKEW)
+        return unknown(CHECK, "clocks", doubt, events=core[:2], core=core[:2])
     if kind == POSSIBLE and (by_lines := order_by_lines(trace)) is not None and by_lines.before(two, one):
-        reason = f"{placed(earlier)} cannot have been before {placed(later)} {IF_LINES_ARE_ORDERED}"
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, core[:2], core[:2], kind="order")
+        doubt = Doubt(Cause.ORDER, f"{refuted} if the operations are in real-time order.", DECLARE_ORDER)
+        return unknown(CHECK, "order", doubt, events=core[:2], core=core[:2])
     data: dict[str, Any] = {
         "first": {"file": earlier.place.file, "line": earlier.place.line},
         "second": {"file": later.place.file, "line": later.place.line},
@@ -103,17 +120,14 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
         "bounds": [describe_step(system, step, unit) for step in steps[:100]],
         "by_timestamps": bool(has_declared_error(trace).any()),
     }
-    return TraceFinding(
-        CHECK,
-        TraceOutcome.REJECTED if kind == IMPOSSIBLE else TraceOutcome.ACCEPTED,
-        verdict,
-        core,
-        core,
-        kind=kind,
-        counts={"events": len(trace.events), "bounds": len(system.why)},
-        data=data,
-        evidence=Evidence(len(trace.events), (), system.omissions),
-    )
+    counts = {"events": len(trace.events), "bounds": len(system.why)}
+    evidence = Evidence(len(trace.events), (), system.omissions)
+    if kind == IMPOSSIBLE:
+        return replace(rejected(CHECK, Fault(kind, verdict, core), counts, data), evidence=evidence)
+    # The answer and its proof are what the user asked for, so they are not shortened.
+    finding = accepted(CHECK, verdict, events=core, core=core, kind=kind, counts=counts, data=data, evidence=evidence)
+    has_copies = kind == POSSIBLE and trace.header.delay_max is not None and matching_of(trace).ambiguous
+    return assuming(finding, _BETWEEN_COPIES) if has_copies else finding
 
 
 def _is_impossible_if_clocks_agree(trace: Trace, one: int, two: int) -> bool:
@@ -175,12 +189,12 @@ def event_named(trace: Trace, name: str) -> int | str:
     if not matches:
         places = [trace.events[at].place.line for at in (0, -1)] if len(trace.events) else []
         where = f"; its events are on lines {min(places)} to {max(places)}" if places else ""
-        return f"no event of the trace is called `{name}`{where}. An event is :LINE, NODE#NUMBER or its action"
+        return f"no event of the trace is called `{name}`{where}"
     shown = ", ".join(
         f"{trace.events[at].place} ({trace.events[at].node}#{trace.events[at].seq})" for at in matches[:_MAX_SHOWN]
     )
     more = ", …" if len(matches) > _MAX_SHOWN else ""
-    return f"{len(matches):,} events are called `{name}`: {shown}{more}. Select one with FILE:LINE or NODE#NUMBER"
+    return f"{len(matches):,} events are called `{name}`: {shown}{more}"
 
 
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:

@@ -4,9 +4,12 @@ from collections.abc import Callable
 
 from dscheck.diagnostics import UserError
 from dscheck.record import record
-from dscheck.traces.account import Subject
+from dscheck.traces.account import Cause, Doubt, Subject
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import (
+    TraceFinding,
+    unknown,
+)
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import VerifyOptions
 
@@ -74,7 +77,7 @@ def using_clock_bounds(check: str, run: RunCheck) -> RunCheck:
         try:
             return run(trace, options)
         except ValueError as error:
-            return TraceFinding(check, TraceOutcome.UNKNOWN, str(error), kind="bounds")
+            return unknown(check, "bounds", Doubt(Cause.SETUP, f"{error}.", "Correct the bounds on the clocks."))
 
     return guarded
 

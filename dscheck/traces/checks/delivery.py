@@ -9,7 +9,7 @@ from itertools import chain
 
 from dscheck.record import record
 from dscheck.spelling import hint
-from dscheck.traces.account import Assumption, AssumptionKind, Subject
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.delivery_order import (
     NOT_CAUSAL,
@@ -49,7 +49,17 @@ from dscheck.traces.event_descriptions import counted_with, described, placed, w
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
-from dscheck.traces.finding import Evidence, Fault, Omission, TraceFinding, TraceOutcome, assuming, rejected
+from dscheck.traces.finding import (
+    Evidence,
+    Fault,
+    Omission,
+    TraceFinding,
+    TraceOutcome,
+    accepted,
+    doubted,
+    rejected,
+    with_omissions,
+)
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
@@ -69,7 +79,9 @@ _MULTICAST = Assumption(
     AssumptionKind.IDENTITY, "An id that several nodes receive is a multicast; --delivery single-consumer forbids it."
 )
 _RECORD_IDS = "Record `msg` at both ends of every message."
-_WHICH_COPY = "it depends on which copy of a retransmitted message arrived, so give each its own id"
+_WHICH_COPY = Doubt(
+    Cause.AMBIGUOUS, "Causal order depends on which copy of a message arrived.", "Give each send its own id."
+)
 
 
 @record
@@ -101,12 +113,12 @@ class _Orders:
 
     Attributes:
         fifo: a violation of FIFO order, if there is one; likewise `causal`.
-        undecided: why causal order is neither confirmed nor violated; otherwise empty.
+        undecided: why causal order is neither confirmed nor violated.
     """
 
     fifo: Fault | None
     causal: Fault | None = None
-    undecided: str = ""
+    undecided: Doubt | None = None
 
 
 def check(
@@ -136,7 +148,9 @@ def check(
             )
             if chosen is given or _fits_bounds(chosen, {}, assumed=True) or not _fits_bounds(given, {}, assumed=True):
                 return finding
-            return replace(finding, outcome=TraceOutcome.UNKNOWN, reason="the timestamps contradict their bounds")
+            return doubted(
+                finding, "clocks", Doubt(Cause.ORDER, "The timestamps contradict their bounds.", DECLARE_SKEW)
+            )
 
         return confirmed_for_some_senders(given, run, cycle_kind=EARLY)
 
@@ -195,39 +209,29 @@ def _check(
     if not (is_send.any() or trace.header.gaps):
         reason = "The trace records deliveries but no send, so it cannot show that they were sent."
         remedy = "Include the logs of the senders, or set `header.gaps = true` in a mapping file to check the rest."
-        omissions.insert(0, Omission("no sends", reason, remedy))
+        omissions.insert(0, Omission("no sends", reason, remedy, place=trace.events[int(is_delivery.argmax())].place))
     if single_consumer and (messages.without_sender or len(messages.anonymous_deliveries)):
         omissions += unordered
     if not ordinary_skew(trace) and (early := _early_by_timestamps(trace, matching, assumed=True)):
-        omissions.append(Omission("clocks", f"{early.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW))
+        omissions.append(_unless_clocks_differ(early))
     if (fifo or causal) and matching.candidates:
         assumed = _orders(trace, once=once, assumed=True)
         if overtaking := assumed.causal if causal else assumed.fifo:
-            omissions.append(Omission("clocks", f"{overtaking.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW))
+            omissions.append(_unless_clocks_differ(overtaking))
         orders = replace(orders, undecided=orders.undecided or assumed.undecided)
         if causal and _late_copy_may_overtake(trace):
             orders = replace(orders, undecided=_WHICH_COPY)
-    if causal and orders.undecided:
-        omissions.append(Omission(NOT_ORDERED, f"causal delivery cannot be checked: {orders.undecided}.", ""))
-    evidence = Evidence(sends + deliveries, omissions=tuple(dict.fromkeys(omissions)))
-    if omissions:
-        reason = "\n".join(f"{omission.reason} {omission.remedy}".strip() for omission in evidence.omissions)
-        return TraceFinding(
-            CHECK, TraceOutcome.UNKNOWN, reason, kind=omissions[0].kind, counts=counts, evidence=evidence
-        )
-    plain = list(_summary(messages, orders, sends, deliveries))
-    summary = "; ".join((*plain, *_caveats(messages, orders)))
-    reason = "\n".join((summary, *(f"note: {note}" for note in _tolerated(matching, orders))))
-    finding = TraceFinding(
-        CHECK,
-        TraceOutcome.ACCEPTED,
-        reason,
-        counts=counts,
-        data=kept,
-        evidence=evidence,
-        unconditional="; ".join(plain) if deliveries else "",  # Without a delivery, nothing was compared.
-    )
-    return assuming(finding, *skew_assumptions(trace), *([_MULTICAST] if multicast else ()))
+    if causal and (doubt := orders.undecided):
+        omissions.append(Omission(NOT_ORDERED, doubt.problem, doubt.remedy, doubt.cause))
+    assumptions = [*skew_assumptions(trace), *([_MULTICAST] if multicast else ())]
+    assumptions += (Assumption(AssumptionKind.SCOPE, text) for text in _unchecked(messages, in_order=fifo or causal))
+    tested = _tested(matching, kept, sends) if deliveries else f"{counted(sends, 'message')} sent, none received"
+    finding = accepted(CHECK, tested, *assumptions, counts=counts, data=kept, evidence=Evidence(sends + deliveries))
+    return with_omissions(replace(finding, data={}), *dict.fromkeys(omissions)) if omissions else finding
+
+
+def _unless_clocks_differ(fault: Fault) -> Omission:
+    return Omission("clocks", f"{fault.reason}, {IF_CLOCKS_AGREE}.", DECLARE_SKEW, Cause.ORDER, fault.core[0].place)
 
 
 def _orders(trace: Trace, *, once: bool, assumed: bool) -> _Orders:
@@ -251,7 +255,7 @@ def _orders(trace: Trace, *, once: bool, assumed: bool) -> _Orders:
     if copies is not first_copies and not _can_arrive(trace, copies, assumed=assumed, or_later=True):
         fifo, copies = fifo_fault(columns, replace(matching, candidates={}), first_copies)
     if isinstance(order, NoOrder):
-        return _Orders(fifo, fifo, order.reason)
+        return _Orders(fifo, fifo, order.doubt())
     if not matching.candidates:
         return _Orders(fifo, causal)
     if causal := causal_fault(order, first_copies, with_last_copies(matching, first_copies)) or fifo:
@@ -342,7 +346,7 @@ def _unexplained_copies(trace: Trace, matching: Matching, *, fifo: bool, causal:
         left = shared.difference(earliest.sends.tolist()) or shared
     if left:
         reason = f"{placed(trace.events[min(left)])}, and no delivery was found that can belong to this send."
-        yield Omission(LOST, reason, "Record its receiver in `peer`.")
+        yield Omission(LOST, reason, "Record its receiver in `peer`.", Cause.AMBIGUOUS, trace.events[min(left)].place)
 
 
 def _without_partner(trace: Trace, ends: Sequence[int], anonymous: Numbers) -> Sequence[int]:
@@ -363,18 +367,35 @@ def _unmatched(
         reason = (
             f"{placed(events[at])}, but `{events[at].peer}` has no events, so another node may have taken its place."
         )
-        yield Omission(MISDELIVERED, reason, "Record node names in `peer`, or translate them with --mapping.")
+        yield Omission(
+            MISDELIVERED,
+            reason,
+            "Record node names in `peer`, or translate them with --mapping.",
+            Cause.AMBIGUOUS,
+            events[at].place,
+        )
     for at in unsent[:1]:
-        yield Omission(UNIDENTIFIED, f"{placed(events[at])}, which only a send without an id explains.", _RECORD_IDS)
+        yield Omission(
+            UNIDENTIFIED,
+            f"{placed(events[at])}, which only a send without an id explains.",
+            _RECORD_IDS,
+            place=events[at].place,
+        )
     if lossless and len(messages.anonymous):
         yield _anonymous(messages)
     elif lost:
         reason = f"{placed(events[lost[0]])}, and no recorded event receives it."
-        yield Omission(LOST, reason, "The trace has gaps: verify a complete one.")
+        yield Omission(LOST, reason, "The trace has gaps: verify a complete one.", place=events[lost[0]].place)
     nodes = columns_of(messages.trace).nodes
     for at in incomplete_broadcasts(packed(events), messages.matching, nodes)[:1].tolist() if lossless else ():
         reason = f"{placed(events[at])}, but not every other node receives it."
-        yield Omission(LOST, reason, "If it was not meant for all, record one send for each receiver.")
+        yield Omission(
+            LOST,
+            reason,
+            "If it was not meant for all, record one send for each receiver.",
+            Cause.AMBIGUOUS,
+            events[at].place,
+        )
 
 
 def _unordered(messages: _Messages) -> Iterator[Omission]:
@@ -384,67 +405,34 @@ def _unordered(messages: _Messages) -> Iterator[Omission]:
         yield _anonymous(messages)
     for at in messages.without_sender[:1]:
         reason = f"{placed(events[at])}, which several nodes send, so its order is not checked."
-        yield Omission(NOT_ORDERED, reason, "Record the sender in `peer`.")
-    if messages.matching.unsent and not messages.matching.edges():
-        yield Omission(NOT_ORDERED, "No delivery has a recorded send, so no order is tested.", _RECORD_IDS)
-    elif messages.matching.unsent:
-        reason = f"{placed(events[messages.matching.unsent[0]])} without a recorded send, so its order is not checked."
-        yield Omission(NOT_ORDERED, reason, _RECORD_IDS)
+        yield Omission(NOT_ORDERED, reason, "Record the sender in `peer`.", Cause.AMBIGUOUS, events[at].place)
+    for at in messages.matching.unsent[:1]:
+        reason = f"{placed(events[at])} without a recorded send, so its order is not checked."
+        yield Omission(NOT_ORDERED, reason, _RECORD_IDS, place=events[at].place)
 
 
 def _anonymous(messages: _Messages) -> Omission:
     subject = counted_with(len(messages.anonymous), "event", "sends or receives", "send or receive")
     first = messages.trace.events[int(messages.anonymous[0])].place
-    return Omission(UNIDENTIFIED, f"{subject} a message without an id, the first at {first}.", _RECORD_IDS)
+    return Omission(UNIDENTIFIED, f"{subject} a message without an id, the first at {first}.", _RECORD_IDS, place=first)
 
 
-def _summary(messages: _Messages, orders: _Orders, sends: int, deliveries: int) -> Iterator[str]:
-    matching = messages.matching
-    checked = len(matching.edges())
-    if not deliveries:
-        yield "the one message sent is never received" if sends == 1 else f"none of {sends:,} messages sent is received"
-    if checked:
-        yield f"{counted(checked, 'message')} received after being sent"
-    if matching.unreceived and deliveries:
-        yield f"{len(matching.unreceived):,} of {counted(sends, 'message')} never received"
-    if checked:
-        yield _describe_order(orders)
+def _tested(matching: Matching, kept: Mapping[str, bool], sends: int) -> str:
+    """Describe an accepted trace, with the strongest order that it keeps and the faults that are allowed."""
+    order = "in causal order" if kept["causal"] else "in FIFO order" if kept["fifo"] else ""
+    lost = f"{len(matching.unreceived):,} never received" if matching.unreceived else ""
+    again = f"{len(matching.again):,} received twice" if matching.again else ""
+    return ", ".join(filter(None, (counted(sends, "message"), order, lost, again)))
 
 
-def _caveats(messages: _Messages, orders: _Orders) -> Iterator[str]:
-    """Yield the clauses that follow the summary and say what it leaves unchecked."""
-    matching = messages.matching
-    if len(matching.edges()):
-        if orders.fifo is None and orders.undecided:
-            yield f"causal order cannot be checked: {orders.undecided}"
-        if messages.trace.header.gaps:
-            yield "the order is known only as far as events are recorded"
-    if matching.unsent:
-        yield f"{counted(len(matching.unsent), 'message')} received without a recorded send"
-    if messages.without_sender:
-        yield f"{counted(len(messages.without_sender), 'message')} from one of several senders, in an unchecked order"
-    if len(messages.anonymous):
-        yield f"note: {counted(len(messages.anonymous), 'event')} without a message id not checked"
-
-
-def _tolerated(matching: Matching, orders: _Orders) -> Iterator[str]:
-    """Yield a note on each fault that occurs and is allowed. It has no numbers, so that traces can share it."""
-    if matching.unreceived and len(matching.edges()):  # Otherwise the summary is shown in full.
-        yield "some message is never received; --delivery lossless would reject that"
-    if orders.fifo or orders.causal:
-        yield f"a message is overtaken; --delivery {'fifo' if orders.fifo else 'causal'} would reject that"
-    if matching.again:
-        yield "duplicates are allowed, and some message is received twice"
-
-
-def _describe_order(orders: _Orders) -> str:
-    """Describe the strongest order that the deliveries satisfy."""
-    if orders.fifo is not None:
-        overtakes, overtaken = (member.place for member in orders.fifo.core[:2])
-        return f"not in FIFO order (the delivery at {overtakes} overtakes the one at {overtaken})"
-    if orders.undecided:
-        return "in FIFO order"
-    return "in causal order" if orders.causal is None else "in FIFO order, not in causal order"
+def _unchecked(messages: _Messages, *, in_order: bool) -> Iterator[str]:
+    """Yield a sentence for each kind of event that an acceptance leaves unchecked."""
+    if in_order and messages.trace.header.gaps:
+        yield "The order of messages is checked only as far as events are recorded."
+    if unsent := len(messages.matching.unsent):
+        yield f"{counted_with(unsent, 'receive event', 'has', 'have')} no known send to compare with."
+    if anonymous := len(messages.anonymous):
+        yield f"{counted(anonymous, 'event')} without a message id cannot be checked."
 
 
 def _unsent(trace: Trace, deliveries: Sequence[int]) -> Fault | None:

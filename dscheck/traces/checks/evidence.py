@@ -6,16 +6,15 @@ timestamps that cannot be compared. A check that `--checks` excluded has no find
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import replace
 from itertools import compress, repeat
 from typing import Literal
 
 from dscheck.record import record
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
 from dscheck.traces.causality.history_order import (
-    OF_LINES,
+    NAME_PROCESSES,
     rests_on_timestamps,
-    why_files_overlap,
     why_numbers_are_ambiguous,
 )
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total, ordinary_skew
@@ -29,13 +28,14 @@ from dscheck.traces.checks import (
     delivery,
     mutual_exclusion,
     single_leader,
+    subjects_of,
 )
 from dscheck.traces.checks.claims import CLAIMED_NAMES
 from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lossy_value
 from dscheck.traces.event_descriptions import counted_with, listed_values, shortened
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.confused_values import ConfusedValues
-from dscheck.traces.events.event import ALIKE, CONFUSED, GROUP_NAMES, LOSSY, REPORTED_LEADER, Event, Trace
+from dscheck.traces.events.event import ALIKE, CONFUSED, GROUP_NAMES, LOSSY, REPORTED_LEADER, Event, Fact, Place, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.lossy_values import (
     equals_no_copy,
@@ -55,7 +55,17 @@ from dscheck.traces.events.packed_events import (
     times_of,
 )
 from dscheck.traces.events.recorded_values import parts_of
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, with_omissions
+from dscheck.traces.finding import (
+    Evidence,
+    Omission,
+    TraceFinding,
+    TraceOutcome,
+    assuming,
+    doubted,
+    unconfirmed,
+    unknown,
+    with_omissions,
+)
 from dscheck.traces.formats.header_fields import header_value, is_from_recorder
 from dscheck.traces.formats.time_bases import MIXED_AT, scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
@@ -70,6 +80,7 @@ UNPARSED = "unparsed lines"
 
 _MAX_VARIABLES = 6
 _ONE_NODE = "one node"
+_NOTHING_CHECKED = "nothing checked"
 _HISTORY_CHECKS = tuple(check.name for check in CHECKS if check.of_history)
 _REAL_TIME_CHECKS = tuple(check.name for check in CHECKS if check.in_real_time)
 MESSAGE_CHECKS = (causality.CHECK, delivery.CHECK, clock_bounds.CHECK, could_precede.CHECK)
@@ -199,29 +210,51 @@ def require_evidence(
         findings: the results of all checks that ran.
         required: the names of the checks that the user requested.
     """
-    scales = _scales(trace)
-    reviewed = [_review(trace, _review_overlap(trace, _review_times(trace, finding, scales))) for finding in findings]
-    if any(_compares_times(trace, one) for one in reviewed) and (skew := ordinary_skew(trace)):
-        reason = f"Messages show that the clocks differ by {format_duration(skew, trace.header.unit)}. {DECLARE_SKEW}"
-        reviewed = [
-            replace(one, outcome=TraceOutcome.UNKNOWN, kind="clocks", reason=reason, order=())
-            if one.outcome is TraceOutcome.ACCEPTED and _compares_times(trace, one)
-            else one
-            for one in reviewed
-        ]
+    reviewed = [_reviewed(trace, finding, is_required=finding.check in required) for finding in findings]
     for position, finding in enumerate(reviewed):
         if finding.check not in required and _is_covered_by_linearizability(trace, finding, reviewed):
             reason = "there is only one client, and linearizability has checked its lock operations"
             reviewed[position] = TraceFinding(finding.check, TraceOutcome.NOT_ASKED, reason)
-    if trace.unparsed:
-        reviewed.append(TraceFinding(INPUT, TraceOutcome.UNKNOWN, "\n".join(trace.unparsed), kind=UNPARSED))
+    if doubts := [doubt for doubt in map(as_doubt, trace.unparsed) if _matters(trace, doubt, reviewed)]:
+        reviewed.append(unknown(INPUT, UNPARSED, *doubts))
     elif causality.CHECK not in required and _only_own_clocks_checked(trace, reviewed):
-        reason = (
-            "Only the clocks that the recorder generated were checked, and they say nothing about the system. "
-            "Record operations, messages, locks or roles, or name a spec with --spec."
-        )
-        reviewed.append(TraceFinding(INPUT, TraceOutcome.UNKNOWN, reason, kind="nothing checked"))
+        problem = "Only the clocks that the recorder generated were checked, and they say nothing about the system."
+        remedy = "Record operations, messages, locks or roles, or name a spec with --spec."
+        reviewed.append(unknown(INPUT, _NOTHING_CHECKED, Doubt(Cause.VACUOUS, problem, remedy)))
     return tuple(reviewed)
+
+
+def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> TraceFinding:
+    """Make a finding unknown if the order that it uses is in doubt, or if it accepts without evidence."""
+    is_rejected = finding.outcome is TraceOutcome.REJECTED
+    for kind, doubt in _doubts_of_order(trace, finding):
+        return (unconfirmed if is_rejected else doubted)(finding, kind, doubt)
+    if is_rejected or finding.outcome is TraceOutcome.UNKNOWN:
+        return finding
+    evidence = finding.evidence or Evidence(0)
+    omissions = [*_missing_fields(trace, finding.check), *_unread_times(trace, finding), *evidence.omissions]
+    omissions += (*_split_identities(trace, finding), *_doubtful_nodes(trace, finding))
+    omissions = omissions or list(_unexamined(trace, finding, evidence))
+    only_allows = set(header_value(trace.header, "delivery") or ()) == {"duplicates"}  # That demands nothing.
+    if is_required and not (omissions or only_allows) and (lack := _lack_of(trace, finding)):
+        remedy = "Pass the logs of all nodes together, or those of a longer run."
+        omissions.append(Omission(_NOTHING_CHECKED, f"There is nothing to compare: {lack}.", remedy, Cause.VACUOUS))
+    return with_omissions(finding, *omissions) if omissions else _noting_missing_order(trace, finding)
+
+
+def _matters(trace: Trace, doubt: Doubt, findings: Sequence[TraceFinding]) -> bool:
+    """Whether a doubt about the input could change a result, or make a further check apply."""
+    applied = [finding for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED]
+    if not applied or doubt.subjects - {Subject.STEPS, Subject.TIMES}:
+        return True
+    if Subject.STEPS in doubt.subjects and any(Subject.STEPS in subjects_of(one.check) for one in applied):
+        return True
+    header = trace.header
+    bounds = (header.skew, header.drift_ppm, header.delay_min or None, header.delay_max, header_value(header, "lease"))
+    return Subject.TIMES in doubt.subjects and (
+        any(bound is not None for bound in bounds)
+        or any(one.outcome is TraceOutcome.UNKNOWN or _compares_times(trace, one) for one in applied)
+    )
 
 
 def unless_confused(
@@ -237,13 +270,13 @@ def unless_confused(
     for marks in _confusion_marks(trace, initial):
         example = example or marks.get(LOSSY)
         if reason := marks.get(CONFUSED) or (has_own_model and marks.get(ALIKE)):
-            return TraceFinding(finding.check, TraceOutcome.UNKNOWN, str(reason), kind="confused values")
+            return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, str(reason), ""))
     if initial is not UNSET and not has_own_model and trace.format != "records":
         for part, simpler in parts_of(initial):
             if simpler is part and equals_no_copy(part):
                 name = type(part).__name__
-                reason = f"`{name}` in the initial value has no `__eq__`, so no recorded copy equals it. Use an id."
-                return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="confused values")
+                reason = f"`{name}` in the initial value has no `__eq__`, so no recorded copy equals it."
+                return unknown(finding.check, "confused values", Doubt(Cause.SETUP, reason, "Use an id."))
     if finding.outcome is not TraceOutcome.ACCEPTED:
         return finding
     return with_lossy_value(finding, example or _unmarked_example(trace, options))
@@ -273,10 +306,16 @@ def _confusion_marks(trace: Trace, initial: object) -> Iterator[Mapping[str, obj
 
 def incomplete_event_notes(trace: Trace) -> tuple[str, ...]:
     """Return a note for each field or operation that was skipped, where that does not affect the verdict."""
-    incomplete = (_incomplete_events(trace.events, pair) for pair in _FIELD_PAIRS if pair.if_partial == "note")
-    notes = [f"{text} Those fields are not checked." for text, affects_all in incomplete if text and not affects_all]
+    notes = [
+        Assumption(AssumptionKind.SCOPE, f"{text} They are not checked.", subjects_of(pair.checks[0]) - {Subject.TIMES})
+        for pair in _FIELD_PAIRS
+        if pair.if_partial == "note"
+        for text, _, affects_all in _incomplete_events(trace.events, pair)
+        if not affects_all
+    ]
     if (kinds_of(trace.events, ("ok",)) & ~_by_clients(trace.events)).any():
-        notes.append(f"`{FAULT_INJECTOR}` is taken for a fault injector, so its operations are not checked.")
+        text = f"`{FAULT_INJECTOR}` is taken for a fault injector, so its operations are not checked."
+        notes.append(Assumption(AssumptionKind.SCOPE, text, [Subject.OPERATIONS]))
     return tuple(notes)
 
 
@@ -294,7 +333,7 @@ def unread_state_notes(trace: Trace, findings: Sequence[TraceFinding], *, promot
         return
     if of_locks and (with_token := events.with_other_fields(REVISION_FIELDS) & marks_of(events, "holds")).any():
         name = next(name for name in REVISION_FIELDS if name in events[int(with_token.argmax())].other)
-        yield f"Fencing is not checked: the `{name}` of one holder is not compared with that of the next."
+        yield Assumption(AssumptionKind.SCOPE, f"Fencing is not checked: no check compares `{name}`.", [Subject.LOCKS])
     if any(finding.check == CONFORMANCE and finding.outcome is not TraceOutcome.NOT_ASKED for finding in findings):
         return
     # A history reads `init`, and reports on it.
@@ -304,33 +343,28 @@ def unread_state_notes(trace: Trace, findings: Sequence[TraceFinding], *, promot
         names -= {*CLAIMED_NAMES, *groups}
     if names:
         shown = listed((f"`{shortened(name)}`" for name in sorted(map(str, names))), _MAX_VARIABLES)
-        yield f"No check compares the variable{'s' if len(names) > 1 else ''} {shown}."
+        text = f"No check compares the variable{'s' if len(names) > 1 else ''} {shown}."
+        yield Assumption(AssumptionKind.SCOPE, text, [Subject.LOCKS, Subject.ROLES])
 
 
 def tied_operation_notes(trace: Trace) -> tuple[str, ...]:
     """Return a note if only their lines order operations of different nodes, because their times are too coarse."""
     resolutions = [base.resolution for base in trace.time_bases.values() if base.scale]
     resolutions += [1] if trace.header.unit == "s" else []
-    if not resolutions or trace.header.order == "total" or OF_LINES in trace.notes or rests_on_timestamps(trace):
+    if (
+        not resolutions
+        or trace.header.order == "total"
+        or Fact.BY_LINES in trace.edges.facts
+        or rests_on_timestamps(trace)
+    ):
         return ()
     chosen = _operation_events(trace.events) & marks_of(trace.events, "time")
     times = times_of(trace.events)[chosen] // max(resolutions)
     nodes = packed(trace.events).nodes()[1][chosen]
     if not ((np.diff(times) == 0) & (np.diff(nodes) != 0)).any():
         return ()
-    return ("Where operations have equal timestamps, their lines are assumed to be in real-time order.",)
-
-
-def _review(trace: Trace, finding: TraceFinding) -> TraceFinding:
-    if finding.outcome in (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN):
-        return finding
-    evidence = finding.evidence or Evidence(0)
-    omissions = (*_missing_fields(trace, finding.check), *_unread_times(trace, finding), *evidence.omissions)
-    omissions = (*omissions, *_split_identities(trace, finding), *_doubtful_nodes(trace, finding))
-    omissions = omissions or tuple(_unexamined(trace, finding, evidence))
-    if not omissions:
-        return _noting_missing_order(trace, finding)
-    return with_omissions(finding, *omissions)
+    text = "Where operations have equal timestamps, their lines are assumed to be in real-time order."
+    return (Assumption(AssumptionKind.ORDER, text, [Subject.OPERATIONS]),)
 
 
 def _noting_missing_order(trace: Trace, finding: TraceFinding) -> TraceFinding:
@@ -339,43 +373,43 @@ def _noting_missing_order(trace: Trace, finding: TraceFinding) -> TraceFinding:
         return finding
     # The constraints of clock-bounds follow all chains themselves.
     has_times = finding.check != clock_bounds.CHECK and (
-        OF_LINES in trace.notes or marks_of(trace.events, "time").any()
+        Fact.BY_LINES in trace.edges.facts or marks_of(trace.events, "time").any()
     )
     if (has_times or matching_of(trace).candidates) and isinstance(order := happens_before(trace), NoOrder):
-        note = f"chains of messages are assumed to fit the real-time order and the copies sent: {order.reason}"
-        return finding if order.cycle else replace(finding, reason=f"{finding.reason}\nnote: {note}")
+        text = f"Chains of messages fit the real-time order and the copies sent; {order.reason}."
+        return finding if order.cycle else assuming(finding, Assumption(AssumptionKind.ORDER, text))
     return finding
 
 
-def _scales(trace: Trace) -> dict[str, str]:
-    """Return one node for each scale of timestamps that the readers found."""
+def _doubts_of_order(trace: Trace, finding: TraceFinding) -> Iterator[tuple[str, Doubt]]:
+    """Yield the kind and the reason of each doubt about the order on which a finding rests, even a rejection."""
+    if finding.outcome is TraceOutcome.NOT_ASKED:
+        return
     bases = time_bases_of(trace) if trace.time_bases else {}
-    return {base.scale: node for node, base in reversed(list(bases.items()))}
-
-
-def _compares_times(trace: Trace, finding: TraceFinding) -> bool:
-    orders_events = finding.check in (*_REAL_TIME_CHECKS, CONFORMANCE) and not is_declared_total(trace)
-    return finding.outcome is not TraceOutcome.NOT_ASKED and bool(finding.data.get("by_timestamps", orders_events))
-
-
-def _review_times(trace: Trace, finding: TraceFinding, scales: Mapping[str, str]) -> TraceFinding:
-    """Make a finding unknown if it compares timestamps whose zone, date or unit may differ."""
+    scales = {base.scale: node for node, base in reversed(list(bases.items()))}
     # A bound on drift relates the timestamps of one node. So do one on skew, by their order, and sorting.
     uses_drift = finding.check == could_precede.CHECK and trace.header.drift_ppm is not None
     uses_own_times = uses_drift or finding.check == clock_bounds.CHECK or header_value(trace.header, "sort") == "time"
-    is_mixed = uses_own_times and any(MIXED_AT in scale for scale in scales)
-    if not (len(scales) > 1 or trace.unit_doubt or is_mixed) or finding.outcome is TraceOutcome.NOT_ASKED:
-        return finding
-    orders_events = finding.check in (*_REAL_TIME_CHECKS, CONFORMANCE)
+    if (uses_own_times and any(MIXED_AT in scale for scale in scales)) or (
+        len(scales) > 1 and _compares_times(trace, finding)
+    ):
+        yield "incomparable times", _why_incomparable(scales)
+    if trace.unit_doubt and (uses_drift or _compares_times(trace, finding)):
+        yield "incomparable times", Doubt(Cause.ORDER, trace.unit_doubt, "")
+    if trace.overlap and _needs_order_of_nodes(trace, finding):
+        yield "order", Doubt(Cause.ORDER, trace.overlap, NAME_PROCESSES)
+    if finding.outcome is TraceOutcome.ACCEPTED and _compares_times(trace, finding) and (skew := ordinary_skew(trace)):
+        problem = f"Messages show that the clocks differ by {format_duration(skew, trace.header.unit)}."
+        yield "clocks", Doubt(Cause.ORDER, problem, DECLARE_SKEW)
+
+
+def _compares_times(trace: Trace, finding: TraceFinding) -> bool:
+    if "by_timestamps" in finding.data:
+        return bool(finding.data["by_timestamps"])
     # The reader of a table of operations derives their total order from the columns of times.
     is_ordered_by_times = bool(trace.unit_doubt) or not is_declared_total(trace)
-    compares_times = (orders_events and is_ordered_by_times) or _confirms_causes_by_times(trace, finding)
-    if not (finding.data.get("by_timestamps", compares_times) or is_mixed or (uses_drift and trace.unit_doubt)):
-        return finding
-    reason = _why_incomparable(scales) if len(scales) > 1 or is_mixed else trace.unit_doubt
-    if finding.outcome is TraceOutcome.REJECTED:
-        reason += f"\nTaken at face value, they show a violation: {finding.reason}"
-    return replace(finding, outcome=TraceOutcome.UNKNOWN, kind="incomparable times", reason=reason, order=())
+    orders_events = finding.check in (*_REAL_TIME_CHECKS, CONFORMANCE)
+    return (orders_events and is_ordered_by_times) or _confirms_causes_by_times(trace, finding)
 
 
 def _confirms_causes_by_times(trace: Trace, finding: TraceFinding) -> bool:
@@ -386,30 +420,26 @@ def _confirms_causes_by_times(trace: Trace, finding: TraceFinding) -> bool:
     return has_causes and bool(has_declared_error(trace).any())
 
 
-def _why_incomparable(scales: Mapping[str, str]) -> str:
+def _why_incomparable(scales: Mapping[str, str]) -> Doubt:
     used = "; ".join(f"{node} uses {scale_name(scale)}" for scale, node in sorted(scales.items()))
     omitted = {LOCAL: "the zone with --time-zone", NO_YEAR: "the year with --year"}
     options = [option for words, option in omitted.items() if words in used and NO_DATE not in used]
     remedy = "Log the date, zone and unit in the same way at every node"
     remedy += f", or give {' and '.join(options)}." if options else "."
-    return f"The timestamps cannot be compared: {used}. {remedy}"
+    return Doubt(Cause.ORDER, f"The timestamps cannot be compared: {used}.", remedy)
 
 
-def _review_overlap(trace: Trace, finding: TraceFinding) -> TraceFinding:
-    """Make a verdict unknown if it may use the order of a node's events, and its operations overlap across files."""
+def _needs_order_of_nodes(trace: Trace, finding: TraceFinding) -> bool:
+    """Whether a verdict may use the order of the events within a node."""
     needs_order = finding.check in (*_HISTORY_CHECKS, CONFORMANCE, could_precede.CHECK)
-    is_in_doubt = finding.outcome is TraceOutcome.ACCEPTED or (needs_order and finding.outcome is TraceOutcome.REJECTED)
-    if not (trace.overlap and is_in_doubt):
-        return finding
     if finding.check == clock_bounds.CHECK and header_value(trace.header, "lease") is None:
-        return finding  # Real times that fit one order are evidence enough.
+        return False  # Real times that fit one order are evidence enough.
     data = finding.data
     if "levels" in data:  # An invalid read has no cycle, and the isolation check itself doubts real time.
         is_invalid_read = data["levels"]["read-committed"] is False and "cycle" not in data
         if is_invalid_read or not data["session_order"]:
-            return finding
-    reason = why_files_overlap(trace)
-    return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="order", counts=finding.counts)
+            return False
+    return finding.outcome is TraceOutcome.ACCEPTED or (needs_order and finding.outcome is TraceOutcome.REJECTED)
 
 
 def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
@@ -420,6 +450,7 @@ def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
             MISSING_FIELD,
             f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards.",
             "Read it with a mapping file that sets `ts`, or pass --order total if the lines are in real-time order.",
+            Cause.ORDER,
         )
 
 
@@ -439,11 +470,12 @@ def _split_identities(trace: Trace, finding: TraceFinding) -> Iterator[Omission]
             MISSING_FIELD,
             f"The key {twice} is read both as a string and as another type, which were checked as two objects.",
             'Write it in one way, or pass a mapping file with `key = "#" + key`.',
+            Cause.AMBIGUOUS,
         )
     # Other results that wrongly differ cause a rejection, and `prepare` has compared the arguments.
     if is_accepted and finding.data.get("workload") == "unique-ids" and (twice := _text_of_two_types(trace, "value")):
         reason = f"The ID {twice} is read both as a string and as another type, so it may be a duplicate."
-        yield Omission(MISSING_FIELD, reason, "Record all IDs in one format.")
+        yield Omission(MISSING_FIELD, reason, "Record all IDs in one format.", Cause.AMBIGUOUS)
 
 
 def _doubtful_nodes(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
@@ -451,35 +483,33 @@ def _doubtful_nodes(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     if finding.outcome is not TraceOutcome.ACCEPTED:
         return
     if reason := why_numbers_are_ambiguous(trace):
-        yield Omission("order", reason, "Continue `seq` after a restart, or omit it.")
+        yield Omission("order", reason, "Continue `seq` after a restart, or omit it.", Cause.ORDER)
     if finding.check not in _HISTORY_CHECKS:
         return
     rows = [(row.node.lstrip(":") == FAULT_INJECTOR, row) for row in packed(trace.events).rows()]
     of_clients = {row.function for is_injector, row in rows if not is_injector and row.kind == "invoke"}
     if any(is_injector and row.kind == "ok" and row.function in of_clients for is_injector, row in rows):
         reason = f"`{FAULT_INJECTOR}` names Jepsen's fault injector, so its successful operations were not checked."
-        yield Omission("not examined", reason, "Give that client another name.")
+        yield Omission("not examined", reason, "Give that client another name.", Cause.AMBIGUOUS)
 
 
 def _missing_fields(trace: Trace, check: str) -> Iterator[Omission]:
     checks_leases = check == clock_bounds.CHECK and header_value(trace.header, "lease") is not None
     for pair in _FIELD_PAIRS:
         if check in pair.checks or (checks_leases and mutual_exclusion.CHECK in pair.checks):
-            text, affects_all = _incomplete_events(trace.events, pair)
-            if text and (affects_all or pair.if_partial == "unknown"):
-                remedy = "Record the missing field, supply it with --mapping, or select other checks with --checks."
-                yield Omission(MISSING_FIELD, text, remedy)
+            for text, place, affects_all in _incomplete_events(trace.events, pair):
+                if affects_all or pair.if_partial == "unknown":
+                    remedy = "Record the missing field, supply it with --mapping, or select other checks with --checks."
+                    yield Omission(MISSING_FIELD, text, remedy, place=place)
 
 
-def _incomplete_events(events: Sequence[Event], pair: _FieldPair) -> tuple[str, bool]:
-    """Describe the events that lack the companion field, if any, and say whether all events with the field do."""
+def _incomplete_events(events: Sequence[Event], pair: _FieldPair) -> Iterator[tuple[str, Place, bool]]:
+    """If events lack the companion field, yield a sentence, the first one, and whether all with the field do."""
     with_field = pair.with_field(events)
-    lacking = with_field & ~pair.with_companion(events) if with_field.any() else with_field
-    if not lacking.any():
-        return "", False
-    subject = counted_with(int(lacking.sum()), "event", "has", "have")
-    text = f"{subject} {pair.field} but no {pair.companion}, the first at {events[int(lacking.argmax())].place}."
-    return text, bool((lacking == with_field).all())
+    if with_field.any() and (lacking := with_field & ~pair.with_companion(events)).any():
+        subject, place = counted_with(int(lacking.sum()), "event", "has", "have"), events[int(lacking.argmax())].place
+        text = f"{subject} {pair.field} but no {pair.companion}, the first at {place}."
+        yield text, place, bool((lacking == with_field).all())
 
 
 def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iterator[Omission]:
@@ -497,7 +527,9 @@ def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iter
     if evidence.events < present:
         reason = f"The check examined {evidence.events:,} of {counted(present, subject.noun)}."
         is_skipped = finding.outcome is TraceOutcome.NOT_ASKED
-        yield Omission("not examined", reason, finding.reason if is_skipped else "Select another check with --checks.")
+        yield Omission(
+            "not examined", reason, finding.reason if is_skipped else "Select another check with --checks.", Cause.SETUP
+        )
     elif present and subject.contested is not None:
         nodes = compress(column_of(trace.events, "node"), selected)
         names = compress(column_of(trace.events, subject.contested), selected) if subject.contested else repeat(None)
@@ -516,10 +548,15 @@ def _uncontested(uses: Collection[tuple[object, str]], subject: _Subject, eviden
     remedy = "Pass the logs of all nodes together, with --merge if necessary."
     if len(nodes) == 1:
         reason = f"The {subject.noun}s come from only one node, {nodes.pop()}, so they cannot show a conflict"
-        yield Omission(_ONE_NODE, f"{reason} (seen: {listed_values(evidence.values)}).", remedy)
+        yield Omission(_ONE_NODE, f"{reason} (seen: {listed_values(evidence.values)}).", remedy, Cause.VACUOUS)
     elif len({name for name, _ in uses}) == len(uses):
         reason = f"No two nodes use the same {subject.contested}, so the trace cannot show a conflict"
-        yield Omission(_ONE_NODE, f"{reason} (seen: {listed_values(evidence.values)}).", f"Check the names. {remedy}")
+        yield Omission(
+            _ONE_NODE,
+            f"{reason} (seen: {listed_values(evidence.values)}).",
+            f"Check the names. {remedy}",
+            Cause.VACUOUS,
+        )
 
 
 def _is_covered_by_linearizability(trace: Trace, finding: TraceFinding, findings: Sequence[TraceFinding]) -> bool:

@@ -7,45 +7,50 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
-from dscheck.traces.account import Subject
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.known_order import DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
+from dscheck.traces.causality.known_order import CLOCKS_AGREE, DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
 from dscheck.traces.causality.time_intervals import has_declared_error
-from dscheck.traces.causality.unknown_senders import describe_assumed_messages
+from dscheck.traces.causality.unknown_senders import message_assumptions
 from dscheck.traces.checks.claims import field_value
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds, words_of
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import NOTHING, Event, Trace
 from dscheck.traces.events.history import HistoryError, Operation, history_of, operation_names
 from dscheck.traces.events.packed_events import marks_of
-from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion
+from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.sections import (
     LockUse,
     acquires_and_releases,
-    describe_unpaired,
     leases_by_lock,
     lock_uses,
+    section_assumptions,
 )
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
+from dscheck.traces.finding import (
+    Evidence,
+    Omission,
+    TraceFinding,
+    TraceOutcome,
+    assuming,
+)
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.models.locks import ACQUIRE, RELEASE, was_refused
-from dscheck.traces.real_time.bounds_on_time import TimeSystem, clock_model, time_system
+from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 from dscheck.traces.real_time.lease_overlap import (
-    describe_limits,
     events_beyond_lease,
     find_lease_overlap,
     late_release,
+    lease_assumptions,
     released_sections,
 )
 from dscheck.traces.real_time.proofs import steps_of
+from dscheck.traces.time_formatting import format_duration
 from dscheck.wording import counted
 
 CHECK = "mutual-exclusion"
 ACQUIRED_TWICE = "acquired twice"
 NOT_HELD = "released but not held"
-
-_WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
 
 
 def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
@@ -70,8 +75,9 @@ def with_operations_noted(finding: TraceFinding, trace: Trace, words: Mapping[st
         has_hold = marks_of(trace.events, "holds")
         if all(has_hold[one.call] or has_hold[returned] for one, returned in _lock_operations(trace, words)):
             return finding
-    note = "it is assumed that a lock is held only as `hold` says, whatever the operations without it show"
-    return replace(finding, reason=f"{finding.reason}\nnote: {note}")
+    return assuming(
+        finding, Assumption(AssumptionKind.READING, "Operations without `hold` neither acquire nor release.")
+    )
 
 
 def _invokes(trace: Trace, names: frozenset[str], words: Mapping[str, str]) -> bool:
@@ -104,15 +110,19 @@ def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, 
     remedy = "Record each acquire as `hold: true` and each release as `hold: false`, or supply them with --mapping."
     if not any(event.holds for event in used):
         locks = listed_values(sorted({str(event.lock) for event in used}))
-        yield Omission("no holder", f"No node ever acquires a lock: `hold` is always false (seen: {locks}).", remedy)
+        yield Omission(
+            "no holder", f"No node ever acquires a lock: `hold` is always false (seen: {locks}).", remedy, Cause.VACUOUS
+        )
     if any(event.lock for event in used) and (unnamed := next((one for one in used if not one.lock), None)):
-        yield Omission("missing field", f"The `lock` of {unnamed.node} is empty ({unnamed.place}).", "Name the lock.")
+        yield Omission(
+            "missing field", f"The `lock` of {unnamed.node} is empty.", "Name the lock.", place=unnamed.place
+        )
     # A node may also log that it waits for a lock. That is suspicious only if it never logs an acquire or a release.
     users = {(event.node, event.lock) for event in mentions if event.holds is not None}
     stray = next((event for event in mentions if (event.node, event.lock) not in users), None)
     if stray is not None:
         reason = f"{stray.node} mentions lock {stray.lock} ({stray.place}), but never with `hold`."
-        yield Omission("missing field", reason, f"{remedy} Omit `lock` from other events.")
+        yield Omission("missing field", reason, f"{remedy} Omit `lock` from other events.", place=stray.place)
     yield from _acquires_without_hold(trace, {event.lock for event in used}, words)
 
 
@@ -141,7 +151,7 @@ def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[
     if (at := _unmatched_return(trace, steps)) is not None:
         end = events[at]
         reason = f"{end.node} acquires {steps[at][0] or 'a lock'} in an operation ({end.place}), but without `hold`."
-        yield Omission("missing field", reason, remedy)
+        yield Omission("missing field", reason, remedy, place=end.place)
 
 
 def _key_name(key: object) -> str | None:
@@ -177,90 +187,62 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     uses = lock_uses(trace)
     results = {name: _first(trace, _misuse(trace, use), exclusion(trace, use.sections)) for name, use in uses.items()}
     sections = [section for use in uses.values() for section in use.sections]
-    unfinished = sum(section.end is None for section in sections)
-    begun = sum(section.start is None for section in sections)
-    # Among acceptances, one that rests on timestamps states an assumption that the others lack.
-    worst = min(
-        results,
-        key=lambda name: (_WORST_FIRST.index(results[name].outcome), results[name].at, not results[name].by_timestamps),
-    )
-    reported = results[worst]
-    reason = f"lock {worst}: {reported.reason}"
-    if lease is not None and reported.outcome is TraceOutcome.REJECTED:
-        reported = replace(reported, outcome=TraceOutcome.UNKNOWN)
-        reason += f". The lease of {lease} {trace.header.unit} may have expired, but its events have no timestamps"
-    if reported.outcome is TraceOutcome.ACCEPTED and len(results) > 1:
-        reason = f"each of {counted(len(results), 'lock')} was held by one node at a time; {reason}"
-    by_timestamps = any(result.by_timestamps for result in results.values())
-    plain = ""
-    if reported.outcome is TraceOutcome.ACCEPTED:
-        plain = "" if by_timestamps else reason
-        reason += "".join({f"\nnote: {text}" for one in results.values() for text in one.assumptions})
-        reason += describe_unpaired(sections) + describe_assumed_messages(trace)
-        reason += "" if lease is None else "; the lease is not checked, because no acquire or release has a timestamp"
-        reason += f"\nnote: {counted(unfinished, 'section')} not released in the trace" if unfinished else ""
-        reason += f"\nnote: {counted(begun, 'section')} begun before the trace" if begun else ""
-    return TraceFinding(
-        CHECK,
-        reported.outcome,
-        reason,
-        events=reported.core,
-        core=reported.core,
-        kind=reported.kind,
-        counts={
-            "locks": len(uses),
-            "sections": sum(section.start is not None and section.end is not None for section in sections),
-            "begun before the trace": begun,
-            "unfinished": unfinished,
-        },
-        data={
-            "locks": {name: result.kind for name, result in results.items() if result.kind != EXCLUDED},
-            "by_timestamps": by_timestamps,
-        },
-        unconditional=plain,
-    )
+    result = worst_of([(f"lock {name}", result) for name, result in results.items()])
+    assumptions = [*section_assumptions(sections), *message_assumptions(trace)]
+    if lease is not None:
+        problem = (
+            f"The lease of {lease} {trace.header.unit} is not checked, because no acquire or release has a timestamp."
+        )
+        assumptions.append(Assumption(AssumptionKind.SCOPE, problem))
+        if result.outcome is TraceOutcome.REJECTED:
+            result = undecided(
+                result.kind, f"{result.reason}.", Doubt(Cause.INCOMPLETE, problem, "Record `ts`."), result.core
+            )
+    counts = {
+        "locks": len(uses),
+        "sections": sum(section.start is not None and section.end is not None for section in sections),
+        "begun before the trace": sum(section.start is None for section in sections),
+        "unfinished": sum(section.end is None for section in sections),
+    }
+    data = {
+        "locks": {name: result.kind for name, result in results.items() if result.kind != EXCLUDED},
+        "by_timestamps": any(result.by_timestamps for result in results.values()),
+    }
+    tested = f"{counted(len(sections), 'hold')} of {counted(len(uses), 'lock')}"
+    return result.finding(CHECK, tested, *assumptions, counts=counts, data=data)
 
 
 def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
     """Check that each release comes within the lease, and that no two nodes can have held a lock simultaneously."""
     header = trace.header
-    agree = ""
     is_undeclared = ~has_declared_error(trace)
-    if header.drift_ppm is None and all(
+    clocks_agree = header.drift_ppm is None and all(
         (is_undeclared & marks_of(trace.events, name)).any() for name in ("time", "holds")
-    ):
+    )
+    if clocks_agree:
         trace = replace(trace, header=replace(header, skew=0))
-        agree = IF_CLOCKS_AGREE
     locks = leases_by_lock(trace)
     sections = sum(map(len, locks.values()))
     system = time_system(trace, clock_model(trace), released_sections(trace, locks))
     solved = system.solved()
     if isinstance(solved, NegativeCycle):
-        result = _contradicted(trace, system, solved)
+        # Other contradictions than a late release are for the clock-bounds check to report.
+        doubt = Doubt(Cause.ORDER, "The timestamps contradict the bounds on clocks and messages.", DECLARE_SKEW)
+        late = late_release(trace, system, steps_of(system, solved.bounds, cycle=True))
+        result = late or undecided("contradiction", "", doubt)
     else:
-        result = find_lease_overlap(trace, system, solved, locks) or Exclusion(
-            TraceOutcome.ACCEPTED,
-            "",
-            f"{counted(sections, 'section')} of {counted(len(locks), 'lock')}: no two nodes can have overlapped, "
-            f"because a lease expires after {lease} {header.unit}",
-        )
-    if result.outcome is not TraceOutcome.REJECTED and (repeated := _repeated_release(trace)) is not None:
-        result, agree = repeated, ""
-    reason = result.reason
-    if agree and result.kind == "contradiction" and result.outcome is TraceOutcome.UNKNOWN:
-        reason += f", {agree}. {DECLARE_SKEW}"
-    elif agree and result.outcome is not TraceOutcome.UNKNOWN:
-        reason += f"\nThis holds {agree}." if "\n" in reason else f", {agree}"
-    if result.outcome is TraceOutcome.ACCEPTED:
-        reason += describe_limits(trace, locks) + describe_assumed_messages(trace)
-    return TraceFinding(
+        result = find_lease_overlap(trace, system, solved, locks) or Exclusion(TraceOutcome.ACCEPTED, "")
+    if result.outcome is not TraceOutcome.REJECTED:
+        result = _repeated_release(trace) or result
+    elif clocks_agree:
+        result = replace(result, reason=f"{result.reason}\nThis holds {IF_CLOCKS_AGREE}.")
+    return result.finding(
         CHECK,
-        result.outcome,
-        reason,
-        result.core,
-        result.core,
-        result.kind,
-        {"locks": len(locks), "sections": sections},
+        f"{counted(sections, 'hold')} of {counted(len(locks), 'lock')} with a lease of {format_duration(lease, header.unit)}",
+        *([CLOCKS_AGREE] if clocks_agree else ()),
+        *lease_assumptions(trace, locks),
+        *message_assumptions(trace),
+        counts={"locks": len(locks), "sections": sections},
         data={"by_timestamps": True},
         evidence=replace(evidence, omissions=(*evidence.omissions, *system.omissions)),
     )
@@ -270,16 +252,8 @@ def _repeated_release(trace: Trace) -> Exclusion | None:
     """Find a release of a lease that its node has released before."""
     for name, use in lock_uses(trace).items():
         if (misuse := _misuse(trace, use)) is not None:
-            return replace(misuse, reason=f"lock {name}: {misuse.reason}")
+            return misuse.about(f"lock {name}")
     return None
-
-
-def _contradicted(trace: Trace, system: TimeSystem, cycle: NegativeCycle) -> Exclusion:
-    """Reject a section that outlasts its lease. Other contradictions are for the clock-bounds check to report."""
-    if (late := late_release(trace, system, steps_of(system, cycle.bounds, cycle=True))) is not None:
-        return late
-    reason = "the leases cannot be checked, because the timestamps contradict the bounds on clocks and messages"
-    return Exclusion(TraceOutcome.UNKNOWN, "contradiction", reason)
 
 
 def _first(trace: Trace, misuse: Exclusion | None, excluded: Exclusion) -> Exclusion:

@@ -4,14 +4,14 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
-from itertools import pairwise, starmap
+from itertools import chain, pairwise, starmap
 
 from dscheck.host.terminal import shell_command
-from dscheck.traces.account import Subject
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import IF_CLOCKS_AGREE, KnownOrder, known_order
 from dscheck.traces.causality.time_intervals import Intervals, recorded_intervals
-from dscheck.traces.causality.unknown_senders import describe_assumed_messages
+from dscheck.traces.causality.unknown_senders import message_assumptions
 from dscheck.traces.checks.claims import claims_of, group_in, may_conflict
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.elections import (
@@ -31,9 +31,14 @@ from dscheck.traces.event_descriptions import listed_values, placed, shortened, 
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
 from dscheck.traces.events.packed_events import marks_of
-from dscheck.traces.exclusion.checker import EXCLUDED, UNFINISHED, Exclusion, exclusion
+from dscheck.traces.exclusion.checker import UNFINISHED, Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.sections import Section
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
+from dscheck.traces.finding import (
+    Evidence,
+    Omission,
+    TraceFinding,
+    TraceOutcome,
+)
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.time_formatting import format_duration
 from dscheck.wording import counted
@@ -43,8 +48,6 @@ TWO_LEADERS = "two leaders of a term"
 TERM_FALLS = "term goes backwards"
 
 _MISSING_FIELD = "missing field"
-_WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
-_MAX_DESCRIBED = 5
 _MAX_IN_DATA = 100
 
 
@@ -66,12 +69,8 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     if not roles and result.outcome is not TraceOutcome.REJECTED:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no roles of an election")
     omissions = (*_role_omissions([*sorted(roles), *unrelated], checker), *checker.omissions())
-    if unrelated and result.kind.startswith("overlap"):
+    if unrelated and result.outcome is TraceOutcome.REJECTED and result.kind not in (TWO_LEADERS, TERM_FALLS):
         result = _unless_ended_by(unrelated[0], result, _Checker(trace, statuses_in(trace), words), roles)
-    others = [role for role in sorted(roles) if role not in checker.roles.leading]
-    if result.outcome is TraceOutcome.ACCEPTED and others:
-        shown = listed_values([role.strip() or "(empty)" for role in others])
-        result = replace(result, reason=f"{result.reason}; other roles: {shown}")
     leaders = dict.fromkeys(
         (election.group, leadership.term, leadership.node)
         for election in checker.elections
@@ -82,21 +81,14 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
         "terms": len({(group, term) for group, term, _ in leaders if term is not None}),
     }
     data = [{"term": term, "node": node} | ({} if group is None else {"group": group}) for group, term, node in leaders]
-    assumed = checker.assumed() if result.outcome is TraceOutcome.ACCEPTED else {}
-    if result.outcome is TraceOutcome.ACCEPTED and not all(is_common_role(role, words) for role in others):
-        assumed["by_role_names"] = True
-    is_plain = result.outcome is TraceOutcome.ACCEPTED and not (result.by_timestamps or any(assumed.values()))
-    return TraceFinding(
+    assumed = checker.assumed([*roles, *unrelated]) if result.outcome is TraceOutcome.ACCEPTED else {}
+    return result.finding(
         CHECK,
-        result.outcome,
-        result.reason,
-        events=result.core,
-        core=result.core,
-        kind=result.kind,
+        checker.tested(counts["terms"]),
+        *chain.from_iterable(assumed.values()),
         counts=counts | ({"groups": len(checker.groups)} if checker.by_group else {}),
-        data={"leaders": data[:_MAX_IN_DATA], "by_timestamps": result.by_timestamps, **assumed},
+        data={"leaders": data[:_MAX_IN_DATA], "by_timestamps": result.by_timestamps, **dict.fromkeys(assumed, True)},
         evidence=Evidence(roles.total(), tuple(sorted(roles)), omissions),
-        unconditional=result.reason if is_plain else "",
     )
 
 
@@ -105,8 +97,9 @@ def _unless_ended_by(role: str, overlap: Exclusion, with_all_roles: "_Checker", 
     if with_all_roles.result().outcome is not TraceOutcome.ACCEPTED:
         return overlap
     remedy = f"If the role `{role}` ends a leadership, pass --word {shell_command([role.strip()])}=follower."
-    outcome = TraceOutcome.UNKNOWN if set(roles) <= set(with_all_roles.roles.leading) else overlap.outcome
-    return replace(overlap, outcome=outcome, reason=f"{overlap.reason}\n{remedy}")
+    if set(roles) <= set(with_all_roles.roles.leading):
+        return undecided(overlap.kind, f"{overlap.reason}\n", Doubt(Cause.AMBIGUOUS, "", remedy), overlap.core)
+    return replace(overlap, reason=f"{overlap.reason}\n{remedy}")
 
 
 def _role_omissions(roles: Sequence[str], checker: "_Checker") -> Iterator[Omission]:
@@ -116,12 +109,14 @@ def _role_omissions(roles: Sequence[str], checker: "_Checker") -> Iterator[Omiss
             "unclear role",
             f"It is unclear whether these roles denote a leader: {listed_values(unclear)}.",
             f"Pass --word {role}=leader or --word {role}=follower.",
+            Cause.AMBIGUOUS,
         )
     elif not any(election.leaderships for election in checker.elections):
         yield Omission(
             "no leader",
             f"No role was recognised as a leader (seen: {listed_values(roles)}).",
             "If one of them is, pass --word ROLE=leader. Otherwise include the log of the leader.",
+            Cause.VACUOUS,
         )
 
 
@@ -185,58 +180,42 @@ class _Checker:
         )
         return any(len(nodes) > 1 for nodes in leaders)
 
-    @property
-    def _needs_crashes(self) -> bool:
-        """Whether such leaders may end without a record."""
-        return self._crashes and self._needs_order
-
-    @property
-    def _needs_messages(self) -> bool:
-        """Whether the messages that order such leaders are matched by an assumption."""
-        return self._needs_order and bool(describe_assumed_messages(self._trace))
-
-    @property
-    def _needs_last_terms(self) -> bool:
-        """Whether some leader records its role apart from its term."""
-        return any(election.infers_terms for election in self._checked)
-
-    @cached_property
-    def _needs_idle_resignations(self) -> bool:
-        """Whether a node resigns although it is not known to lead, and another one leads."""
+    def assumed(self, roles: Iterable[str]) -> dict[str, list[Assumption]]:
+        """Return what an acceptance rests on, by its flag in `TraceFinding.data`."""
         leaders = {leadership.node for election in self._checked for leadership in election.leaderships}
-        return any(leaders - {node} for election in self.elections for node in election.resigning)
-
-    @cached_property
-    def _needs_early_step_downs(self) -> bool:
-        """Whether a leader enters the term of another one before it records that it has stepped down."""
-        return any(self._unclear_term(election, trusts_step_downs=False) for election in self._checked)
-
-    def assumed(self) -> dict[str, bool]:
-        """Return a flag for each assumption that an acceptance rests on."""
-        flags = {
-            "by_groups": self._needs_groups,
-            "by_crashes": self._needs_crashes,
-            "by_last_terms": self._needs_last_terms,
-            "by_idle_resignations": self._needs_idle_resignations,
-            "by_early_step_downs": self._needs_early_step_downs,
-            "by_assumed_messages": self._needs_messages,
+        rare = [
+            role.strip() or "(empty)"
+            for role in roles
+            if role not in self.roles.leading and not is_common_role(role, self._words)
+        ]
+        texts = {
+            "by_role_names": rare and f"These roles are not a leader's: {listed_values(sorted(rare))}. See --word.",
+            "by_groups": self._needs_groups and f"Each `{self._synonym or 'group'}` has its own election.",
+            "by_crashes": self._crashes and self._needs_order and "A leader that falls silent has crashed.",
+            "by_last_terms": any(election.infers_terms for election in self._checked)
+            and "A leader without a term leads the last term of its node.",
+            "by_idle_resignations": any(leaders - {node} for one in self.elections for node in one.resigning)
+            and "A node that resigns without a recorded leadership has not led.",
+            "by_early_step_downs": any(self._unclear_term(one, trusts_step_downs=False) for one in self._checked)
+            and "A leader that enters a new term and later steps down has not led it.",
         }
-        return {name: True for name, is_set in flags.items() if is_set}
+        assumed = {name: [Assumption(AssumptionKind.READING, str(text))] for name, text in texts.items() if text}
+        by_messages = message_assumptions(self._trace) if self._needs_order else []
+        return assumed | ({"by_assumed_messages": by_messages} if by_messages else {})
+
+    def tested(self, terms: int) -> str:
+        """Describe what an acceptance has compared, given the number of terms that have a leader."""
+        scope = f" in {counted(len(self.groups), 'group')}" if self.by_group else ""
+        if terms:
+            return f"{counted(terms, 'term')} with one leader{' each' if terms > 1 else ''}{scope}"
+        leaderships = [leadership for election in self._checked for leadership in election.leaderships]
+        return f"{counted(len(leaderships), 'leadership')} of {counted(len({one.node for one in leaderships}), 'node')}{scope}"
 
     def result(self) -> Exclusion:
-        """Return the worst result of all elections, or an acceptance that says what was tested."""
-        results = [(result, election) for election in self._checked if (result := self._result_of(election))]
-        if not results:
-            return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, self._summary(""))
-        worst, election = min(results, key=lambda pair: (_WORST_FIRST.index(pair[0].outcome), pair[0].at))
-        if worst.outcome is TraceOutcome.ACCEPTED:
-            worst = replace(worst, by_timestamps=any(result.by_timestamps for result, _ in results))
-        if self.by_group:
-            worst = replace(worst, reason=f"{self._name(election)}: {worst.reason}")
-        return replace(worst, reason=self._summary(worst.reason)) if worst.outcome is TraceOutcome.ACCEPTED else worst
-
-    def _name(self, election: Election) -> str:
-        return f"{self._synonym or 'group'} {shortened(election.group)}"
+        """Return the worst result of all elections."""
+        names = (f"{self._synonym or 'group'} {shortened(one.group)}" if self.by_group else "" for one in self._checked)
+        results = zip(names, map(self._result_of, self._checked), strict=True)
+        return worst_of([(name, result) for name, result in results if result])
 
     def _result_of(self, election: Election) -> Exclusion | None:
         """Return a violation, or the comparison of the leaders without a term; None if there is neither."""
@@ -271,10 +250,8 @@ class _Checker:
         if certain := self._shared_term([leadership for leadership in leaderships if leadership.records_term]):
             return certain
         if possible := self._shared_term(leaderships):
-            reason = (
-                f"{possible.reason}, unless a change of term is missing: the trace has gaps. Log `term` with `role`"
-            )
-            return replace(possible, outcome=TraceOutcome.UNKNOWN, reason=reason)
+            doubt = Doubt(Cause.INCOMPLETE, "unless a gap hides a change of term.", "Log `term` with `role`.")
+            return undecided(possible.kind, f"{possible.reason},", doubt, possible.core)
         return None
 
     def _shared_term(self, leaderships: Sequence[Leadership]) -> Exclusion | None:
@@ -309,7 +286,7 @@ class _Checker:
         result = exclusion(self._trace, [self._section(leadership, election.group) for leadership in leaderships])
         if result.outcome is not TraceOutcome.ACCEPTED or not self._crashes:
             return result
-        changes = list(pairwise(self._in_succession(leaderships)))
+        changes = list(pairwise(sorted(leaderships, key=lambda leadership: int(self._positions[leadership.start]))))
         if early := next(filter(None, starmap(self._within_lease, changes)), None):
             return early
         # Silence is evidence of a crash only if leaders repeat their role while they run.
@@ -318,12 +295,10 @@ class _Checker:
             if not are_repeated and not leadership.resigns and leadership.node != successor.node:
                 one = self._trace.events[leadership.confirmed]
                 two = self._trace.events[successor.start]
-                reason = (
-                    f"{placed(one)} and does not resign; then {placed(two)}. The trace does not show whether "
-                    f"{one.node} had crashed. Log each renewal of a leadership, or its end as `{RESIGNED}`"
-                )
+                remedy = f"Log each renewal of a leadership, or its end as `{RESIGNED}`."
+                doubt = Doubt(Cause.INCOMPLETE, f"The trace does not show whether {one.node} had crashed.", remedy)
                 core = (witness(two, "next leader"), witness(one, "may still lead"))
-                return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, core, successor.start)
+                return undecided(UNFINISHED, f"{placed(one)} and does not resign; then {placed(two)}.", doubt, core)
         return result
 
     def _within_lease(self, leadership: Leadership, successor: Leadership) -> Exclusion | None:
@@ -373,47 +348,6 @@ class _Checker:
                     return int(at)
         return leadership.confirmed
 
-    def _in_succession(self, leaderships: Sequence[Leadership]) -> list[Leadership]:
-        """Sort leaderships that do not conflict."""
-        if len({leadership.node for leadership in leaderships if leadership.term is None}) > 1:
-            return sorted(leaderships, key=lambda leadership: int(self._positions[leadership.start]))
-        return sorted(leaderships, key=lambda leadership: leadership.term or 0)
-
-    def _summary(self, comparison: str) -> str:
-        """Describe an accepted trace. `comparison` describes an election without terms, if there is one."""
-        successions = [self._in_succession(election.leaderships) for election in self._checked]
-        changes = sum(one.node != two.node for succession in successions for one, two in pairwise(succession))
-        terms = {
-            f"{holder.node} of term {holder.term}" + (f" in {self._name(election)}" if self.by_group else ""): None
-            for election, succession in zip(self._checked, successions, strict=True)
-            for holder in succession
-            if holder.term is not None
-        }
-        parts = [comparison] if comparison else []
-        if terms:
-            shown = ", ".join(list(terms)[:_MAX_DESCRIBED]) + (", …" if len(terms) > _MAX_DESCRIBED else "")
-            parts.append(f"{counted(len(terms), 'term')} with one leader{' each' if len(terms) > 1 else ''}: {shown}")
-        if not parts:
-            nodes = sorted({leadership.node for succession in successions for leadership in succession})
-            several = "only one node is ever the leader of each group"
-            parts.append(several if len(nodes) > 1 else f"only {nodes[0]} is ever a leader" if nodes else "no leader")
-        source = f" (by `{self._synonym}`)" if self._synonym else ""
-        scope = f" in {counted(len(self.groups), 'group')}{source}" if self.by_group else ""
-        parts.append((counted(changes, "change") if changes else "no change") + f" of leader{scope}")
-        if any(election.compared_terms for election in self._checked):
-            parts.append("the term of a node never decreases")
-        if self._needs_groups:
-            parts.append(f"it is assumed that each `{self._synonym or 'group'}` has its own election")
-        if self._needs_last_terms:
-            parts.append("a leader without a term is assumed to lead the last term of its node")
-        if self._needs_idle_resignations:
-            parts.append("a node that resigns without a recorded leadership is assumed not to have led")
-        if self._needs_early_step_downs:
-            parts.append("a leader that enters a new term and later steps down is assumed not to lead it")
-        if self._needs_crashes:
-            parts.append("a leader that falls silent is assumed to have crashed")
-        return "; ".join(parts) + (describe_assumed_messages(self._trace) if self._needs_messages else "")
-
     def omissions(self) -> Iterator[Omission]:
         """Yield the reasons why the absence of a violation does not justify an acceptance."""
         for find in (self._missing_term, self._unclear_term, self._unrecorded_leader):
@@ -423,16 +357,22 @@ class _Checker:
         if (ungrouped := min(self._ungrouped_claims(), default=None)) is not None:
             event = self._trace.events[ungrouped]
             reason = f"{placed(event)} without a group, but other events have one."
-            yield Omission(_MISSING_FIELD, reason, f"Record `{self._synonym or 'group'}` with every role and term.")
+            yield Omission(
+                _MISSING_FIELD,
+                reason,
+                f"Record `{self._synonym or 'group'}` with every role and term.",
+                place=event.place,
+            )
         if self._synonym and self.by_group and not self._groups_are_evident():
             yield Omission(
                 "unclear group",
                 f"The leaders conflict unless each value of `{self._synonym}` has its own election.",
                 f"If it does, pass a mapping file with `group = {self._synonym}`.",
+                Cause.AMBIGUOUS,
             )
         elif (self.by_group or self._crashes) and all(len(election.nodes) < 2 for election in self._checked):
             reason = "No election has the roles or terms of more than one node, so the trace cannot show a conflict."
-            yield Omission("one node", reason, "Pass the complete logs of all nodes together.")
+            yield Omission("one node", reason, "Pass the complete logs of all nodes together.", Cause.VACUOUS)
 
     def _unread_group(self) -> Omission | None:
         """Find a leader without a term whose roles may belong to several elections, and so not end each other."""
@@ -447,7 +387,13 @@ class _Checker:
             for name, value in group_labels(event) if status.node in leaders and status.role is not None else ():
                 if seen.setdefault((status.node, status.group if self.by_group else None, name), value) != value:
                     reason = f"The roles of {status.node} differ in `{name}` ({event.place}), but not in their group."
-                    return Omission("unclear group", reason, "Name the election of each role in `group` alone.")
+                    return Omission(
+                        "unclear group",
+                        reason,
+                        "Name the election of each role in `group` alone.",
+                        Cause.AMBIGUOUS,
+                        event.place,
+                    )
         return None
 
     def _ungrouped_claims(self) -> Iterator[int]:
@@ -467,8 +413,9 @@ class _Checker:
         with_term |= {node for node, term in election.reports if term is not None and node not in recorded}
         for leadership in election.leaderships:
             if leadership.term is None and with_term - {leadership.node}:
-                reason = f"{placed(self._trace.events[leadership.start])} without a term, but other leaders have one."
-                return Omission(_MISSING_FIELD, reason, "Record `term` for every leader, so that they can be compared.")
+                event = self._trace.events[leadership.start]
+                reason = f"{placed(event)} without a term, but other leaders have one."
+                return Omission(_MISSING_FIELD, reason, "Record `term` for every leader.", place=event.place)
         return None
 
     def _unrecorded_leader(self, election: Election) -> Omission | None:
@@ -478,7 +425,7 @@ class _Checker:
             if term is None and node not in leaders:
                 place = self._trace.events[status.at].place
                 reason = f"{status.node} follows {node} ({place}), but the trace does not show when {node} led."
-                return Omission("unknown start", reason, f"Include the log of {node}.")
+                return Omission("unknown start", reason, f"Include the log of {node}.", place=place)
         return None
 
     def _leadership_before_trace(self) -> Omission | None:
@@ -494,8 +441,9 @@ class _Checker:
         first_roles |= {(status.node, None): status for status in roles}  # A resignation without a group ends any.
         for status in first_roles.values():
             if status.role in self.roles.resigning and not others <= {status.node}:
-                reason = f"{placed(self._trace.events[status.at])}, but the trace does not show since when it had led."
-                return Omission("unknown start", reason, "Include the earlier part of its log.")
+                event = self._trace.events[status.at]
+                reason = f"{placed(event)}, but the trace does not show since when it had led."
+                return Omission("unknown start", reason, "Include the earlier part of its log.", place=event.place)
         return None
 
     def _unclear_term(self, election: Election, *, trusts_step_downs: bool = True) -> Omission | None:
@@ -508,11 +456,9 @@ class _Checker:
                 other = leader_of.get(status.term) or entered_by.setdefault(status.term, status.node)
                 if other != status.node:
                     does = "leads" if status.term in leader_of else "also enters as a leader"
-                    reason = (
-                        f"{status.node} is a leader when it enters term {status.term} "
-                        f"({self._trace.events[status.at].place}), which {other} {does}."
-                    )
-                    return Omission(_MISSING_FIELD, reason, "Record `role` whenever a leader steps down.")
+                    place = self._trace.events[status.at].place
+                    reason = f"{status.node} is a leader when it enters term {status.term}, which {other} {does}."
+                    return Omission(_MISSING_FIELD, reason, "Record `role` whenever a leader steps down.", place=place)
         return None
 
     def _groups_are_evident(self) -> bool:

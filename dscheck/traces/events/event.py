@@ -248,6 +248,8 @@ class Fact(Enum):
     SORTED = auto()  # The events were sorted by timestamp, as the user asked.
     SEQ_AGAINST_TIMES = auto()  # In that sorting, a node kept the order of its `seq` against its timestamps.
     OPERATIONS_SORTED = auto()  # Only the timestamps order the operations of different processes.
+    BY_CAUSES = auto()  # The operations were sorted by their causes, which contradict the lines.
+    BY_LINES = auto()  # Only the lines order the operations of different processes.
     CLOCKS_RESTART = auto()  # Vector clocks start again in another file, and were dropped.
     AS_NANOSECONDS = auto()  # Integer timestamps have the default unit, although they may have another.
     UNIT_GUESSED = auto()  # The unit of integer timestamps was inferred from their size.

@@ -10,13 +10,15 @@ from functools import cached_property
 from itertools import pairwise
 from math import inf
 from operator import itemgetter
-from typing import Literal
+from typing import Any, Literal
 
 from dscheck.record import record
-from dscheck.traces.account import Assumption, AssumptionKind
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, as_doubt
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, has_unrecorded_causes
 from dscheck.traces.causality.known_order import (
+    CLOCKS_AGREE,
+    DECLARE_ORDER,
     DECLARE_SKEW,
     IF_CLOCKS_AGREE,
     KnownOrder,
@@ -39,17 +41,21 @@ from dscheck.traces.exclusion.sections import (
     overlap_witnesses,
     overlaps_by_causes,
 )
-from dscheck.traces.finding import TraceOutcome, Witness
+from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, accepted, doubted
 from dscheck.traces.time_formatting import format_timeline, format_timestamp
-from dscheck.wording import counted
 
 EXCLUDED = "excluded"
 NOT_ORDERED = "not ordered"
 UNFINISHED = "unfinished section"
-TOO_CLOSE = "The timestamps are too close to determine which came first"
-RECORD_CAUSES = "Record the id of every message, or the vector clock of every event"
-_ORDER_TOTAL = "pass --order total if the lines of the file are in real-time order"
-
+RECORD_CAUSES = "Record the id of every message, or the vector clock of every event."
+TOO_CLOSE = Doubt(
+    Cause.ORDER,
+    "The timestamps are too close to determine which came first.",
+    "Record finer ones, or pass --order total if the lines are in real-time order.",
+)
+HAS_GAPS = Doubt(
+    Cause.INCOMPLETE, "The trace has gaps, which may hide an event that separates them.", "Verify a complete one."
+)
 BY_LINES = Assumption(AssumptionKind.ORDER, "The lines order a release and an acquire with equal timestamps.")
 
 Basis = Literal["the order of the file", "vector clocks", "messages", "recorded times", "any order of the events"]
@@ -62,6 +68,7 @@ class Exclusion:
     Attributes:
         outcome: REJECTED for an observed or possible overlap; UNKNOWN if the trace does not order the sections.
         kind: `excluded`, `overlap seen`, `overlap possible`, `not ordered` or `unfinished section`.
+        reason: the violation, or the `Doubt` of an unknown result. An acceptance has none.
         core: the events at which the two sections begin and end.
         at: the index of the offending event, or -1.
         by_timestamps: the outcome rests on comparing the timestamps of different nodes.
@@ -70,17 +77,47 @@ class Exclusion:
 
     outcome: TraceOutcome
     kind: str
-    reason: str
+    reason: str = ""
     core: tuple[Witness, ...] = ()
     at: int = -1
     by_timestamps: bool = False
     assumptions: tuple[Assumption, ...] = ()
 
+    def about(self, subject: str) -> "Exclusion":
+        """Begin the reason with the name of a lock or group."""
+        if self.outcome is TraceOutcome.UNKNOWN:
+            return undecided(self.kind, f"{subject}:", as_doubt(self.reason), self.core)
+        return replace(self, reason=f"{subject}: {self.reason}")
+
+    def finding(self, check: str, tested: str, *assumptions: Assumption, **details: Any) -> TraceFinding:
+        """Convert the result. `tested` and `assumptions` apply to an acceptance, and `details` are further fields."""
+        if self.outcome is TraceOutcome.ACCEPTED:
+            return accepted(check, tested, *self.assumptions, *assumptions, kind=self.kind, **details)
+        finding = TraceFinding(check, self.outcome, self.reason, self.core, self.core, self.kind, **details)
+        return doubted(finding, self.kind, as_doubt(self.reason)) if self.outcome is TraceOutcome.UNKNOWN else finding
+
+
+def undecided(kind: str, seen: str, doubt: Doubt, core: tuple[Witness, ...] = ()) -> Exclusion:
+    """Build an unknown result from what the trace shows, if anything, and the reason to doubt it."""
+    problem = f"{seen} {doubt.problem}".strip()
+    return Exclusion(TraceOutcome.UNKNOWN, kind, Doubt(doubt.cause, problem, doubt.remedy, doubt.place), core)
+
+
+def worst_of(results: Sequence[tuple[str, Exclusion]]) -> Exclusion:
+    """Return the earliest rejection or else unknown result, under its name. Otherwise combine the acceptances."""
+    failed = [(name, result) for name, result in results if result.outcome is not TraceOutcome.ACCEPTED]
+    if failed:
+        name, worst = min(failed, key=lambda pair: (pair[1].outcome is TraceOutcome.UNKNOWN, pair[1].at))
+        return worst.about(name) if name else worst
+    by_timestamps = any(result.by_timestamps for _, result in results)
+    assumptions = tuple(dict.fromkeys(text for _, result in results for text in result.assumptions))
+    return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, by_timestamps=by_timestamps, assumptions=assumptions)
+
 
 def exclusion(trace: Trace, sections: Sequence[Section]) -> Exclusion:
     """Check the sections of all nodes for one lock or role. Those of one node must not overlap."""
     if len({section.node for section in sections}) < 2:
-        return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, "only one node ever holds it")
+        return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED)
     ended = [section for section in sections if section.end is not None]
     if trace.header.gaps and len(ended) < len(sections):
         # An unfinished section may only lack its release event. It must not hide an overlap between the others.
@@ -95,17 +132,17 @@ def exclusion(trace: Trace, sections: Sequence[Section]) -> Exclusion:
     if checker.relates_nodes:
         return checker.by_causes(trace, sections)
     if is_declared_total(trace):
-        return _excluded(trace, sections, "the order of the file")
+        return _excluded(trace, "the order of the file")
     return checker.by_time(trace, sections)
 
 
 def unusable_order(trace: Trace, order: KnownOrder | NoOrder) -> Exclusion | None:
     """Return an unknown result if there is no order, or if causes contradict a declared total order."""
     if isinstance(order, NoOrder):
-        return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, f"the trace has no causal order: {order.reason}")
+        return undecided(NOT_ORDERED, "", order.doubt())
     if is_declared_total(trace) and order.contradiction is not None:
-        reason = f"the lines are not in the total order that is declared: {order.describe_contradiction()}"
-        return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, reason)
+        problem = f"The lines are not in the total order that is declared: {order.describe_contradiction()}."
+        return undecided(NOT_ORDERED, "", Doubt(Cause.ORDER, problem, "Do not declare it."))
     return None
 
 
@@ -162,7 +199,7 @@ class _Checker:
             for overlap in overlaps_by_causes(sections, causal, self._heights)
         ]
         if not overlaps:
-            return self._against_timestamps(trace, sections, basis) or _excluded(trace, sections, basis)
+            return self._against_timestamps(trace, sections, basis) or _excluded(trace, basis)
         overlap, doubt = min(overlaps, key=lambda pair: (bool(pair[1]), pair[0].kind != "overlap seen"))
         certain = certain_order(trace) if doubt else None
         if isinstance(certain, KnownOrder) and certain.times and (seen := self._seen(sections, certain.times)):
@@ -177,8 +214,8 @@ class _Checker:
         overlap = self._seen(sections, order.recorded) or self._seen(sections, self._times_within_nodes)
         if overlap is None:
             return None
-        doubt = f"They overlap {IF_CLOCKS_AGREE}, but {basis} order them. {DECLARE_SKEW.rstrip('.')}"
-        return _describe_overlap(trace, overlap, "recorded times", doubt if order.assumes_clocks_agree else "")
+        doubt = Doubt(Cause.ORDER, f"They overlap {IF_CLOCKS_AGREE}, but {basis} order them.", DECLARE_SKEW)
+        return _describe_overlap(trace, overlap, "recorded times", doubt if order.assumes_clocks_agree else None)
 
     def by_time(self, trace: Trace, sections: Sequence[Section]) -> Exclusion:
         """Check the sections by their timestamps. An event without one lies between its neighbours."""
@@ -189,21 +226,21 @@ class _Checker:
         periods = [self._widest(section) for section in sections]
         pair = crossing(periods) or self._unclear_touch(trace, periods)
         if pair is None:
-            return _excluded(trace, sections, "recorded times")
+            return _excluded(trace, "recorded times")
         if self._are_handed_over(trace, periods):
-            return replace(_excluded(trace, sections, "recorded times"), assumptions=(BY_LINES,))
+            return _excluded(trace, "recorded times", BY_LINES)
         overlap = Overlap("overlap possible", *pair)
         if _lacks_timestamp(trace, overlap):
-            reason = "nothing orders the events of different nodes. Record timestamps (`ts`) or messages, or "
-            return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, reason + _ORDER_TOTAL)
-        if trace.header.drift_ppm is not None and trace.header.skew is None:
-            reason = f"only timestamps order the sections, and the clocks may have any offset. {DECLARE_SKEW}"
-            return Exclusion(TraceOutcome.UNKNOWN, NOT_ORDERED, reason.rstrip("."))
-        unsteady = next((section.node for section in pair if section.node in self._steps_back), None)
-        doubt = f"{TOO_CLOSE}; {_ORDER_TOTAL}"
-        if unsteady is not None:
-            doubt = f"The timestamps of {unsteady} run backwards, so they do not determine which came first"
-        return _describe_overlap(trace, overlap, "recorded times", doubt)
+            doubt = Doubt(Cause.ORDER, "Nothing orders the events of different nodes.", DECLARE_ORDER)
+        elif trace.header.drift_ppm is not None and trace.header.skew is None:
+            doubt = Doubt(Cause.ORDER, "Only timestamps order them, and the clocks may have any offset.", DECLARE_SKEW)
+        else:
+            doubt = TOO_CLOSE
+            if unsteady := next((section.node for section in pair if section.node in self._steps_back), None):
+                problem = f"The timestamps of {unsteady} run backwards, so they do not determine which came first."
+                doubt = Doubt(Cause.ORDER, problem, "Record `ts` from a monotonic clock.")
+            return _describe_overlap(trace, overlap, "recorded times", doubt)
+        return undecided(NOT_ORDERED, "", doubt, overlap_witnesses(trace, overlap))
 
     def _are_handed_over(self, trace: Trace, periods: Sequence[Period]) -> bool:
         """Whether the sections form a chain, in which the lines order the neighbours that the timestamps do not."""
@@ -307,33 +344,28 @@ def _lacks_timestamp(trace: Trace, overlap: Overlap) -> bool:
     return any(at is not None and trace.events[at].time is None for at in _ends(overlap))
 
 
-def _why_incomplete(trace: Trace, overlap: Overlap) -> str:
-    """Return why something unrecorded may order two concurrent sections, or an empty string."""
+def _why_incomplete(trace: Trace, overlap: Overlap) -> Doubt | None:
+    """Return why something unrecorded may order two concurrent sections."""
     if overlap.kind == "overlap seen":
-        return ""
-    unordered = "No recorded event orders the two sections, but"
+        return None
     if trace.header.gaps and any(at is not None and trace.events[at].vector is None for at in _ends(overlap)):
-        return f"{unordered} the trace has gaps, so one may be missing"
+        return HAS_GAPS
     for one, other in ((overlap.first, overlap.second), (overlap.second, overlap.first)):
         if one.end is not None and other.start is not None and has_unrecorded_causes(trace)[other.start]:
-            return f"{unordered} some causes of {trace.events[other.start].place} are unknown. {RECORD_CAUSES}"
-    return ""
+            problem = (
+                f"No recorded event orders them, but some causes of {trace.events[other.start].place} are unknown."
+            )
+            return Doubt(Cause.INCOMPLETE, problem, RECORD_CAUSES)
+    return None
 
 
-def _assumption(trace: Trace, basis: Basis) -> str:
-    if basis != "recorded times":
-        return ""
-    return f", {IF_CLOCKS_AGREE}" + ("" if trace.header.skew is None else " within the declared skew")
+def _excluded(trace: Trace, basis: Basis, *assumptions: Assumption) -> Exclusion:
+    by_timestamps = basis == "recorded times"
+    clocks = (CLOCKS_AGREE,) if by_timestamps and trace.header.skew is None else ()
+    return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, by_timestamps=by_timestamps, assumptions=(*clocks, *assumptions))
 
 
-def _excluded(trace: Trace, sections: Sequence[Section], basis: Basis) -> Exclusion:
-    nodes = len({section.node for section in sections})
-    among = f"{counted(len(sections), 'section')} of {counted(nodes, 'node')}"
-    reason = f"{among}, each ending before the next begins, by {basis}{_assumption(trace, basis)}"
-    return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, reason, by_timestamps=basis == "recorded times")
-
-
-def _describe_overlap(trace: Trace, overlap: Overlap, basis: Basis, doubt: str = "") -> Exclusion:
+def _describe_overlap(trace: Trace, overlap: Overlap, basis: Basis, doubt: Doubt | None = None) -> Exclusion:
     """Describe an overlap as a rejection, or as unknown if there is a reason to doubt it."""
     first = overlap.first
     second = overlap.second
@@ -342,19 +374,21 @@ def _describe_overlap(trace: Trace, overlap: Overlap, basis: Basis, doubt: str =
     core = overlap_witnesses(trace, overlap)
     lock = next((trace.events[at].lock for at in (first.start, first.end) if at is not None), None) is not None
     if first.end is None and trace.header.gaps:
-        end, passed = ("release", "released it") if lock else ("end", "ended")
-        reason = f"{held} and no {end} is recorded; {other}. The trace has gaps, so it may have {passed}"
-        return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, core)
+        return undecided(
+            UNFINISHED, f"{held} and no {'release' if lock else 'end'} is recorded; {other}.", HAS_GAPS, core
+        )
     if first.end is not None:
         ended = f"{'releases it only at' if lock else 'keeps the role until'} {trace.events[first.end].place}"
     else:
         ended = "never releases it in the trace" if lock else "keeps the role to the end of the trace"
     if doubt:
-        return Exclusion(TraceOutcome.UNKNOWN, "overlap possible", f"{held} and {ended}; {other}. {doubt}", core)
+        return undecided("overlap possible", f"{held} and {ended}; {other}.", doubt, core)
     if overlap.kind == "overlap seen":
         by_timestamps = basis == "recorded times"
-        reason = f"{held} and {ended}; {other} meanwhile, by {basis}{_assumption(trace, basis)}"
-        reason += _timeline(trace, overlap) if by_timestamps else ""
+        reason = f"{held} and {ended}; {other} meanwhile, by {basis}"
+        if by_timestamps:
+            reason += f", {IF_CLOCKS_AGREE}" + ("" if trace.header.skew is None else " within the declared skew")
+            reason += _timeline(trace, overlap)
         at = -1 if second.start is None else second.start
         return Exclusion(TraceOutcome.REJECTED, overlap.kind, reason, core, at, by_timestamps)
     reason = (

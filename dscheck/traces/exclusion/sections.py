@@ -16,6 +16,7 @@ from operator import attrgetter
 from typing import Literal, NamedTuple
 
 from dscheck.record import record
+from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.event_descriptions import placed, witness
@@ -121,11 +122,11 @@ def describe_acquisition(event: Event) -> str:
     return f"{event.node} acquires {event.lock} ({event.place})" if by_lock else placed(event)
 
 
-def describe_unpaired(sections: Sequence[Section]) -> str:
-    """Return a clause about the sections that gaps reduce to one event, or an empty string."""
-    unpaired = sum(section.start == section.end for section in sections)
-    clause = f"; {counted(unpaired, 'section')} with a missing acquire or release checked only at the recorded end"
-    return clause if unpaired else ""
+def section_assumptions(sections: Sequence[Section]) -> Iterator[Assumption]:
+    """Yield an assumption if gaps reduce some sections to one event."""
+    if unpaired := sum(section.start == section.end for section in sections):
+        text = f"{counted(unpaired, 'section')} with a missing acquire or release: only the recorded end is checked."
+        yield Assumption(AssumptionKind.SCOPE, text)
 
 
 def _begins(section: Section) -> int:

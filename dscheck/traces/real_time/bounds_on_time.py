@@ -12,6 +12,7 @@ from math import lcm
 from operator import itemgetter
 
 from dscheck.record import record
+from dscheck.traces.account import Cause
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of
 from dscheck.traces.causality.known_order import is_declared_total
@@ -157,7 +158,7 @@ def time_system(
     omissions: tuple[Omission, ...] = ()
     if isinstance(order, NoOrder):
         reason = f"The timestamps were not compared with the causal order of the trace: {order.reason}."
-        omissions = (Omission("no causal order", reason, "Correct the vector clocks, or omit them."),)
+        omissions = (Omission("no causal order", reason, "Correct the vector clocks, or omit them.", Cause.ORDER),)
     from_origin = (2 * np.flatnonzero(truncated[clocks.bounded])).tolist()  # `_skew` comes first, in pairs
     from_ticks = [at for at, kind in enumerate(why) if kind is BoundKind.PERIOD_END] if with_ticks else []
     return TimeSystem(columns, bounds, why, scale, clocks.origin, start, omissions, frozenset(from_origin + from_ticks))

@@ -9,6 +9,7 @@ from fractions import Fraction
 from functools import cached_property
 from math import inf
 
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
@@ -17,6 +18,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.checker import (
     BY_LINES,
+    HAS_GAPS,
     NOT_ORDERED,
     RECORD_CAUSES,
     TOO_CLOSE,
@@ -24,10 +26,18 @@ from dscheck.traces.exclusion.checker import (
     Exclusion,
     hands_over,
     lines_overlap,
+    undecided,
     unusable_order,
 )
-from dscheck.traces.exclusion.sections import Section, acquires_and_releases, describe_acquisition, describe_unpaired
-from dscheck.traces.finding import TraceOutcome, Witness
+from dscheck.traces.exclusion.sections import (
+    Section,
+    describe_acquisition,
+    section_assumptions,
+)
+from dscheck.traces.finding import (
+    TraceOutcome,
+    Witness,
+)
 from dscheck.traces.real_time.bounds_on_time import (
     BoundKind,
     ClockModel,
@@ -64,8 +74,8 @@ def late_release(trace: Trace, system: TimeSystem, cycle: Sequence[ProofStep]) -
         return None
     fault = contradiction(system, cycle, trace.header.unit)
     if trace.header.gaps:
-        reason = f"{fault.reason}\nHowever, the trace has gaps, so a renewal may be missing."
-        return Exclusion(TraceOutcome.UNKNOWN, UNFINISHED, reason, fault.core)
+        doubt = Doubt(Cause.INCOMPLETE, "The trace has gaps, so a renewal may be missing.", "Verify a complete one.")
+        return undecided(UNFINISHED, f"{fault.reason}\n", doubt, fault.core)
     return Exclusion(TraceOutcome.REJECTED, OUTLASTS_LEASE, fault.reason, fault.core)
 
 
@@ -85,26 +95,26 @@ def events_beyond_lease(trace: Trace, sections: Sequence[Section]) -> list[int]:
     return []
 
 
-def describe_limits(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> str:
-    """Return clauses about what an acceptance of leases assumes or leaves unchecked."""
+def lease_assumptions(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> Iterator[Assumption]:
+    """Yield what an acceptance of leases assumes or leaves unchecked."""
     sections = [section for of_lock in locks.values() for section in of_lock]
-    clauses = describe_unpaired(sections)
-    if begun := sum(section.start is None for section in sections):
-        clauses += f"; {counted(begun, 'section')} begun before the trace, of unknown length"
+    yield from section_assumptions(sections)
     timed = marks_of(trace.events, "time")
     released = released_sections(trace, locks)
     if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
-        clauses += f"; the length of {counted(untimed, 'section')} is not checked in full, for lack of timestamps"
-    starts, ends = {one.start for one in sections} - {None}, {one.end for one in sections}
-    if not (starts | ends).issuperset(acquires_and_releases(trace)):
-        clauses += "; a repeated release is not checked"
+        yield Assumption(
+            AssumptionKind.SCOPE,
+            f"The length of {counted(untimed, 'section')} is not checked in full, for lack of `ts`.",
+        )
+    starts = {one.start for one in sections}
     renewals = [one.end for one in sections if one.end is not None and one.end != one.start and one.end in starts]
-    for article, kind in (("a", "fail"), ("an", "info"), ("an", "invoke")):
+    for kind in ("fail", "info", "invoke"):
         if kinds_of(trace.events, (kind,))[renewals].any():
-            clauses += f"; it is assumed that {article} `{kind}` event with `hold: true` renews a lease"
+            yield Assumption(AssumptionKind.READING, f"An event with `kind: {kind}` and `hold: true` renews a lease.")
     if any(_has_handover(trace, of_lock) for of_lock in locks.values()):
-        clauses += f"; {BY_LINES}"
-    return clauses + ("; it is assumed that the gaps hide no renewal" if trace.header.gaps else "")
+        yield BY_LINES
+    if trace.header.gaps:
+        yield Assumption(AssumptionKind.COMPLETENESS, "The gaps hide no renewal of a lease.")
 
 
 def _has_handover(trace: Trace, sections: Sequence[Section]) -> bool:
@@ -125,19 +135,19 @@ def find_lease_overlap(
         locks: the sections of each lock, with those of each node in order.
     """
     leases = _Leases(trace, system, times, locks)
-    unknown = unusable_order(trace, certain_order(trace))  # It decides between events at the same time.
+    undecidable = unusable_order(trace, certain_order(trace))  # It decides between events at the same time.
     for lock, sections in locks.items():
         for first, second in leases.unordered_pairs(sections):
             kind, doubt = leases.doubt(first, second)
-            if doubt and unknown is not None:
+            if doubt and undecidable is not None:
                 continue
             core = _witnesses(trace, first, second)
             if not doubt:
                 reason = f"lock {lock}: {_describe_overlap(trace, leases.model, leases.real, first, second)}"
                 return Exclusion(TraceOutcome.REJECTED, "two could hold", reason, core, by_timestamps=True)
-            reason = f"lock {lock}: the sections of {first.node} and {second.node} may overlap. {doubt}"
-            unknown = Exclusion(TraceOutcome.UNKNOWN, kind, reason, core)
-    return unknown
+            seen = f"lock {lock}: the sections of {first.node} and {second.node} may overlap."
+            undecidable = undecided(kind, seen, doubt, core)
+    return undecidable
 
 
 class _Leases:
@@ -275,28 +285,32 @@ class _Leases:
         timestamps = {None if at is None else self._trace.events[at].time for at in ends}
         return len(timestamps) == 1 and None not in timestamps
 
-    def doubt(self, first: Section, second: Section) -> tuple[str, str]:
+    def doubt(self, first: Section, second: Section) -> tuple[str, Doubt | None]:
         """Return the kind and the reason of the doubt that two unordered sections violate the lease, if any."""
         trace = self._trace
         model = self.model
         events = [trace.events[at] for at in (first.start, first.end, second.start, second.end) if at is not None]
         if (untimed := next((event for event in events if event.time is None), None)) is not None:
-            return NOT_ORDERED, f"The lease may have expired, but {untimed.place} has no timestamp. Record `ts`."
+            return NOT_ORDERED, Doubt(
+                Cause.INCOMPLETE, f"The lease may have expired, but {untimed.place} has no timestamp.", "Record `ts`."
+            )
         if model.skew is None and model.drift_ppm is None and any(event.time_error is None for event in events):
-            return NOT_ORDERED, f"The error of their timestamps is unknown. {DECLARE_SKEW}"
+            return NOT_ORDERED, Doubt(Cause.ORDER, "The error of their timestamps is unknown.", DECLARE_SKEW)
         if trace.header.gaps and (first.end is None or trace.events[first.end].holds):
-            return UNFINISHED, f"The trace has gaps, so the release by {first.node} may be missing."
+            return UNFINISHED, HAS_GAPS
         is_incomplete = any(at is not None and has_unrecorded_causes(trace)[at] for at in (first.start, second.start))
         if is_incomplete and not (
             self._surely_begins_within(first, second) and self._surely_begins_within(second, first)
         ):
-            return "overlap possible", f"Some causes of the acquires are unknown. {RECORD_CAUSES}."
+            return "overlap possible", Doubt(
+                Cause.INCOMPLETE, "Some causes of the acquires are unknown.", RECORD_CAUSES
+            )
         real = self._real_if_exact
         pair = self._seen_from(second, first), self._seen_from(first, second)
         is_timed = all(one.end is None or trace.events[one.end].time is not None for one in pair)
         if real is None or not real.could_both_hold(*(pair if is_timed else (first, second)), model.lease):
-            return "overlap possible", f"{TOO_CLOSE}."
-        return "", ""
+            return "overlap possible", TOO_CLOSE
+        return "", None
 
 
 def _witnesses(trace: Trace, first: Section, second: Section) -> tuple[Witness, ...]:
