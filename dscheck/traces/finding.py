@@ -8,7 +8,7 @@ from typing import Any
 from dscheck.record import record
 from dscheck.results.spacetime import Diagram
 from dscheck.results.timeline import Timeline
-from dscheck.traces.account import Assumption, Cause, Doubt
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.events.event import Place
 
 
@@ -141,6 +141,11 @@ def is_of_rule(finding: TraceFinding) -> bool:
 def accepted(check: str, tested: str, *assumptions: Assumption, **details: Any) -> TraceFinding:
     """Build the finding for an acceptance, from what was tested. `details` are further fields of the finding."""
     return assuming(TraceFinding(check, TraceOutcome.ACCEPTED, tested, unconditional=tested, **details), *assumptions)
+
+
+def limitations(*sentences: str) -> list[Assumption]:
+    """Build the assumptions that say what an acceptance leaves unchecked. Empty sentences are skipped."""
+    return [Assumption(AssumptionKind.SCOPE, text) for text in sentences if text]
 
 
 def assuming(finding: TraceFinding, *assumptions: Assumption) -> TraceFinding:

@@ -7,9 +7,10 @@ orders. A rejection must hold in all of them, so it is confirmed on a history th
 
 from dataclasses import replace
 
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
-from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
+from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, recorded_intervals
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event, Fact, Trace
@@ -19,7 +20,7 @@ from dscheck.traces.formats.header_fields import header_value, header_with_field
 from dscheck.traces.options import VerifyOptions
 
 _OF_HISTORIES = ("invoke", "ok", "fail", "info")
-NAME_PROCESSES = "Give each process its own name, or continue `seq` across its files."
+_RECORD_TIMES = "Record `ts` for all operations."
 _AFTER_SORTING = "--order {} applies to the events after sorting, which assumes that the clocks agree."
 
 
@@ -148,29 +149,28 @@ def _lines_contradict_causes(trace: Trace) -> bool:
     return bool((order.greatest_in_past(position) > position)[of_history].any())
 
 
-def why_order_is_refuted(trace: Trace) -> str:
-    """Return why a history is not in an order that the known order allows, or an empty string.
+def why_order_is_refuted(trace: Trace) -> Doubt | None:
+    """Return a doubt if a history is not in an order that the known order allows.
 
     Sorting cannot repair a declared total order, or one that only the timestamps of other events refute.
     """
     if trace.header.order == "total":
         if not _lines_contradict_causes(trace):
             return _why_causes_are_unusable(trace)
-        return "Sequence numbers, messages or vector clocks contradict the declared total order. Do not declare it."
+        problem = "Sequence numbers, messages or vector clocks contradict the declared total order."
+        return Doubt(Cause.ORDER, problem, "Do not declare it.")
     timed = marks_of(trace.events, "time")
     if not timed.any() or ((timed == kinds_of(trace.events, _OF_HISTORIES)).all() and not _has_causes(trace)):
-        return ""
+        return None
     order = known_order(trace)
     if isinstance(order, NoOrder) or order.times is None:
-        return ""
+        return None
     earliest, latest = (times[order.columns.row] for times in (order.times.earliest, order.times.latest))
     invoked = np.maximum.accumulate(np.where(kinds_of(trace.events, ("invoke",)), earliest, -FOREVER))
-    if not (latest < invoked)[kinds_of(trace.events, ("ok",))].any():
-        return ""
-    return (
-        "The timestamps of other events contradict the order of the operations. Record `ts` for all, and pass --skew "
-        "with the largest error of a clock."
-    )
+    if not (is_early := (latest < invoked) & kinds_of(trace.events, ("ok",))).any():
+        return None
+    problem = "The timestamps of other events contradict the order of the operations."
+    return Doubt(Cause.ORDER, problem, f"{_RECORD_TIMES} {DECLARE_SKEW}", trace.events[int(is_early.argmax())].place)
 
 
 def in_program_order(trace: Trace) -> Trace:
@@ -288,41 +288,44 @@ def _ordered_pairs(trace: Trace) -> int:
     return int(kinds_of(trace.events, ("ok",)).cumsum()[kinds_of(trace.events, ("invoke",))].sum())
 
 
-def why_unordered(trace: Trace, *, accepted: bool) -> str:
-    """Return the reason why the real-time order of a history is unknown, with a remedy, or an empty string.
+def why_unordered(trace: Trace, *, is_valid: bool) -> Doubt | None:
+    """Return a doubt if the real-time order of a history is unknown.
 
     Args:
         trace: the result of `in_real_time_order`.
-        accepted: whether it is valid in this order. In a single file, a faulty clock does not excuse a violation.
+        is_valid: whether it is valid in this order. In a single file, a faulty clock does not excuse a violation.
     """
     if trace.header.order == "total":
-        return ""
-    if reason := why_files_overlap(trace) or _why_causes_are_unusable(trace):
-        return reason
-    if Fact.BY_CAUSES in trace.edges.facts and (reason := _why_causes_do_not_suffice(trace)):
-        return reason
+        return None
+    if doubt := why_files_overlap(trace) or _why_causes_are_unusable(trace):
+        return doubt
+    if Fact.BY_CAUSES in trace.edges.facts and not _causes_suffice(trace):
+        problem = "Sequence numbers, messages or vector clocks contradict the lines, and do not order all operations."
+        return Doubt(Cause.ORDER, problem, f"{_RECORD_TIMES} {DECLARE_SKEW}")
     if _is_spread_over_files(trace) and (not _causes_relate_processes(trace) or order_is_uncertain(trace)):
-        return "The operations are in several files, and nothing orders them. Record timestamps in `ts`."
+        return Doubt(Cause.ORDER, "The operations are in several files, and nothing orders them.", _RECORD_TIMES)
     if Fact.BY_CAUSES in trace.edges.facts or not _lines_contradict_timestamps(trace):
-        return ""
+        return None
     if not _is_timed(trace):
-        return "Some events lack timestamps, and the others contradict the order of the lines. Record `ts` for all."
-    if len(trace.header.nodes) > 1 and (accepted or len(trace.files) > 1):
-        return (
-            "The timestamps of a process decrease, so the operations cannot be sorted. Record `ts` from a monotonic "
-            "clock, or pass --order total if one file has all lines in real-time order."
+        problem = "Some events lack timestamps, and the others contradict the order of the lines."
+        return Doubt(Cause.ORDER, problem, _RECORD_TIMES)
+    if len(trace.header.nodes) > 1 and (is_valid or len(trace.files) > 1):
+        remedy = (
+            "Record `ts` from a monotonic clock, or pass --order total if one file has all lines in real-time order."
         )
-    return ""
+        return Doubt(Cause.ORDER, "The timestamps of a process decrease, so the operations cannot be sorted.", remedy)
+    return None
 
 
-def why_files_overlap(trace: Trace) -> str:
-    """Return a sentence and a remedy if the operations of a process in several files have no order."""
-    return trace.overlap and f"{trace.overlap} {NAME_PROCESSES}"
+def why_files_overlap(trace: Trace) -> Doubt | None:
+    """Return a doubt if the events of a process in several files have no order."""
+    remedy = "Give each process its own name, or continue `seq` across its files."
+    return Doubt(Cause.ORDER, trace.overlap, remedy) if trace.overlap else None
 
 
-def _why_causes_are_unusable(trace: Trace) -> str:
+def _why_causes_are_unusable(trace: Trace) -> Doubt | None:
     order = happens_before(trace) if _has_causes(trace) else None
-    return f"The operations cannot be ordered: {order.reason}." if isinstance(order, NoOrder) else ""
+    return order.doubt() if isinstance(order, NoOrder) else None
 
 
 def _causes_relate_processes(trace: Trace) -> bool:
@@ -333,15 +336,10 @@ def _causes_relate_processes(trace: Trace) -> bool:
     return order.relates_nodes() or not np.ptp(packed(trace.events).nodes()[1][kinds_of(trace.events, _OF_HISTORIES)])
 
 
-def _why_causes_do_not_suffice(trace: Trace) -> str:
+def _causes_suffice(trace: Trace) -> bool:
     order = known_order(trace)
     is_consistent = isinstance(order, KnownOrder) and order.contradiction is None
-    if (is_consistent and _is_timed(trace)) or not order_is_uncertain(trace):
-        return ""
-    return (
-        "Sequence numbers, messages or vector clocks contradict the order of the lines or timestamps, and do not order "
-        "all operations themselves. Record `ts` for all, and pass --skew with the largest error of a clock."
-    )
+    return (is_consistent and _is_timed(trace)) or not order_is_uncertain(trace)
 
 
 def _is_spread_over_files(trace: Trace) -> bool:

@@ -26,14 +26,7 @@ from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
-from dscheck.traces.finding import (
-    Fault,
-    TraceFinding,
-    TraceOutcome,
-    rejected,
-    unconfirmed,
-    unknown,
-)
+from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected, unconfirmed, unknown
 from dscheck.traces.formats.header_fields import header_value
 
 _UNKNOWN_SENDER = "unknown sender"

@@ -9,13 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DANGLING
 from dscheck.traces.causality.version_events import Key, VersionedEvents
-from dscheck.traces.causality.version_records import (
-    Assumption,
-    Unused,
-    names_a_read,
-    sibling_dots,
-    version_entries,
-)
+from dscheck.traces.causality.version_records import Assumption, Unused, names_a_read, sibling_dots, version_entries
 from dscheck.traces.causality.version_writes import NumberedWrite, Writes
 from dscheck.traces.causality.versions import Version, format_dot, greatest_entries, is_newer, of_key
 from dscheck.traces.event_descriptions import placed, witness

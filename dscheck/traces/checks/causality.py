@@ -52,16 +52,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.traces.finding import (
-    Evidence,
-    Fault,
-    TraceFinding,
-    TraceOutcome,
-    accepted,
-    assuming,
-    rejected,
-    unknown,
-)
+from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, accepted, assuming, rejected, unknown
 from dscheck.wording import counted
 
 CHECK = "causality"

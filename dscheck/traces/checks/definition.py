@@ -6,10 +6,7 @@ from dscheck.diagnostics import UserError
 from dscheck.record import record
 from dscheck.traces.account import Cause, Doubt, Subject
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import (
-    TraceFinding,
-    unknown,
-)
+from dscheck.traces.finding import TraceFinding, unknown
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import VerifyOptions
 

@@ -1,6 +1,6 @@
 """Checks a history of transactions by its dependency graph, for both isolation and linearizability."""
 
-from collections.abc import Hashable, Mapping
+from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 from itertools import chain
@@ -8,6 +8,7 @@ from typing import Any
 
 from dscheck.host.interpreter import gc_paused
 from dscheck.host.terminal import shell_command
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.history_order import (
     in_program_order,
     order_is_uncertain,
@@ -18,6 +19,7 @@ from dscheck.traces.causality.history_order import (
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.histories import (
     DEFAULT_CONVENTIONS,
+    MALFORMED,
     ONLY_NULL,
     Conventions,
     PreparedHistory,
@@ -25,9 +27,11 @@ from dscheck.traces.checks.histories import (
     built_in_words,
     conventions_of,
     header_caveats,
+    misread_results,
     prepare,
     search_seconds,
     unannounced_writes,
+    unpaired,
 )
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
@@ -40,7 +44,16 @@ from dscheck.traces.events.history import (
     OperationTable,
     history_of,
 )
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
+from dscheck.traces.finding import (
+    Evidence,
+    Omission,
+    TraceFinding,
+    TraceOutcome,
+    accepted,
+    assuming,
+    limitations,
+    unknown,
+)
 from dscheck.traces.histories.isolation.anomalies import UNWRITTEN_VALUE
 from dscheck.traces.histories.isolation.dependencies import Dependencies
 from dscheck.traces.histories.isolation.explanation import anomaly_name, explain
@@ -64,15 +77,16 @@ from dscheck.wording import counted
 CHECK = "isolation"
 UNTRACEABLE = "no dependency graph"
 
-_NO_READS = Omission(
-    "no success", "No successful transaction read anything, so the history tests nothing.", "Record reads too."
+_NO_READS = Omission("no success", "No successful transaction read anything.", "Record reads too.", Cause.VACUOUS)
+_SEVERAL_OBJECTS = Doubt(
+    Cause.AMBIGUOUS,
+    "The transactions differ in `key`, which may or may not mean separate databases.",
+    "Put each database in a history of its own, or omit `key`.",
 )
-_SEVERAL_OBJECTS = (
-    "The transactions differ in `key`, which may or may not mean separate databases. Put each database in a history "
-    "of its own, or omit `key`."
-)
-_MISSING_WRITER = (
-    "A value was read that no recorded transaction wrote, and the header declares `gaps`. Record every transaction."
+_MISSING_WRITER = Doubt(
+    Cause.INCOMPLETE,
+    "A value was read that no recorded transaction wrote, and the header declares `gaps`.",
+    "Record every transaction.",
 )
 _ASSUMED_ORIGINS = "Values repeat, so these reads may have other origins. Every other choice has an anomaly too."
 
@@ -143,35 +157,34 @@ def check(
             else:
                 known = Dependencies(observations, (table.outcomes == OK).tolist())
                 if trace.header.gaps and {read.name for read in known.invalid_reads} == {UNWRITTEN_VALUE}:
-                    return TraceFinding(CHECK, TraceOutcome.UNKNOWN, _MISSING_WRITER, kind="gaps")
+                    return unknown(CHECK, "gaps", _MISSING_WRITER)
                 del observations  # the lists that were read take most of the memory
                 verdicts = Verdicts(session_order=session_order)
                 verdicts.decide(known, table, level, seconds, partial(_dependencies, values))
     except HistoryError as error:
-        reason = f"The events are not a history: {error}."
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="malformed history")
+        return unpaired(CHECK, error)
     except Untraceable as error:
         data = {"repeated values": True} if isinstance(error, RepeatedValue) else {}
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, str(error), kind=UNTRACEABLE, data=data)
+        return unknown(CHECK, UNTRACEABLE, Doubt(Cause.SETUP, str(error), ""), data=data)
     evidence = Evidence(table.event_count, table.functions(), omissions)
     finding = replace(_finding(trace, table, verdicts, level), counts=counts, evidence=evidence)
     if finding.outcome is TraceOutcome.ACCEPTED:
-        caveats = [plain.caveats.lstrip()] if plain else _caveats(trace, table, assumed, has_values=has_values)
-        lines = (finding.reason, *caveats, session_caveat(table) if session_order else "")
-        finding = replace(finding, reason="\n".join(filter(None, lines)))
+        assumptions = plain.assumptions if plain else _limitations(trace, table, assumed, has_values=has_values)
+        finding = assuming(finding, *assumptions, *(session_assumptions(table) if session_order else ()))
     if with_order and finding.data["levels"][STRICT]:
         return replace(finding, order=tuple(describe_with_location(table[number]) for number in verdicts.serial_order))
     return finding
 
 
-def _caveats(trace: Trace, table: OperationTable, assumed: Assumptions, *, has_values: bool) -> list[str]:
-    only_null = "" if has_values else ONLY_NULL
-    return [only_null, *header_caveats(trace, has_initial=assumed.given), *transaction_caveats(table, assumed)]
+def _limitations(trace: Trace, table: OperationTable, assumed: Assumptions, *, has_values: bool) -> list[Assumption]:
+    of_header = header_caveats(trace, has_initial=assumed.given)
+    return limitations("" if has_values else ONLY_NULL, *of_header, *transaction_caveats(table, assumed))
 
 
-def session_caveat(table: OperationTable) -> str:
-    """Return a sentence if session order leaves some transactions of a process unordered, or an empty string."""
-    return "Some transactions of a process overlap, and are not ordered." if SessionOrder(table).has_overlaps else ""
+def session_assumptions(table: OperationTable) -> list[Assumption]:
+    """Return an assumption if session order leaves some transactions of a process unordered."""
+    text = "Some transactions of a process overlap, and are not ordered."
+    return [Assumption(AssumptionKind.ORDER, text)] if SessionOrder(table).has_overlaps else []
 
 
 def _dependencies(initial: Mapping[Hashable, Any], table: OperationTable) -> Dependencies:
@@ -187,14 +200,14 @@ def _validated(
     if level == "causal" and TRANSACTION.isdisjoint(map(str.lower, table.functions())):
         for first in table.distinct.representatives:
             if steps_in(first.argument):
-                reason = f"The value at {first.invoked} has micro-operations, but others do not. Record all as `txn`."
-                return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="malformed history")
+                problem = f"The value at {first.invoked} has micro-operations, but others do not."
+                return unknown(CHECK, MALFORMED, Doubt(Cause.AMBIGUOUS, problem, "Record all as `txn`.", first.invoked))
     if level == "causal" and is_plain(table):
         return prepare(CHECK, trace, REGISTER.name, initial, replace(conventions, strict_null=True))
     if _has_several_objects(table):
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, _SEVERAL_OBJECTS, kind="several objects")
-    _require_transactions(table)
-    return None
+        return unknown(CHECK, "several objects", _SEVERAL_OBJECTS)
+    doubt = next(_why_not_transactions(table), None)
+    return unknown(CHECK, UNTRACEABLE, doubt) if doubt else None
 
 
 def _counts(table: OperationTable, keys: int) -> dict[str, int]:
@@ -212,21 +225,16 @@ def _has_several_objects(table: OperationTable) -> bool:
     return len({first.key for first in table.grouped_by("key").representatives} - {None}) > 1
 
 
-def _require_transactions(table: OperationTable) -> None:
-    others = [name for name in table.functions() if name.lower() not in TRANSACTION]
-    if others:
-        raise Untraceable(
-            f"Isolation applies to transactions, but the history has {listed_values(others)}. Record each transaction "
-            f"as one operation `txn`, or rename it with --word {shell_command([others[0]])}=txn. Only `causal` also "
-            "applies to a history of plain reads and writes."
+def _why_not_transactions(table: OperationTable) -> Iterator[Doubt]:
+    if others := [name for name in table.functions() if name.lower() not in TRANSACTION]:
+        yield Doubt(
+            Cause.SETUP,
+            f"Isolation applies to transactions, but the history has {listed_values(others)}.",
+            f"Record each transaction as one operation `txn`, or rename it with --word "
+            f"{shell_command([others[0]])}=txn. Only `causal` also applies to a history of plain reads and writes.",
         )
-    for operation in chain(table.with_wrong_key(), table.with_stray_result()):
-        raise Untraceable(
-            f"The completion at {operation.completed} has a result outside `value`, or another `key` than its "
-            "invocation. Record the micro-operations with the values read in `value`."
-        )
-    for omission in unannounced_writes(table):
-        raise Untraceable(f"{omission.reason} {omission.remedy}")
+    for one in chain(misread_results(table, frozenset()), unannounced_writes(table)):
+        yield Doubt(one.cause, one.reason, one.remedy, one.place)
 
 
 def _initial_values(table: OperationTable, assumed: Assumptions) -> dict[Hashable, Any]:
@@ -240,7 +248,7 @@ def _initial_values(table: OperationTable, assumed: Assumptions) -> dict[Hashabl
 
 def _finding(trace: Trace, table: OperationTable, verdicts: Verdicts, level: IsolationLevel) -> TraceFinding:
     satisfied = dict(verdicts.satisfied)
-    is_unordered = bool(why_unordered(trace, accepted=bool(satisfied[STRICT])))
+    is_unordered = bool(why_unordered(trace, is_valid=bool(satisfied[STRICT])))
     lacks_real_time = is_unordered or (not satisfied[STRICT] and order_is_uncertain(trace))
     if level != STRICT and satisfied[STRICT]:
         lacks_real_time = is_unordered or needs_other_orders(trace)
@@ -252,20 +260,18 @@ def _finding(trace: Trace, table: OperationTable, verdicts: Verdicts, level: Iso
     if satisfied[level]:
         permitted = "" if anomaly is None else f", which permits their {anomaly_name(anomaly)}"
         subject = counted(len(table) - table.count_of(FAILED), "transaction")
-        reason = f"{subject} checked against {level}{permitted}.\n{summary}"
-        plain = reason if all(satisfied.values()) else ""  # Otherwise the acceptance is limited to some levels.
-        return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, data=data, unconditional=plain)
+        return accepted(CHECK, f"{subject} checked against {level}{permitted}.\n{summary}", data=data)
     if anomaly is not None and satisfied[level] is False:
         finding = explain(CHECK, anomaly, table)
         lines = [summary, finding.reason, *([_ASSUMED_ORIGINS] if verdicts.assumes_origins else [])]
         return replace(finding, reason="\n".join(lines), data={**data, **finding.data})
     if level == STRICT and lacks_real_time:
-        reason = (
-            why_files_overlap(trace) or "The real-time order is uncertain. Record timestamps from one clock in `ts`."
-        )
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, f"{reason}\n{summary}", kind="order", data=data)
-    reason = f"The search ran out of time. Raise --timeout, or append unique values to lists.\n{summary}"
-    return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="budget", data=data)
+        doubt = Doubt(Cause.ORDER, "The real-time order is uncertain.", "Record timestamps from one clock in `ts`.")
+        kind, doubt = "order", why_files_overlap(trace) or doubt
+    else:
+        remedy = "Raise --timeout, or append unique values to lists."
+        kind, doubt = "budget", Doubt(Cause.UNFINISHED, "The search ran out of time.", remedy)
+    return replace(unknown(CHECK, kind, doubt, data=data), reason=f"{doubt}\n{summary}")
 
 
 def needs_other_orders(trace: Trace) -> bool:

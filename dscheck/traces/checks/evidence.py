@@ -12,11 +12,7 @@ from typing import Literal
 from dscheck.record import record
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
-from dscheck.traces.causality.history_order import (
-    NAME_PROCESSES,
-    rests_on_timestamps,
-    why_numbers_are_ambiguous,
-)
+from dscheck.traces.causality.history_order import rests_on_timestamps, why_files_overlap, why_numbers_are_ambiguous
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total, ordinary_skew
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.checks import (
@@ -396,8 +392,8 @@ def _doubts_of_order(trace: Trace, finding: TraceFinding) -> Iterator[tuple[str,
         yield "incomparable times", _why_incomparable(scales)
     if trace.unit_doubt and (uses_drift or _compares_times(trace, finding)):
         yield "incomparable times", Doubt(Cause.ORDER, trace.unit_doubt, "")
-    if trace.overlap and _needs_order_of_nodes(trace, finding):
-        yield "order", Doubt(Cause.ORDER, trace.overlap, NAME_PROCESSES)
+    if (overlap := why_files_overlap(trace)) and _needs_order_of_nodes(trace, finding):
+        yield "order", overlap
     if finding.outcome is TraceOutcome.ACCEPTED and _compares_times(trace, finding) and (skew := ordinary_skew(trace)):
         problem = f"Messages show that the clocks differ by {format_duration(skew, trace.header.unit)}."
         yield "clocks", Doubt(Cause.ORDER, problem, DECLARE_SKEW)

@@ -30,7 +30,17 @@ from dscheck.traces.events.history import (
 )
 from dscheck.traces.events.packed_events import kinds_of, packed
 from dscheck.traces.events.recorded_values import Truth, frozen, parts_of
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, Witness, assuming, unknown
+from dscheck.traces.finding import (
+    Evidence,
+    Omission,
+    TraceFinding,
+    TraceOutcome,
+    Witness,
+    assuming,
+    limitations,
+    unconfirmed,
+    unknown,
+)
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import ANY_INITIAL, has_guessed_types, header_value
 from dscheck.traces.formats.tagged_values import as_saved, may_be_saved_as_text
@@ -82,14 +92,18 @@ from dscheck.traces.histories.starting_values import (
     with_starting_values,
 )
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.wording import counted
+from dscheck.wording import counted, listed
 
 _DEFAULT_SEARCH_SECONDS = 60.0
-_MALFORMED = "malformed history"
+MALFORMED = "malformed history"
 _UNTYPED_FORMATS = frozenset({"log", "csv", "text"})
 _FORMATS_OF_TESTS = ("recorded", "records", "csv", "jepsen")  # A test begins with an empty store.
 _OBJECT_FIELDS = frozenset({"lock", "group", *GROUP_SYNONYMS})
-_LOSSY = "some values were checked as text, a name, their elements or a copy, and are assumed to behave the same."
+_NO_SUCCESS = Doubt(
+    Cause.VACUOUS,
+    "No operation succeeded, so the history tests nothing.",
+    "Check that the clients reached the system, and that a success is recorded as `ok`.",
+)
 ONLY_NULL = "Every read returned null."
 
 
@@ -120,9 +134,8 @@ class PreparedHistory:
     Attributes:
         allows_wildcards: a read of null is a wildcard, provided that the initial value is not null.
         counts: statistics for the finding.
-        caveats: sentences about what was assumed or deliberately left unchecked, each preceded by a space.
         any_initial: each key may start with any value, although `parts` start with null.
-        assumptions: what an acceptance takes for granted.
+        assumptions: what an acceptance takes for granted or leaves unchecked.
     """
 
     history: OperationTable
@@ -131,15 +144,14 @@ class PreparedHistory:
     allows_wildcards: bool
     evidence: Evidence
     counts: Mapping[str, int]
-    caveats: str
-    any_initial: bool = False
-    assumptions: tuple[Assumption, ...] = ()
+    any_initial: bool
+    assumptions: tuple[Assumption, ...]
 
-    def qualified(self, acceptance: TraceFinding) -> TraceFinding:
-        """Add the number of tested reads and the caveats to the reason of an acceptance."""
-        reads = self.counts.get("reads")
-        plain = acceptance.reason + (f" {counted(reads, 'read')} returned a value." if reads else "")
-        return assuming(replace(acceptance, reason=plain + self.caveats, unconditional=plain), *self.assumptions)
+    @property
+    def tested(self) -> str:
+        """What an acceptance has tested."""
+        operations, objects = counted(self.counts["operations"], "operation"), counted(len(self.parts), "object")
+        return f"{operations} on {objects} ({self.model.name})"
 
 
 def model_of(trace: Trace, options: VerifyOptions) -> str | ObjectType | None:
@@ -215,7 +227,8 @@ def prepare(
         return TraceFinding(check, TraceOutcome.NOT_ASKED, "The trace has no operations.")
     operations = history.effective
     if not history.count_of(OK):
-        return _nothing_succeeded(check, history)
+        counts = {"failed": len(history.failed), "never returned": len(operations)}
+        return unknown(check, "no success", _NO_SUCCESS, counts=counts)
     named = object_named(model) if isinstance(model, str) else model
     chosen = named or detect_object(operations.distinct.representatives, history.failed)
     functions = {operation.function.lower() for operation in operations.distinct.representatives}
@@ -251,12 +264,12 @@ def prepare(
             doubts = _ambiguous_echoes(parts, in_real_time=in_real_time)
             evidence = replace(evidence, omissions=(*evidence.omissions, *doubts))
     except ValueError as error:
-        return TraceFinding(check, TraceOutcome.UNKNOWN, str(error), kind=_MALFORMED)
+        return malformed(check, error)
     counts = _counts(history, groups, parts, ignored)
     if counts.get("reads") == 0 and not evidence.omissions and not any(map(_tests_absence, parts)):
         reason = "No successful read returned a value, so the history tests nothing."
         remedy = "Check that reads succeed, and that their results are recorded in `value`."
-        evidence = replace(evidence, omissions=(Omission("no read", reason, remedy),))
+        evidence = replace(evidence, omissions=(Omission("no read", reason, remedy, Cause.VACUOUS),))
     # A spec matches clients by number, and a result may name one whose operations have all failed.
     refused = history.failed.grouped_by("process").representatives if chosen.has_variables and history.failed else ()
     sentences = [chosen.ignored_fields([*groups.representatives, *refused] if refused else groups.representatives)]
@@ -279,9 +292,9 @@ def prepare(
     elif len(parts) > 1:
         keys = dict.fromkeys(first.key for first in operations.grouped_by(*chosen.part_aspects).representatives)
         sentences += key_caveats(keys)
-    caveats = _caveats(counts) + drain_caveats + "".join(f" {sentence}" for sentence in sentences if sentence)
+    assumptions = tuple(limitations(*_unchecked_counts(counts), drain_caveats.strip(), *sentences))
     any_initial = conventions.any_initial and isinstance(chosen, Cell) and not assumed.given
-    return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, caveats, any_initial)
+    return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, any_initial, assumptions)
 
 
 def with_initial_values(
@@ -410,12 +423,14 @@ def _confused_values(groups: Groups, parts: Sequence[Partition]) -> Iterator[Omi
             values += [value, *value] if isinstance(value, tuple) and parts[0].object is KEY_VALUE_STORE else [value]
     if (twice := of_two_types("value", values)) is not None:
         reason = f"The value {twice} is read both as a string and as another type, which were taken to differ."
-        yield Omission("confused values", reason, "Write it in one way, in quotes if it is a string.")
+        yield Omission("confused values", reason, "Write it in one way, in quotes if it is a string.", Cause.AMBIGUOUS)
     cells = parts if parts[0].object is KEY_VALUE_STORE else ()
     expected = (ambiguous_comparison(cell.initial, cell.distinct_calls[0]) for cell in cells)
     if (missed := next((value for value in expected if value is not None), None)) is not None:
         reason = f"A comparison with {format_value(missed)} failed, but appends may build it if the numbers are text."
-        yield Omission("confused values", reason, "Write strings in quotes, or record the history as JSON.")
+        yield Omission(
+            "confused values", reason, "Write strings in quotes, or record the history as JSON.", Cause.AMBIGUOUS
+        )
 
 
 def unpaired(check: str, error: HistoryError) -> TraceFinding:
@@ -423,20 +438,15 @@ def unpaired(check: str, error: HistoryError) -> TraceFinding:
     events = [Witness(error.place, "matches no operation", "refused")]
     if error.opened is not None:
         events.append(Witness(error.opened, "opened the operation", "open"))
-    reason = (
-        f"The events are not a history: {error}. Each completion needs an invocation, and concurrent operations of one "
-        "process need distinct ids in `op`."
-    )
-    return TraceFinding(check, TraceOutcome.UNKNOWN, reason, events=tuple(events), kind=_MALFORMED)
+    remedy = "Each completion needs an invocation, and concurrent operations of one process need distinct ids in `op`."
+    doubt = Doubt(Cause.INCOMPLETE, f"The events are not a history: {error}.", remedy)
+    return unknown(check, MALFORMED, doubt, events=tuple(events))
 
 
-def _nothing_succeeded(check: str, history: OperationTable) -> TraceFinding:
-    counts = {"failed": len(history.failed), "never returned": len(history.effective)}
-    reason = (
-        "No operation succeeded, so the history tests nothing. Check that the clients reached the system, and that a "
-        "success is recorded as `ok`."
-    )
-    return TraceFinding(check, TraceOutcome.UNKNOWN, reason, kind="no success", counts=counts)
+def malformed(check: str, error: ValueError) -> TraceFinding:
+    """Return the unknown result for an operation or an initial value that a model or a workload cannot take."""
+    remedy = "Correct the value, or check the history against another model."
+    return unknown(check, MALFORMED, Doubt(Cause.SETUP, f"{str(error).removesuffix('.')}.", remedy))
 
 
 def _unknown_operations(functions: set[str], model: ObjectType | None) -> str:
@@ -471,7 +481,9 @@ def _evidence(history: OperationTable, groups: Groups, parts: Sequence[Partition
     omissions = [_unchecked_results(model, name, group) for name, group in unchecked.items() if name not in ignored]
     if not any((part.ends != NEVER).any() for part in parts):
         reason = "Every successful operation is empty or a wildcard read, so the history tests nothing."
-        omissions.append(Omission("no success", reason, "Record more operations, or pass --strict-null."))
+        omissions.append(
+            Omission("no success", reason, "Record more operations, or pass --strict-null.", Cause.VACUOUS)
+        )
     omissions += misread_results(history, ignored)
     if model in (MULTI_REGISTER, COUNTER) or isinstance(model, Cell):
         omissions += islice(unannounced_writes(history), 1)
@@ -488,7 +500,8 @@ def misread_results(history: OperationTable, ignored: frozenset[str]) -> Iterato
     """Report a completion that names another key, and a result that is recorded outside `value`."""
     for operation in islice(history.with_wrong_key(), 1):
         reason = f"The completion at {operation.completed} names another key than its invocation ({operation.invoked})."
-        yield (Omission(_MALFORMED, reason, "Give both events the same key, and pair them by an id in `op`."))
+        remedy = "Give both events the same key, and pair them by an id in `op`."
+        yield Omission(MALFORMED, reason, remedy, Cause.AMBIGUOUS, operation.completed)
     yield from islice(_stray_results(history, ignored), 1)
 
 
@@ -502,7 +515,9 @@ def unannounced_writes(history: OperationTable) -> Iterator[Omission]:
             function in TRANSACTION and has_other_updates(frozen(completed), operation.argument)
         ):
             reason = f"The completion at {operation.completed} has a write that its invocation lacks."
-            yield Omission(_MALFORMED, reason, "Record the same writes in both events.")
+            yield Omission(
+                MALFORMED, reason, "Record the same writes in both events.", Cause.AMBIGUOUS, operation.completed
+            )
 
 
 def _late_arguments(history: OperationTable) -> Iterator[str]:
@@ -518,7 +533,8 @@ def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:
     for initial, calls in cells_of(*next(cells)) if parts[0].object is MULTI_REGISTER else cells:
         if (value := extended_scalar(initial, calls)) is not None:
             reason = f"The value {format_value(value)} may result from an append to a value that is not a list."
-            yield Omission(_MALFORMED, reason, "Write a list before appending, or define `append` in --model FILE.dsc.")
+            remedy = "Write a list before appending, or define `append` in --model FILE.dsc."
+            yield Omission(MALFORMED, reason, remedy, Cause.SETUP)
 
 
 def _echoing_updates(groups: Groups, part: Partition) -> list[str]:
@@ -543,17 +559,17 @@ def _ambiguous_echoes(parts: Sequence[Partition], *, in_real_time: bool) -> Iter
             f"Every result of `{name}` equals its argument, as in {describe_with_location(operation)}. If these "
             "are the new counts, updates may have been lost.",
             f"If they only echo the argument, pass --ignore-result {shell_command([name])}.",
+            Cause.AMBIGUOUS,
+            operation.completed,
         )
 
 
 def _unmatched_releases(parts: Sequence[Partition]) -> Iterator[Omission]:
     for part in parts:
         if (release := unmatched_release(list(part.operations))) is not None:
-            yield Omission(
-                "unchecked argument",
-                f"No acquire matches the value of {describe_with_location(release)}, but the model ignores values.",
-                "Record the name of a lock in `key`, or define the meaning of `value` in --model FILE.dsc.",
-            )
+            reason = f"No acquire matches the value of {describe_with_location(release)}, but the model ignores values."
+            remedy = "Record the name of a lock in `key`, or define the meaning of `value` in --model FILE.dsc."
+            yield Omission("unchecked argument", reason, remedy, Cause.SETUP, release.invoked)
 
 
 def _stray_results(history: OperationTable, ignored: frozenset[str]) -> Iterator[Omission]:
@@ -563,7 +579,8 @@ def _stray_results(history: OperationTable, ignored: frozenset[str]) -> Iterator
         name, result = operation.stray_result
         if result is Truth.FALSE or operation.function.lower() not in ignored:
             reason = f"The field `{name}` at {operation.completed} looks like a result, but only `value` is checked."
-            yield Omission("unchecked result", reason, "Record the result in `value`, or move it there with --mapping.")
+            remedy = "Record the result in `value`, or move it there with --mapping."
+            yield Omission("unchecked result", reason, remedy, Cause.AMBIGUOUS, operation.completed)
 
 
 def _unchecked_results(model: ObjectType, function: str, groups: Sequence[tuple[Operation, int]]) -> Omission:
@@ -577,7 +594,7 @@ def _unchecked_results(model: ObjectType, function: str, groups: Sequence[tuple[
     if function in model.updates:
         option = shell_command(["--ignore-result", function])
         remedy = f"Define their meaning in --model FILE.dsc, or leave them unchecked with {option}."
-    return Omission("unchecked result", reason, remedy)
+    return Omission("unchecked result", reason, remedy, Cause.SETUP, groups[0][0].completed)
 
 
 def _counts(
@@ -615,39 +632,32 @@ def _tests_absence(part: Partition) -> bool:
     )
 
 
-def _caveats(counts: Mapping[str, int]) -> str:
-    text = ""
+def _unchecked_counts(counts: Mapping[str, int]) -> Iterator[str]:
     if wildcards := counts.get("wildcard reads"):
-        text += f" {counted(wildcards, 'read')} of nil matched any value, as in Knossos; --strict-null disables this."
+        yield f"{counted(wildcards, 'read')} of nil matched any value, as in Knossos; --strict-null disables this."
     if ignored := counts.get("ignored results"):
-        text += f" --ignore-result left {counted(ignored, 'result')} unchecked."
-    return text
+        yield f"--ignore-result left {counted(ignored, 'result')} unchecked."
 
 
 def bounds_exceeded(check: str, model: ObjectType, counts: Mapping[str, int]) -> TraceFinding:
     """Return the unknown result for a search that may have failed only because the spec's bounds are too small."""
-    bounds = model.exceeded_bounds()
-    more = f" and {len(bounds) - 3} more" if len(bounds) > 3 else ""
-    reason = (
-        f"{model.name} is too small for this history: no order was found, but some orders exceeded its bounds "
-        f"({'; '.join(bounds[:3])}{more}). Enlarge it with --set CONST=VALUE."
-    )
-    return TraceFinding(check, TraceOutcome.UNKNOWN, reason, kind="bounds", counts=counts, data={"object": model.name})
+    bounds = listed(model.exceeded_bounds(), 3)
+    problem = f"{model.name} is too small for this history: no order was found, but some orders exceeded its bounds"
+    doubt = Doubt(Cause.SETUP, f"{problem} ({bounds}).", "Enlarge it with --set CONST=VALUE.")
+    return unknown(check, "bounds", doubt, counts=counts, data={"object": model.name})
 
 
 def finish_by_program_order(finding: TraceFinding, prepared: PreparedHistory) -> TraceFinding:
     """Complete the finding of a check that takes each process's invocation order as its program order."""
     finding = replace(finding, evidence=prepared.evidence)
     if finding.outcome is TraceOutcome.ACCEPTED:
-        return prepared.qualified(finding)
+        return assuming(finding, *prepared.assumptions)
     overlapping = _first_overlap(prepared.history.effective)
     if finding.outcome is not TraceOutcome.REJECTED or overlapping is None:
         return finding
-    reason = (
-        f"{finding.reason}\nHowever, {overlapping.process} has concurrent operations ({overlapping.invoked}), so its "
-        "program order is undefined. Record each thread as its own process."
-    )
-    return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="order")
+    problem = f"{overlapping.process} has concurrent operations, so its program order is undefined."
+    doubt = Doubt(Cause.ORDER, problem, "Record each thread as its own process.", overlapping.invoked)
+    return unconfirmed(finding, "order", doubt)
 
 
 def _first_overlap(operations: OperationTable) -> Operation | None:
@@ -661,11 +671,18 @@ def _first_overlap(operations: OperationTable) -> Operation | None:
     return None
 
 
+class _LossyValue(Assumption):
+    """The assumption that a replaced value behaves like the original. One example is enough."""
+
+    __slots__ = ()
+
+
 def with_lossy_value(acceptance: TraceFinding, example: object) -> TraceFinding:
     """Add a note, once, that a value was replaced on its way to a model or a comparison. None adds nothing."""
-    if example is None or _LOSSY in acceptance.reason:
+    if example is None or any(isinstance(one, _LossyValue) for one in acceptance.assumptions):
         return acceptance
-    return replace(acceptance, reason=f"{acceptance.reason}\nnote: {_LOSSY} Example: {example}")
+    text = f"Values checked as text, a name, their elements or a copy behave the same. Example: {example}"
+    return assuming(acceptance, _LossyValue(AssumptionKind.READING, text))
 
 
 def with_result_classes(finding: TraceFinding, trace: Trace, model: ObjectType) -> TraceFinding:
@@ -681,12 +698,11 @@ def with_result_classes(finding: TraceFinding, trace: Trace, model: ObjectType) 
         return finding
     if variable:
         caveat = f"The model has changed {variable}, which all keys, orders and checks share."
-        finding = replace(finding, reason=f"{finding.reason} {caveat}")
+        finding = assuming(finding, *limitations(caveat))
     finding = with_lossy_value(finding, model.lossy_value)
     if not model.result_classes:
         return finding
     if reason := model.confused_result(event.value for event in trace.events if event.kind == "ok"):
-        return TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="confused values")
+        return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, reason, ""))
     names = ", ".join(f"`{name}`" for name in sorted(set[str]().union(*model.result_classes.values())))
-    note = f"note: results of {model.name} were compared without their class: {names}"
-    return replace(finding, reason=f"{finding.reason}\n{note}")
+    return assuming(finding, *limitations(f"Results of {model.name} were compared without their class: {names}."))

@@ -18,13 +18,13 @@ from dscheck.traces.checks.dependency_graph import (
     level_summary,
     needs_other_orders,
     requires_session_order,
-    session_caveat,
+    session_assumptions,
 )
 from dscheck.traces.checks.histories import built_in_words, conventions_of, search_seconds
 from dscheck.traces.checks.operation_order import in_possible_orders
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import TRANSACTION, history_of, operation_names
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
 from dscheck.traces.histories.isolation.levels import STRICT
 from dscheck.traces.histories.isolation.verdicts import Verdicts
 from dscheck.traces.histories.models.registers import REGISTER
@@ -70,13 +70,16 @@ def _by_linearizability(trace: Trace, options: VerifyOptions) -> TraceFinding | 
     if level != STRICT and needs_other_orders(trace):
         verdicts.satisfied[STRICT] = None
     summary = level_summary(verdicts.satisfied)
-    plain = searched.unconditional
-    if plain and all(verdicts.satisfied.values()):
-        plain = f"{summary}\n{plain}"
     data = level_data(level, verdicts.satisfied)
-    caveat = session_caveat(history_of(ordered.events)) if is_accepted and requires_session_order(options) else ""
-    reason = f"{summary}\n{searched.reason}\n{caveat}".rstrip()
-    return replace(searched, check=CHECK, reason=reason, data=data, unconditional=plain)
+    finding = replace(searched, check=CHECK, reason=f"{summary}\n{searched.reason}", data=data)
+    if is_rejected:
+        return finding
+    finding = replace(finding, unconditional=f"{summary}\n{searched.unconditional}")
+    return (
+        assuming(finding, *session_assumptions(history_of(ordered.events)))
+        if requires_session_order(options)
+        else finding
+    )
 
 
 def _validate(options: VerifyOptions) -> None:

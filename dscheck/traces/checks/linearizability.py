@@ -14,7 +14,8 @@ from typing import Any
 
 from dscheck.host.interpreter import gc_paused
 from dscheck.limits import BudgetExhausted, LimitReached, WorkBudget
-from dscheck.traces.causality.history_order import order_is_uncertain, why_unordered
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.causality.history_order import order_is_uncertain
 from dscheck.traces.checks import dependency_graph, sequential
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.checks.histories import (
@@ -31,10 +32,15 @@ from dscheck.traces.checks.histories import (
     with_initial_values,
     with_result_classes,
 )
-from dscheck.traces.checks.operation_order import in_possible_orders, violation_in_known_order
+from dscheck.traces.checks.operation_order import (
+    MAY_BE_REORDERED,
+    in_possible_orders,
+    unless_unordered,
+    violation_in_known_order,
+)
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import TRANSACTION, operation_names
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unconfirmed, unknown
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.drains import keeps_drains_in_order
 from dscheck.traces.histories.isolation.levels import STRICT
@@ -53,7 +59,7 @@ from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.options import UNSET, VerifyOptions, names_a_spec
-from dscheck.wording import counted
+from dscheck.wording import counted, listed
 
 CHECK = "linearizability"
 
@@ -127,20 +133,12 @@ def by_search(trace: Trace, options: VerifyOptions) -> TraceFinding:
         return confirmed
     # Sequential consistency is weaker and needs no real time, so its violation confirms the rejection.
     if unclear and sequential.run(trace, options).outcome is not TraceOutcome.REJECTED:
-        reason = f"{finding.reason}\nHowever, clock skew or equal timestamps may have reordered the operations."
-        finding = replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="clocks")
-    accepted = finding.outcome is TraceOutcome.ACCEPTED
-    if (accepted or finding.outcome is TraceOutcome.REJECTED) and (reason := why_unordered(trace, accepted=accepted)):
-        finding = replace(
-            finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="order", events=(), core=(), order=()
-        )
-    leased = header_value(trace.header, "lease") is not None and finding.data.get("object") in (
-        LOCK.name,
-        OWNED_LOCK.name,
-    )
-    if finding.outcome is TraceOutcome.REJECTED and leased:
-        reason = f"{finding.reason}\nHowever, a lease may have expired. Record `lock` and `hold` to check leases."
-        finding = replace(finding, outcome=TraceOutcome.UNKNOWN, reason=reason, kind="lease")
+        return unconfirmed(finding, "clocks", MAY_BE_REORDERED)
+    finding = unless_unordered(trace, finding)
+    is_lock = finding.data.get("object") in (LOCK.name, OWNED_LOCK.name)
+    if finding.outcome is TraceOutcome.REJECTED and is_lock and header_value(trace.header, "lease") is not None:
+        doubt = Doubt(Cause.INCOMPLETE, "A lease may have expired.", "Record `lock` and `hold` to check leases.")
+        return unconfirmed(finding, "lease", doubt)
     return finding
 
 
@@ -195,7 +193,7 @@ def check(
     verdict = verdict_of(results)
     builder = None if timeline is None else TimelineBuilder(trace, prepared.history, prepared.parts, timeline)
     if verdict is not False:
-        finding = _accepted(prepared, results, listed=with_order) if verdict else _undecided(results, nodes)
+        finding = _accepted(prepared, results, with_order=with_order) if verdict else _undecided(results, nodes)
         if builder and verdict:
             with suppress(LimitReached, MemoryError):
                 finding = replace(finding, timelines=builder.accepted(results))
@@ -208,20 +206,17 @@ def check(
     return replace(finding, counts=counts, data=data, evidence=prepared.evidence)
 
 
-def _accepted(prepared: PreparedHistory, results: Sequence[PartitionResult], *, listed: bool) -> TraceFinding:
+def _accepted(prepared: PreparedHistory, results: Sequence[PartitionResult], *, with_order: bool) -> TraceFinding:
     if prepared.model is QUEUE and not all(keeps_drains_in_order(one.part.operations, one.order) for one in results):
-        reason = (
-            "An order was found, but not one that keeps the steps of each concurrent drain in sequence. Enqueue unique "
-            "values, drain from one client after the others have finished, or pass --workload queue."
+        problem = "An order was found, but not one that keeps the steps of each concurrent drain in sequence."
+        remedy = (
+            "Enqueue unique values, drain from one client after the others have finished, or pass --workload queue."
         )
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="concurrent drain")
+        return unknown(CHECK, "concurrent drain", Doubt(Cause.UNFINISHED, problem, remedy))
     for result in results if prepared.model.is_opaque else ():
         prepared.model.confirm(result.part.assumed, result.part.calls_at(result.order))
-    count = len(prepared.history.effective)
-    subject = f"{counted(count, 'operation')} on {counted(len(results), 'object')} ({prepared.model.name})"
-    reason = f"{subject} {'is' if count == 1 else 'are'} linearizable."
-    order = tuple(text for result in results for text in format_order(result.part, result.order)) if listed else ()
-    return prepared.qualified(TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, order=order))
+    order = tuple(text for result in results for text in format_order(result.part, result.order)) if with_order else ()
+    return accepted(CHECK, prepared.tested, *prepared.assumptions, order=order)
 
 
 def _rejected(
@@ -275,16 +270,13 @@ def _undecided(results: Sequence[PartitionResult], max_nodes: int) -> TraceFindi
     progress = [
         f"{key_label(result.part.name) or 'the object'}: "
         f"{result.explained:,} of {counted(result.returns, 'return')} explained"
-        for result in undecided[:_MAX_OBJECTS_SHOWN]
+        for result in undecided
     ]
-    more = f" and {len(undecided) - len(progress):,} more" if len(undecided) > len(progress) else ""
     objects = f" for {len(undecided):,} of {counted(len(results), 'object')}" if len(results) > 1 else ""
     remedy = "Record" if all(result.nodes >= max_nodes for result in undecided) else "Raise --timeout, or record"
-    reason = (
-        f"The search budget ran out{objects}: {'; '.join(progress)}{more}. "
-        f"{remedy} a history with unique values or fewer concurrent operations per key."
-    )
-    return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="budget")
+    remedy += " a history with unique values or fewer concurrent operations per key."
+    problem = f"The search budget ran out{objects}: {listed(progress, _MAX_OBJECTS_SHOWN)}."
+    return unknown(CHECK, "budget", Doubt(Cause.UNFINISHED, problem, remedy))
 
 
 def _validate(options: VerifyOptions) -> None:

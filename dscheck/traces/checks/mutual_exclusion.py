@@ -26,13 +26,7 @@ from dscheck.traces.exclusion.sections import (
     lock_uses,
     section_assumptions,
 )
-from dscheck.traces.finding import (
-    Evidence,
-    Omission,
-    TraceFinding,
-    TraceOutcome,
-    assuming,
-)
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, assuming
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.models.locks import ACQUIRE, RELEASE, was_refused
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
@@ -236,9 +230,10 @@ def _by_lease(trace: Trace, lease: int, evidence: Evidence) -> TraceFinding:
         result = _repeated_release(trace) or result
     elif clocks_agree:
         result = replace(result, reason=f"{result.reason}\nThis holds {IF_CLOCKS_AGREE}.")
+    tested = f"{counted(sections, 'hold')} of {counted(len(locks), 'lock')}"
     return result.finding(
         CHECK,
-        f"{counted(sections, 'hold')} of {counted(len(locks), 'lock')} with a lease of {format_duration(lease, header.unit)}",
+        f"{tested} with a lease of {format_duration(lease, header.unit)}",
         *([CLOCKS_AGREE] if clocks_agree else ()),
         *lease_assumptions(trace, locks),
         *message_assumptions(trace),

@@ -9,25 +9,28 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import count
 
-from dscheck.traces.account import Assumption, AssumptionKind
-from dscheck.traces.causality.history_order import in_known_order, why_order_is_refuted
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.causality.history_order import in_known_order, why_order_is_refuted, why_unordered
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.definition import RunCheck
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import HistoryError, history_of
-from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, doubted, unconfirmed, unknown
 from dscheck.traces.histories.isolation.levels import STRICT
 from dscheck.traces.options import VerifyOptions
 
 _CONFIRMATION_SECONDS = 10.0  # the time limit of the search in the known order, without --timeout
-_COARSE_TIMESTAMPS = (
-    "The timestamps are too coarse to order the operations. Record finer ones, or pass --skew to treat close "
-    "operations as concurrent. In one order that they allow:"
+_COARSE_TIMESTAMPS = Doubt(
+    Cause.ORDER,
+    "The timestamps are too coarse to order the operations, and one order that they allow is not accepted.",
+    "Record finer ones, or pass --skew to treat close operations as concurrent.",
 )
-_TIES_ASSUMED = (
-    "Some operations are too close for their timestamps to order them. Each such pair was tried in its stricter order, "
-    "but not every combination of pairs; the others are assumed to be valid too."
+MAY_BE_REORDERED = Doubt(
+    Cause.ORDER,
+    "Clock skew or equal timestamps may have reordered the operations.",
+    "Record finer timestamps from one clock, or pass --order total if the lines are in real-time order.",
 )
+_TIES = Assumption(AssumptionKind.ORDER, "Operations too close to order are valid in the combinations not tried.")
 _TOUCHING = Assumption(AssumptionKind.ORDER, "An operation that starts when another ends is taken to overlap it.")
 
 
@@ -40,27 +43,32 @@ def in_possible_orders(decide: RunCheck) -> RunCheck:
     def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
         finding = decide(trace, options)
         rests_on_order = finding.outcome is TraceOutcome.ACCEPTED and finding.data.get("level", STRICT) == STRICT
-        if rests_on_order and (reason := why_order_is_refuted(trace)):
-            finding = TraceFinding(finding.check, TraceOutcome.UNKNOWN, reason, kind="order", counts=finding.counts)
+        if rests_on_order and (doubt := why_order_is_refuted(trace)):
+            finding = unknown(finding.check, "order", doubt, counts=finding.counts)
         if finding.outcome is TraceOutcome.ACCEPTED:
-            orders = 0
             for strict in strictest_orders(trace):
-                orders += 1
                 repeated = decide(strict, replace(options, with_order=False, drawn_from=None))
                 if repeated.outcome is not TraceOutcome.ACCEPTED:
                     if _has_one_row_per_operation(trace):
                         return assuming(finding, _TOUCHING)
-                    reason = f"{_COARSE_TIMESTAMPS}\n{repeated.reason}"
-                    return replace(repeated, outcome=TraceOutcome.UNKNOWN, kind="coarse timestamps", reason=reason)
+                    return unconfirmed(repeated, "coarse timestamps", _COARSE_TIMESTAMPS)
                 finding = assuming(finding, *(one for one in repeated.assumptions if isinstance(one, Assumption)))
-            if orders:
-                data = {**finding.data, "by_tie_breaks": True}
-                finding = replace(finding, reason=f"{finding.reason}\n{_TIES_ASSUMED}", data=data)
+                finding = replace(finding, data={**finding.data, "by_tie_breaks": True})
+            if "by_tie_breaks" in finding.data:
+                return assuming(finding, _TIES)
         if finding.outcome is TraceOutcome.UNKNOWN and finding.kind == "order":
             return violation_in_known_order(decide, trace, options) or finding
         return finding
 
     return run
+
+
+def unless_unordered(trace: Trace, finding: TraceFinding) -> TraceFinding:
+    """Make a verdict that needs real time unknown if nothing gives the operations that order."""
+    if finding.outcome not in (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED):
+        return finding
+    doubt = why_unordered(trace, is_valid=finding.outcome is TraceOutcome.ACCEPTED)
+    return doubted(replace(finding, events=(), core=()), "order", doubt) if doubt else finding
 
 
 def _has_one_row_per_operation(trace: Trace) -> bool:

@@ -14,6 +14,7 @@ from typing import Any
 
 from dscheck.limits import LimitReached
 from dscheck.record import record
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.checks.histories import (
@@ -30,7 +31,7 @@ from dscheck.traces.checks.histories import (
 )
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unknown
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, format_order, witness
 from dscheck.traces.histories.linearizability.partitioning import Partition
@@ -94,7 +95,7 @@ def check(
         if isinstance(prepared, TraceFinding):
             return prepared
         outcome = _search(prepared.parts, nodes, deadline)
-    finding = finish_by_program_order(_finding(outcome, dict(prepared.counts)), prepared)
+    finding = finish_by_program_order(_finding(outcome, prepared.tested, dict(prepared.counts)), prepared)
     return with_result_classes(finding, trace, prepared.model)
 
 
@@ -114,12 +115,11 @@ def _search(parts: Sequence[Partition], nodes: int, deadline: float | None) -> _
     return _Outcome(searched=(together, search))
 
 
-def _finding(outcome: _Outcome, counts: dict[str, int]) -> TraceFinding:
+def _finding(outcome: _Outcome, tested: str, counts: dict[str, int]) -> TraceFinding:
     if outcome.searched is None:
         for result in outcome.linearized:
             result.part.object.confirm(result.part.assumed, result.part.calls_at(result.order))
-        reason = "The history is linearizable, so it is sequentially consistent."
-        return _accepted(reason, _merged(outcome.linearized), counts)
+        return accepted(CHECK, tested, counts=counts, order=_merged(outcome.linearized))
     together, search = outcome.searched
     parts = together.parts
     counts["nodes"] = search.nodes
@@ -128,8 +128,8 @@ def _finding(outcome: _Outcome, counts: dict[str, int]) -> TraceFinding:
     if search.verdict is None:
         total = sum(len(program) for program in together.programs)
         done = f"{sum(search.furthest[0]):,} of {counted(total, 'operation')}"
-        reason = f"The search budget ran out after ordering {done}. Try a shorter history."
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="budget", counts=counts)
+        doubt = Doubt(Cause.UNFINISHED, f"The search budget ran out after ordering {done}.", "Try a shorter history.")
+        return unknown(CHECK, "budget", doubt, counts=counts)
     steps = {step.index: step for program in together.programs for step in program}
     calls: list[list[Call]] = [[] for _ in parts]
     for index in search.witness():
@@ -137,11 +137,7 @@ def _finding(outcome: _Outcome, counts: dict[str, int]) -> TraceFinding:
     for part, own in zip(parts, calls, strict=True):
         part.object.confirm(part.assumed, own)
     order = tuple(describe_with_location(together.operations[index]) for index in search.witness())
-    return _accepted("A legal order of all operations respects program order.", order, counts)
-
-
-def _accepted(reason: str, order: tuple[str, ...], counts: dict[str, int]) -> TraceFinding:
-    return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, order=order)
+    return accepted(CHECK, tested, counts=counts, order=order)
 
 
 def _merged(results: Sequence[PartitionResult]) -> tuple[str, ...]:

@@ -13,6 +13,7 @@ from graphlib import CycleError, TopologicalSorter
 from typing import Any
 
 from dscheck.record import record
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.checks.histories import (
@@ -23,16 +24,16 @@ from dscheck.traces.checks.histories import (
     prepare,
     with_initial_values,
 )
-from dscheck.traces.event_descriptions import each_of
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
-from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, rejected
+from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, accepted, assuming, limitations, rejected, unknown
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, key_prefix, witness
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.models.registers import EMPTY, READ, WRITE
 from dscheck.traces.histories.starting_values import UNSEEN
 from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.wording import counted
 
 CHECK = "session-guarantees"
 READ_YOUR_WRITES = "read your writes"
@@ -82,7 +83,7 @@ def check(trace: Trace, *, initial: Any = UNSET, conventions: Conventions = DEFA
         finding = _decide(keys, prepared.parts)
     finding = finish_by_program_order(finding, prepared)
     if finding.outcome is TraceOutcome.ACCEPTED and finding.counts["keys"] > 1:
-        return replace(finding, reason=f"{finding.reason}\nThe order between keys is not checked.")
+        return assuming(finding, *limitations("The order between keys is not checked."))
     return finding
 
 
@@ -118,11 +119,11 @@ def _decide(keys: Mapping[Hashable, list[Operation]], parts: Sequence[Partition]
     counts = {"keys": len(keys), "keys judged": len(keys) - len(ambiguous)}
     if ambiguous:
         names = ", ".join(key_label(key) or "the register" for key in ambiguous[:4])
-        reason = f"This check supports only reads, and writes of unique values. It cannot check {names}."
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="ambiguous values", counts=counts)
-    guarantees = ", ".join(sorted(_GUARANTEE.values()))
-    reason = f"For {each_of(len(keys), 'key')} there is an order of its values with {guarantees}."
-    return TraceFinding(CHECK, TraceOutcome.ACCEPTED, reason, counts=counts)
+        problem = f"This check supports only reads, and writes of unique values. It cannot check {names}."
+        doubt = Doubt(Cause.SETUP, problem, "Write unique values, or use --checks sequential-consistency.")
+        return unknown(CHECK, "ambiguous values", doubt, counts=counts)
+    tested = f"{counted(sum(map(len, keys.values())), 'operation')} on {counted(len(keys), 'key')}"
+    return accepted(CHECK, tested, counts=counts)
 
 
 def _after_initial_reads(operations: Sequence[Operation], value: Hashable) -> Iterator[Operation]:

@@ -33,12 +33,7 @@ from dscheck.traces.events.event import NOTHING, RESIGNED, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import UNFINISHED, Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.sections import Section
-from dscheck.traces.finding import (
-    Evidence,
-    Omission,
-    TraceFinding,
-    TraceOutcome,
-)
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.time_formatting import format_duration
 from dscheck.wording import counted
@@ -208,8 +203,8 @@ class _Checker:
         scope = f" in {counted(len(self.groups), 'group')}" if self.by_group else ""
         if terms:
             return f"{counted(terms, 'term')} with one leader{' each' if terms > 1 else ''}{scope}"
-        leaderships = [leadership for election in self._checked for leadership in election.leaderships]
-        return f"{counted(len(leaderships), 'leadership')} of {counted(len({one.node for one in leaderships}), 'node')}{scope}"
+        leaders = [leadership.node for election in self._checked for leadership in election.leaderships]
+        return f"{counted(len(leaders), 'leadership')} of {counted(len(set(leaders)), 'node')}{scope}"
 
     def result(self) -> Exclusion:
         """Return the worst result of all elections."""

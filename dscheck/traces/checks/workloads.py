@@ -14,12 +14,8 @@ from itertools import chain, islice
 
 from dscheck.host.terminal import shell_command
 from dscheck.spelling import hint
-from dscheck.traces.causality.history_order import (
-    invocations_may_be_swapped,
-    order_is_uncertain,
-    order_of_operations,
-    why_unordered,
-)
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.causality.history_order import invocations_may_be_swapped, order_is_uncertain, order_of_operations
 from dscheck.traces.causality.known_order import KnownOrder
 from dscheck.traces.checks import linearizability
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, words_of
@@ -28,13 +24,14 @@ from dscheck.traces.checks.histories import (
     conventions_of,
     header_caveats,
     key_caveats,
+    malformed,
     misread_results,
     model_of,
     unannounced_writes,
     unpaired,
     without_result,
 )
-from dscheck.traces.checks.operation_order import in_possible_orders
+from dscheck.traces.checks.operation_order import MAY_BE_REORDERED, in_possible_orders, unless_unordered
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import (
@@ -47,7 +44,19 @@ from dscheck.traces.events.history import (
     operation_names,
 )
 from dscheck.traces.events.recorded_values import frozen, text_of
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
+from dscheck.traces.finding import (
+    Evidence,
+    Fault,
+    Omission,
+    TraceFinding,
+    TraceOutcome,
+    accepted,
+    assuming,
+    limitations,
+    rejected,
+    unconfirmed,
+    with_omissions,
+)
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, witness
 from dscheck.traces.histories.models.catalogue import BUILT_IN_FUNCTIONS
 from dscheck.traces.histories.models.containers import READ
@@ -67,8 +76,7 @@ CHECK = "workload"
 _MAX_LISTED = 10  # values per category in a message; `data` has all
 _BY_OPERATION = {"transfer": "bank", "generate": "unique-ids", "drain": "queue"}  # The operation reveals the workload.
 _WITH_MODEL = frozenset({"queue"})  # Linearizability applies to these too.
-_GAPS = "However, the header declares `gaps`, so the operations that explain this may be missing. Record them all."
-_CLOCKS = "However, clock skew or equal timestamps may have reordered the operations."
+_GAPS = Doubt(Cause.INCOMPLETE, "The header declares `gaps`, so operations may be missing.", "Record them all.")
 
 
 def _named(name: str) -> Workload:
@@ -130,14 +138,9 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
 
 def _in_real_time(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool) -> TraceFinding:
     """Check the history. A verdict that rests on a doubtful order becomes unknown."""
-    finding = _check(trace, options, last_read_is_known=last_read_is_known)
-    if finding.outcome not in (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED):
-        return finding
-    accepted = finding.outcome is TraceOutcome.ACCEPTED
-    reason = why_unordered(trace, accepted=accepted)
-    if not reason and not accepted and order_is_uncertain(trace):
-        reason = f"{finding.reason}\n{_CLOCKS}"
-    return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind="order", counts=finding.counts) if reason else finding
+    finding = unless_unordered(trace, _check(trace, options, last_read_is_known=last_read_is_known))
+    is_unclear = finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace)
+    return unconfirmed(finding, "order", MAY_BE_REORDERED) if is_unclear else finding
 
 
 def _check(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool = True) -> TraceFinding:
@@ -174,21 +177,22 @@ def _check(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool = T
                 for operations in by_key.values():
                     observations += _of_other_last_reads(workload, operations, initial, order)
     except ValueError as error:
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, str(error), kind="malformed history")
+        return malformed(CHECK, error)
     if not last_read_is_known:
         observations = [replace(one, category=NOT_CONVERGED) if one.needs_last_read else one for one in observations]
-    caveats = f"Not tested: {workload.untested_with(initial)}."
-    caveats += f" Each of the {len(by_key):,} keys was tested separately." if len(by_key) > 1 else ""
-    caveats += f" --ignore-result left the results of {listed_values(sorted(ignored))} unchecked." if ignored else ""
-    argument = ignored_argument(chain.from_iterable(by_key.values()), workload.queries, "a query")
-    sentences = (argument, *key_caveats(by_key), *header_caveats(trace, has_initial=assumed.given))
-    caveats += "".join(f" {one}" for one in sentences if one)
+    assumptions = limitations(
+        f"Not tested: {workload.untested_with(initial)}.",
+        f"--ignore-result left the results of {listed_values(sorted(ignored))} unchecked." if ignored else "",
+        ignored_argument(chain.from_iterable(by_key.values()), workload.queries, "a query"),
+        *key_caveats(by_key),
+        *header_caveats(trace, has_initial=assumed.given),
+    )
     unannounced = islice(unannounced_writes(history), 1)
     omissions = (*misread_results(history, ignored), *unannounced, *_unread_keys(workload, by_key))
-    finding = _finding(workload, history, observations, caveats, omissions)
+    finding = _finding(workload, history, observations, omissions)
     if finding.outcome is TraceOutcome.REJECTED and trace.header.gaps and workload.uses_real_time:
-        return replace(finding, outcome=TraceOutcome.UNKNOWN, reason=f"{finding.reason}\n{_GAPS}", kind="gaps")
-    return finding
+        return unconfirmed(finding, "gaps", _GAPS)
+    return assuming(finding, *assumptions) if finding.outcome is TraceOutcome.ACCEPTED else finding
 
 
 def _of_other_last_reads(
@@ -217,15 +221,11 @@ def _unread_keys(workload: Workload, by_key: dict[Hashable, list[Operation]]) ->
     if unread or not used:
         where = f" for {listed(unread, _MAX_LISTED)}" if any(unread) else ""
         reason = f"No {' or '.join(sorted(workload.queries))} succeeded{where}, so nothing was tested there."
-        yield Omission("no read", reason, "Check that they succeed, and are recorded as `ok`.")
+        yield Omission("no read", reason, "Check that they succeed, and are recorded as `ok`.", Cause.VACUOUS)
 
 
 def _finding(
-    workload: Workload,
-    history: OperationTable,
-    observations: Sequence[Observation],
-    caveats: str,
-    omissions: tuple[Omission, ...],
+    workload: Workload, history: OperationTable, observations: Sequence[Observation], omissions: tuple[Omission, ...]
 ) -> TraceFinding:
     groups: dict[Category, list[Observation]] = {category: [] for category in workload.categories}
     for observation in sorted(observations, key=_chronological):
@@ -240,7 +240,12 @@ def _finding(
     values = {category.name: [_as_json(seen.value) for seen in group] for category, group in groups.items()}
     data = {"workload": workload.name, "observations": values}
     omissions += tuple(
-        Omission(category.name, line, category.remedy)
+        Omission(
+            category.name,
+            line,
+            category.remedy,
+            place=next((one.invoked for one in groups[category][0].operations), None),
+        )
         for category, line in lines.items()
         if category.severity is Severity.UNDECIDED
     )
@@ -250,18 +255,10 @@ def _finding(
         culprit, *others = groups[violated][0].operations
         core = (witness(culprit, f"{violated.name}: {format_value(groups[violated][0].value)}"), *map(witness, others))
         reason = "\n".join([f"The {workload.name} workload is violated.", *lines.values()])
-        return TraceFinding(
-            CHECK, TraceOutcome.REJECTED, reason, core, core, violated.name, counts, data=data, evidence=evidence
-        )
-    if omissions:
-        reason = "\n".join(f"{omission.reason} {omission.remedy}" for omission in omissions)
-        kind = omissions[0].kind
-        return TraceFinding(CHECK, TraceOutcome.UNKNOWN, reason, kind=kind, counts=counts, data=data, evidence=evidence)
-    plain = f"In {counted(operations, 'operation')} of the {workload.name} workload, {workload.tested}."
-    reason = "\n".join([plain, *lines.values(), caveats])
-    return TraceFinding(
-        CHECK, TraceOutcome.ACCEPTED, reason, counts=counts, data=data, evidence=evidence, unconditional=plain
-    )
+        return replace(rejected(CHECK, Fault(violated.name, reason, core), counts, data), evidence=evidence)
+    tested = f"In {counted(operations, 'operation')} of the {workload.name} workload, {workload.tested}."
+    finding = accepted(CHECK, tested, *limitations(*lines.values()), counts=counts, data=data, evidence=evidence)
+    return with_omissions(finding, *omissions)
 
 
 def _chronological(observation: Observation) -> tuple[list[int], tuple[bool, float | str]]:

@@ -29,15 +29,8 @@ from dscheck.traces.exclusion.checker import (
     undecided,
     unusable_order,
 )
-from dscheck.traces.exclusion.sections import (
-    Section,
-    describe_acquisition,
-    section_assumptions,
-)
-from dscheck.traces.finding import (
-    TraceOutcome,
-    Witness,
-)
+from dscheck.traces.exclusion.sections import Section, describe_acquisition, section_assumptions
+from dscheck.traces.finding import TraceOutcome, Witness
 from dscheck.traces.real_time.bounds_on_time import (
     BoundKind,
     ClockModel,
