@@ -43,11 +43,6 @@ def counted_with(number: int, noun: str, one: str, several: str) -> str:
     return f"{counted(number, noun)} {one if number == 1 else several}"
 
 
-def each_of(number: int, noun: str) -> str:
-    """Return `each of 2 keys`, or `the one key`."""
-    return f"the one {noun}" if number == 1 else f"each of {counted(number, noun)}"
-
-
 def all_of(number: int, noun: str) -> str:
     """Return `all 2 bounds`, or `the one bound`."""
     return f"the one {noun}" if number == 1 else f"all {counted(number, noun)}"

@@ -54,14 +54,12 @@ class ClockResult:
     Attributes:
         matrix: the result for the clocks by themselves.
         deliveries: the number of deliveries that have a clock and a known send.
-        exact: how many of them had to equal the merge of two recorded clocks. The others had only bounds.
         unexplained: in a trace with message ids, the number of clocks that grew although their source is not known.
     """
 
     fault: Fault | None
     matrix: VectorResult
     deliveries: int = 0
-    exact: int = 0
     unexplained: int = 0
 
 
@@ -85,7 +83,7 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     fault = merges.first_fault()
     unexplained = merges.count_unexplained() if matching.send_of or matching.candidates else 0
     found = _disagreement(trace, clocks, matching) if fault is None else _explained(clocks, fault)
-    return ClockResult(found, matrix, *merges.count_deliveries(), unexplained)
+    return ClockResult(found, matrix, merges.count_deliveries(), unexplained)
 
 
 def _disagreement(trace: Trace, clocks: _Clocks, matching: Matching) -> Fault | None:

@@ -157,12 +157,9 @@ class Merges:
         candidates = (copies[is_included & (mine <= upper).all(axis=1)], copies[is_included][::-1], copies)
         return int(next(found[0] for found in candidates if len(found)))
 
-    def count_deliveries(self) -> tuple[int, int]:
-        """Return the number of deliveries with a clock and a known send, and how many of them are checked exactly."""
-        rows = np.flatnonzero(self._stamped & (self._source >= 0))
-        is_first = rows == self._columns.starts[self._columns.node[rows]]
-        is_exact = self._stamped[self._source[rows]] & (is_first | self._stamped[rows - 1])
-        return len(rows), 0 if self._gaps else int(is_exact.sum())
+    def count_deliveries(self) -> int:
+        """Return the number of deliveries with a clock and a known send."""
+        return int((self._stamped & (self._source >= 0)).sum())
 
     def count_unexplained(self) -> int:
         """Return the number of clocks that learn of another node from an unknown source, which nothing bounds."""

@@ -1,20 +1,19 @@
-"""Finds what the version fields of a checked event say beyond the rules, so that an acceptance can name it."""
+"""Finds the events whose version fields say more than the rules confirm, so that an acceptance can count them."""
 
 from collections.abc import Iterator, Mapping
 from itertools import accumulate
 
 from dscheck.traces.causality.version_events import Key, VersionedEvents
-from dscheck.traces.causality.version_records import Assumption, Unused, names_a_write, read_before, returns_context
+from dscheck.traces.causality.version_records import names_a_write, read_before, returns_context
 from dscheck.traces.causality.version_stores import Store
 from dscheck.traces.causality.version_writes import Writes
 from dscheck.traces.causality.versions import Version, at_most, dominates, merged
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.wording import counted
 
 
 class UncoveredFields:
-    """Notes the fields that no rule covers in `VersionedEvents.unused`."""
+    """Compares the fields of an event that the rules do not use with those that they do."""
 
     def __init__(self, trace: VersionedEvents, writes: Writes) -> None:
         self._trace = trace
@@ -24,70 +23,59 @@ class UncoveredFields:
         }
         self._last_closed: dict[tuple[str, Key], Mapping[str, int]] = {}  # each node's last vector that `_is_closed`
 
-    def note(self, index: int, store: Store) -> None:
-        """Note the fields of an event that say more than its version and its siblings, given the store after it."""
+    def says_more(self, index: int, store: Store) -> bool:
+        """Whether the fields of an event say more than its version and its siblings, given the store after it."""
         trace, writes = self._trace, self._writes
         event, key = trace.events[index], trace.keys[index]
         is_write = index in writes.indices
         send = trace.send_of.get(index, -1)
         if send in trace.events and trace.events[send].key is not None and trace.keys[send] != key:
-            trace.note(Unused.OTHER_KEY, "key", event)
+            return True
+        if self._has_open_vector(index):
+            return True
         if not is_write and event.kind != "recv" and names_a_write(event.function):
-            if trace.other_end(index) not in writes.indices:
-                trace.note(Unused.NO_VERSION, "vv_context" if event.siblings is None else "siblings", event)
-        elif event.version is not None and event.dot is not None:
-            if event.context is not None or not is_write:  # Otherwise the vector is the context.
-                self._note_vector_beside_dot(index, Version(event.version), event.dot, store)
-        elif event.version is not None and event.context is not None:
-            self._note_context_beside_vector(index, event.version, event.context)
-        self._note_open_vectors(index)
+            return trace.other_end(index) not in writes.indices  # What it wrote is not recorded.
+        if event.version is None:
+            return False
+        if event.dot is None:
+            return event.context is not None and not self._context_fits(index, event.version, event.context)
+        if is_write and event.version.get(event.dot[0], 0) > event.dot[1]:
+            return True
+        is_context = is_write and event.context is None
+        return not is_context and not self._is_held(index, Version(event.version), event.dot, store)
 
-    def note_shared_operations(self) -> None:
-        """Note the writes that share `op` with an earlier one, unless both are ends of operations."""
+    def writes_sharing_an_operation(self) -> Iterator[Event]:
+        """Yield the writes that share `op` with an earlier one, unless both are ends of operations."""
         operations: dict[tuple[str, Key, str], Event] = {}
         for index in sorted(self._writes.indices):
             event = self._trace.events[index]
             if event.op is not None:
                 first = operations.setdefault((event.node, self._trace.keys[index], event.op), event)
                 if first is not event and not (first.kind in OPERATION_KINDS and event.kind in OPERATION_KINDS):
-                    self._trace.note(Unused.SAME_OP, "op", event)
+                    yield event
 
-    def vectors_beyond_dots(self) -> Iterator[Assumption]:
-        """Yield the assumption about writes whose vectors count past their dots, if there are any."""
-        writes = (self._trace.events[index] for index in sorted(self._writes.indices))
-        if ahead := [one for one in writes if one.dot and (one.version or {}).get(one.dot[0], 0) > one.dot[1]]:
-            clause = f"`vv` exceeds the dot of {counted(len(ahead), 'write')}, first at {ahead[0].place}"
-            read = ", whose earlier writes the writer had read" if any(one.context is None for one in ahead) else ""
-            yield "beyond_dot", len(ahead), f"{clause}, and is assumed to be the stored vector{read}"
-
-    def _note_vector_beside_dot(self, index: int, vector: Version, dot: Dot, store: Store) -> None:
+    def _is_held(self, index: int, vector: Version, dot: Dot, store: Store) -> bool:
+        """Whether the vector beside a dot includes only the versions that the node holds or sends."""
         event, key = self._trace.events[index], self._trace.keys[index]
         seen = [entry for entry, _ in store.seen]
         if event.kind == "send" and event.siblings is None:  # Its receiver gets nothing else.
             seen = [Version(read_before(event, dot), dot)]
-        if not self._writes.is_known(key, vector, [self._writes.as_written(key, one) for one in seen]):
-            self._trace.note(Unused.BEYOND_CONTEXT, "vv", event)
+        return self._writes.is_known(key, vector, [self._writes.as_written(key, one) for one in seen])
 
-    def _note_context_beside_vector(self, index: int, vector: Mapping[str, int], context: Mapping[str, int]) -> None:
+    def _context_fits(self, index: int, vector: Mapping[str, int], context: Mapping[str, int]) -> bool:
+        """Whether a context is comparable with the vector beside it and, except in a write, includes the siblings."""
         event, key = self._trace.events[index], self._trace.keys[index]
-        if not (dominates(context, vector) or (dominates(vector, context) and not returns_context(event))):
-            self._trace.note(Unused.OTHER_CONTEXT, "vv_context", event)
-        elif index not in self._writes.indices:
-            stored = self._writes.siblings_of(key, event)
-            if not all(at_most(entry, Version(context)) for entry in stored):
-                self._trace.note(Unused.NOT_RETURNED, "vv_context", event)
+        stored = () if index in self._writes.indices else self._writes.siblings_of(key, event)
+        is_comparable = dominates(context, vector) or (dominates(vector, context) and not returns_context(event))
+        return is_comparable and all(at_most(entry, Version(context)) for entry in stored)
 
-    def _note_open_vectors(self, index: int) -> None:
-        """Note the vectors of an event that include a write without its context."""
+    def _has_open_vector(self, index: int) -> bool:
+        """Whether a vector of an event includes a write without its context."""
         event, key = self._trace.events[index], self._trace.keys[index]
-        vectors = [("vv", event.version), ("vv_context", event.context)]
-        if event.siblings:
-            vectors += [("siblings", entry) for entry in event.siblings if not isinstance(entry, tuple)]
+        vectors = [event.version, event.context, *(one for one in event.siblings or () if not isinstance(one, tuple))]
         if index in self._writes.indices and event.dot is not None and event.context is None:
-            vectors.append(("vv", read_before(event, event.dot)))
-        for field, counts in vectors:
-            if counts and not self._is_closed(event.node, key, counts):
-                self._trace.note(Unused.NOT_TRANSITIVE, field, event)
+            vectors.append(read_before(event, event.dot))
+        return any(vector and not self._is_closed(event.node, key, vector) for vector in vectors)
 
     def _is_closed(self, holder: str, key: Key, vector: Mapping[str, int]) -> bool:
         """Return whether a vector includes the contexts of its writes. On a cycle of contexts, one does not."""

@@ -8,7 +8,7 @@ from collections.abc import Hashable, Mapping
 from dataclasses import replace
 
 from dscheck.traces.causality.columns import Columns
-from dscheck.traces.causality.version_records import VERSION_FIELDS, Unused, disagreements, joined_ends, names_a_write
+from dscheck.traces.causality.version_records import VERSION_FIELDS, ends_disagree, joined_ends, names_a_write
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OPERATION_KINDS
@@ -32,7 +32,7 @@ class VersionedEvents:
         row: the position of each event in program order.
         has_context: marks the events that record a context themselves, and not at the other end of their operation.
         incomplete: the keys that have a write without a version.
-        unused: the events whose field, for some reason, no rule covers.
+        unconfirmed: the events with a field that the rules neither confirm nor refute.
     """
 
     def __init__(self, columns: Columns, send_of: Mapping[int, int], invocations: Mapping[int, int]) -> None:
@@ -41,7 +41,7 @@ class VersionedEvents:
         self.invocations = invocations
         self.row: list[int] = columns.row.tolist()
         self.has_context = marks_of(recorded, "context")
-        self.unused: dict[tuple[Unused, str], list[Event]] = {}
+        self.unconfirmed: list[Event] = []
         self._completions = {call: end for end, call in invocations.items()}
 
         is_named_write = self._at_either_end(recorded.map_rows(lambda row: names_a_write(row.function), bool))
@@ -66,12 +66,6 @@ class VersionedEvents:
             for end, call in invocations.items()
             if end in self.events and call in self.events
         }
-
-    def note(self, why: Unused, field: str, event: Event) -> None:
-        """Note that no rule covers a field of an event."""
-        events = self.unused.setdefault((why, field), [])
-        if not events or events[-1] is not event:
-            events.append(event)
 
     def other_end(self, index: int) -> int:
         """Return the index of the other end of an operation, or -1."""
@@ -104,6 +98,6 @@ class VersionedEvents:
             if call in events or end in events:
                 invocation, completion = (events.get(at) or self.recorded[at] for at in (call, end))
                 joined = joined_ends(invocation, completion)
-                for field in disagreements(invocation, completion, joined):
-                    self.note(Unused.ENDS_DIFFER, field, completion)
+                if ends_disagree(invocation, completion, joined):
+                    self.unconfirmed.append(completion)
                 events |= {index: event for index, event in zip((call, end), joined, strict=True) if index in events}

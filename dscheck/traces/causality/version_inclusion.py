@@ -9,13 +9,12 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DANGLING
 from dscheck.traces.causality.version_events import Key, VersionedEvents
-from dscheck.traces.causality.version_records import Assumption, Unused, names_a_read, sibling_dots, version_entries
+from dscheck.traces.causality.version_records import names_a_read, sibling_dots, version_entries
 from dscheck.traces.causality.version_writes import NumberedWrite, Writes
 from dscheck.traces.causality.versions import Version, format_dot, greatest_entries, is_newer, of_key
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
-from dscheck.wording import counted
 
 UNRECORDED = "unrecorded writes"
 
@@ -43,7 +42,6 @@ class IncludedWrites:
         # For each node and replica, the number up to which no write follows an event of the node that was checked.
         # What does not follow an event follows no later one.
         self._past: dict[tuple[str, Key], dict[str, int]] = defaultdict(dict)
-        self._missing: dict[tuple[Key, Dot], Event] = {}  # the writes that only gaps explain, and who includes them
         # For each sibling without a recorded context: the greatest entries of that, and each node's first event with it
         self._ceilings: dict[tuple[Key, Dot], dict[str, int]] = {}
         self._first_stored: dict[tuple[Key, Dot], dict[str, int]] = {}
@@ -81,14 +79,6 @@ class IncludedWrites:
 
         return any(not is_newer(version, dot) and (not version.dot or can_include(dot, version.dot)) for dot in dots)
 
-    def assumptions(self) -> Iterator[Assumption]:
-        """Yield the assumption about missing writes, if the events checked so far include any."""
-        if self._missing:
-            (_, dot), event = next(iter(self._missing.items()))
-            count, example = len(self._missing), f"{format_dot(dot)}{of_key(event)} at {event.place}"
-            clause = f"versions include {counted(count, 'missing write')} (such as {example})"
-            yield "missing_writes", count, f"{clause}, and missing writes are assumed to have contexts that fit"
-
     def _bound_missing_contexts(self) -> None:
         """Bound the context of each missing sibling from above: it includes neither its dot nor a sibling of that."""
         for index, event in self._trace.events.items():
@@ -102,11 +92,8 @@ class IncludedWrites:
     def _unwritten_fault(self, event: Event, key: Key, entry: Dot, dots: Sequence[Dot]) -> Fault | None:
         """Check an entry that no write has. Unless it is a dot, it may be a number that was skipped between two."""
         writes = self._writes.numbered.get((key, entry[0]), [])
-        if 0 < self._writes.count_up_to(key, entry) < len(writes) and entry not in dots:
-            self._trace.note(Unused.SKIPPED, _field_with(event, entry), event)
-            return None
-        if self._gaps:
-            self._missing.setdefault((key, entry), event)
+        if self._gaps or (0 < self._writes.count_up_to(key, entry) < len(writes) and entry not in dots):
+            self._trace.unconfirmed.append(event)
             return None
         last = f"the last one in the trace is {writes[-1][0]}" if writes else "the trace has none"
         if writes and writes[-1][0] >= entry[1]:
@@ -171,7 +158,7 @@ class IncludedWrites:
             if is_before_call or names_a_read(event.function) or not trace.one_operation(event, write):
                 return number, write
             if index not in self._writes.indices:
-                trace.note(Unused.BEFORE_WRITE, "op", event)
+                trace.unconfirmed.append(event)  # The event and the write are taken for one step.
         return None
 
     def _last_of_each_writer(self, writes: Iterable[NumberedWrite]) -> Iterator[tuple[NumberedWrite, ...]]:
@@ -195,12 +182,6 @@ def _greatest_first(entries: Sequence[Dot]) -> Iterable[Dot]:
     if len(dict(entries)) == len(entries):  # No replica has several.
         return entries
     return dict.fromkeys((*greatest_entries(entries).items(), *entries))
-
-
-def _field_with(event: Event, entry: Dot) -> str:
-    """Return the name of the first field of an event that has an entry."""
-    vectors = {"vv": event.version, "vv_context": event.context}
-    return next((name for name, vector in vectors.items() if vector and entry in vector.items()), "siblings")
 
 
 def _to_key(event: Event) -> str:

@@ -1,6 +1,6 @@
 """Pairs the ends of operations for the rules on versions, which ignore a failed write.
 
-Unlike a history, such a trace may lack events and may reuse ids, so nothing is refused. An acceptance names the
+Unlike a history, such a trace may lack events and may reuse ids, so nothing is refused. An acceptance counts the
 completions that another pairing would treat differently.
 """
 
@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.version_records import Unused, disagreements, names_a_read
+from dscheck.traces.causality.version_records import differ_in_key_or_dot, names_a_read
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import kinds_of
@@ -18,10 +18,10 @@ from dscheck.traces.input_files import group_rotations
 
 
 class PairedOperations(NamedTuple):
-    """The invocation of each completion that has one, by their indices, and the doubtful ones by reason and field."""
+    """The invocation of each completion that has one, by their indices, and the doubtful completions."""
 
     invocations: dict[int, int]
-    doubts: dict[tuple[Unused, str], list[Event]]
+    doubts: list[Event]
 
 
 def paired_operations(trace: Trace) -> PairedOperations:
@@ -78,12 +78,10 @@ def paired_operations(trace: Trace) -> PairedOperations:
         completions[call] = at
     invocations = {end: call for call, end in completions.items()}
     failed = [(events[call], events[end]) for end, call in invocations.items() if events[end].kind == "fail"]
-    doubts = {
-        (Unused.SEVERAL_OPEN, "op"): chosen,
-        (Unused.UNPAIRED, "kind"): _unpaired(events, invocations, {end.node for _, end in failed}),
-        (Unused.OTHER_OPERATION, "kind"): [end for call, end in failed if _names_another(call, end)],
-    }
-    return PairedOperations(invocations, {why: ends for why, ends in doubts.items() if ends})
+    unpaired = _unpaired(events, invocations, {end.node for _, end in failed})
+    return PairedOperations(
+        invocations, [*chosen, *unpaired, *(end for call, end in failed if _names_another(call, end))]
+    )
 
 
 def _unpaired(events: Mapping[int, Event], invocations: Mapping[int, int], nodes: Collection[str]) -> list[Event]:
@@ -100,4 +98,4 @@ def _unpaired(events: Mapping[int, Event], invocations: Mapping[int, int], nodes
 def _names_another(call: Event, end: Event) -> bool:
     """Whether a completion describes another operation than its invocation does."""
     functions = {event.function.lstrip(":").casefold() for event in (call, end) if event.function}
-    return len(functions) > 1 or not {"key", "dot"}.isdisjoint(disagreements(call, end, (call, end)))
+    return len(functions) > 1 or differ_in_key_or_dot(call, end)

@@ -1,12 +1,11 @@
 """What the version fields of an event, or of the two ends of an operation, record.
 
 A write is one dot, one vector and one context, each at either end. A delivery is what its send records. A field
-that says anything else is not covered by the rules, and an acceptance names it with one of the reasons in `Unused`.
+that says anything else is not confirmed by the rules, and an acceptance counts the events that have one.
 """
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from enum import Enum
 from functools import lru_cache
 from itertools import compress, product
 
@@ -16,9 +15,6 @@ from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.events.recorded_values import frozen
-from dscheck.wording import counted
-
-Assumption = tuple[str, int, str]  # a name, a number of events or writes, and a clause about them
 
 VERSION_FIELDS = ("version", "dot", "context", "siblings")
 WRITES = frozenset(
@@ -27,61 +23,27 @@ WRITES = frozenset(
 _READS = frozenset({"read", "get", "r", "load"})
 
 
-class Unused(Enum):
-    """Why the rules do not cover a field. Each value completes a clause that begins with the field."""
-
-    ENDS_DIFFER = "differs between the two ends of an operation, and both are assumed to be right"
-    NO_VERSION = "belongs to a write without `dot` or `vv`, so what it wrote is not checked"
-    SAME_OP = "is shared by writes, which are assumed to be one"
-    BEFORE_WRITE = "is that of a later write which the event includes, and both are assumed to be one step"
-    OTHER_KEY = "is not that of the send, whose versions are not compared with these"
-    SKIPPED = "includes a number that no write has, which is assumed to be skipped"
-    NO_OWN_ENTRY = "has no new entry that only this write accounts for, and is assumed to be a new version"
-    NOT_SENT = "is not compared with the send, which records no version of that key"
-    NOT_RECEIVED = "includes a write that the node had neither seen nor received, and is assumed to be right"
-    BEYOND_CONTEXT = "includes more than the versions that the node holds or sends, which siblings need not keep"
-    OTHER_CONTEXT = "does not fit the `vv` beside it, and is not compared with it"
-    NOT_TRANSITIVE = "includes a write but not all that its writer had read, and is taken as recorded"
-    MERGED = "has a merge that no write made, which is assumed to keep the versions that it includes"
-    NOT_MERGED = "lacks a version that its node received, which is assumed not to be stored"
-    NOT_RETURNED = "lacks a sibling, and is assumed to be that of a writer, because `f` names no read"
-    NOT_FAILED = "is a failure that may be that of a recorded write, which is assumed to have happened"
-    SEVERAL_OPEN = "does not say which of several open operations ends, so the latest is assumed, preferably of its log"
-    UNPAIRED = "is a completion that has no invocation, and is assumed to end none of the node's earlier operations"
-    OTHER_OPERATION = "is a failure that is assumed to be that of an invocation with another `f`, `key` or `dot`"
-    FIRST_COPY = "has copies with different versions, and the first possible one is assumed to have arrived"
-    NOT_LONE = "lacks what its node held, and is assumed to be a stale read, because it has a context"
-    STALE = "lacks what its node held, and is assumed to be a stale read, because no version names that node"
-
-    def assumption(self, field: str, events: Sequence[Event]) -> Assumption:
-        """Return a name, the number of events and a clause about their field."""
-        clause = f"`{field}` of {counted(len(events), 'event')}, first at {events[0].place}, {self.value}"
-        return f"{field}_{self.name.lower()}", len(events), clause
-
-
-def disagreements(call: Event, end: Event, joined: tuple[Event, Event]) -> Iterator[str]:
-    """Yield the fields in which the ends of an operation, as recorded, do not describe one read or write.
-
-    Args:
-        joined: their `joined_ends`.
-    """
-    if call.key is not None and end.key is not None and frozen(call.key) != frozen(end.key):
-        yield "key"
+def ends_disagree(call: Event, end: Event, joined: tuple[Event, Event]) -> bool:
+    """Whether the ends of an operation, as recorded, do not describe one read or write. `joined` are `joined_ends`."""
+    if differ_in_key_or_dot(call, end):
+        return True
     if call.function and end.function and names_a_write(call.function) != names_a_write(end.function):
-        yield "f"
+        return True
     if not any(is_write(one, {}) for one in joined):
         stored = (Version(one) if isinstance(one, Mapping) else Version({}, one) for one in call.siblings or ())
-        if end.context is not None and not all(at_most(one, Version(end.context)) for one in stored):
-            yield "vv_context"
-        return
-    if call.dot and end.dot and call.dot != end.dot:
-        yield "dot"
+        return end.context is not None and not all(at_most(one, Version(end.context)) for one in stored)
     vectors = [Version(one.version) for one in (call, end) if one.version is not None]
     dot = call.dot or end.dot
     if len({nonzero(one.vector) for one in vectors}) > 1 or (dot and not all(one.knows(dot) for one in vectors)):
-        yield "vv"
-    if call.context is not None and end.context is not None and nonzero(call.context) != nonzero(end.context):
-        yield "vv_context"
+        return True
+    return call.context is not None and end.context is not None and nonzero(call.context) != nonzero(end.context)
+
+
+def differ_in_key_or_dot(call: Event, end: Event) -> bool:
+    """Whether the ends of an operation have different keys, or those of a write have different dots."""
+    if call.key is not None and end.key is not None and frozen(call.key) != frozen(end.key):
+        return True
+    return bool(call.dot and end.dot and call.dot != end.dot) and (is_write(call, {}) or is_write(end, {}))
 
 
 def doubtful_failures(

@@ -5,21 +5,13 @@ it held, and that of a delivery includes what was sent.
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 
 from dscheck.traces.causality.vector_rules import BACKWARDS, NOT_CLOSED
 from dscheck.traces.causality.version_events import Key, VersionedEvents
 from dscheck.traces.causality.version_inclusion import IncludedWrites
-from dscheck.traces.causality.version_records import (
-    Assumption,
-    Unused,
-    names_a_read,
-    names_a_write,
-    nonzero,
-    returns_context,
-    version_of,
-)
+from dscheck.traces.causality.version_records import names_a_read, names_a_write, nonzero, returns_context, version_of
 from dscheck.traces.causality.version_writes import Writes
 from dscheck.traces.causality.versions import (
     HeldVersions,
@@ -32,7 +24,6 @@ from dscheck.traces.causality.versions import (
 )
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Fault
-from dscheck.wording import counted
 
 
 class Store:
@@ -82,7 +73,6 @@ class Stores:
         self._included = included
         self._gaps = gaps
         self._stores: dict[tuple[str, Key], Store] = defaultdict(Store)
-        self._unexplained: list[Event] = []  # the writes and deliveries that add siblings, but record no version
 
     def at(self, index: int) -> Store:
         """Return the store of the node and the key of an event."""
@@ -135,20 +125,12 @@ class Stores:
             store.report((Version(event.version),), event)
         return None
 
-    def assumptions(self) -> Iterator[Assumption]:
-        """Yield the assumption about siblings that no recorded version explains, if there are any."""
-        if self._unexplained:
-            count, place = len(self._unexplained), self._unexplained[0].place
-            clause = f"the new siblings of {counted(count, 'event')}, first at {place}, are not checked"
-            yield "unexplained_siblings", count, f"{clause}, because the write or the send records no version"
-
     def _delivery_fault(self, index: int, version: Version, sent: HeldVersions | None) -> Fault | None:
         """Check that the lone vector of a delivery includes what was sent, and note a version that exceeds it."""
         event = self._trace.events[index]
-        field = "dot" if event.dot else "vv"
         if sent is None:
             if event.kind == "recv" and index in self._trace.send_of:
-                self._trace.note(Unused.NOT_SENT, field, event)
+                self._trace.unconfirmed.append(event)
             return None
         if event.siblings is not None:
             return None
@@ -160,7 +142,7 @@ class Stores:
             store = self.at(index)
             known = [*(entry for entry, _ in (*store.seen, *store.contexts)), sent_vector]
             if not self._writes.is_known(self._trace.keys[index], version, known):
-                self._trace.note(Unused.NOT_RECEIVED, field, event)
+                self._trace.unconfirmed.append(event)
         return None
 
     def _siblings_fault(
@@ -192,10 +174,10 @@ class Stores:
         if fault is not None:
             return fault
         if complete and not is_write and arriving and _adds_version(stored, had):
-            trace.note(Unused.MERGED, "siblings", event)
+            trace.unconfirmed.append(event)  # No write made this merge.
         is_unchecked = not (complete or self._gaps) and (event.kind == "recv" or is_part_of_write)
         if is_unchecked and _adds_version(stored, [*had, *arriving]):
-            self._unexplained.append(event)
+            trace.unconfirmed.append(event)  # The write or the send records no version.
         if unrecorded and key in writes.plainly_written:
             for entry, cause in store.seen:  # No sibling stands for it.
                 _include(store.contexts, entry, cause)
@@ -233,7 +215,7 @@ class Stores:
             if fault is not None and not self._trace.has_context[index]:
                 return fault
             if fault is not None and not is_read:
-                self._trace.note(Unused.NOT_LONE, "vv", event)
+                self._trace.unconfirmed.append(event)  # With a context, it may be a stale read.
         as_written = partial(self._writes.as_written, key)
         if is_read and self._writes.summarises(key, version, [as_written(entry) for entry, _ in store.seen]):
             store.merges[nonzero(version.vector)] = HeldVersions(event, (version,))
@@ -249,10 +231,10 @@ class Stores:
                 if is_replica:
                     return not_above(BACKWARDS, event, version, cause, entry)
                 if not is_read:
-                    self._trace.note(Unused.STALE, "vv", event)
+                    self._trace.unconfirmed.append(event)  # A client may read a stale version.
         is_stored = is_replica and event.kind != "recv" and not is_read
         if is_stored and not all(is_kept(entry, version) for entry, _ in store.seen):
-            self._trace.note(Unused.NOT_MERGED, "vv", event)
+            self._trace.unconfirmed.append(event)  # What it received may not have been stored.
         return None
 
     def _learn_contexts(self, store: Store, key: Key, versions: Iterable[Version], cause: Event) -> None:

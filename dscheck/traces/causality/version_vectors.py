@@ -14,23 +14,19 @@ from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.version_assumptions import UncoveredFields
 from dscheck.traces.causality.version_events import VersionedEvents
 from dscheck.traces.causality.version_inclusion import Before, IncludedWrites
-from dscheck.traces.causality.version_records import Assumption
 from dscheck.traces.causality.version_stores import Stores
 from dscheck.traces.causality.version_write_rules import WriteRules
 from dscheck.traces.causality.version_writes import Writes
+from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Fault
 
 
 class VersionResult(NamedTuple):
-    """The first error in the versions, if any, and the number of events checked.
-
-    Attributes:
-        assumptions: for each kind of thing that could not be checked, its name, its number and a clause about it.
-    """
+    """The first error in the versions, if any, the number of events checked, and those that are not confirmed."""
 
     fault: Fault | None
     checked: int
-    assumptions: tuple[Assumption, ...] = ()
+    unconfirmed: tuple[Event, ...] = ()
 
 
 @gc_paused()
@@ -70,14 +66,8 @@ def check_versions(
         store = stores.at(index)
         if fault := write_rules.fault(index, chain(store.seen, store.contexts)) or stores.fault(index, store, sent):
             return VersionResult(fault, checked)
-        uncovered.note(index, store)
+        if uncovered.says_more(index, store):
+            trace.unconfirmed.append(trace.events[index])
         if fault := included.fault(index):
             return VersionResult(fault, checked)
-    uncovered.note_shared_operations()
-    assumptions = (
-        *included.assumptions(),
-        *uncovered.vectors_beyond_dots(),
-        *stores.assumptions(),
-        *(why.assumption(field, events) for (why, field), events in trace.unused.items()),
-    )
-    return VersionResult(included.unrecorded, checked, assumptions)
+    return VersionResult(included.unrecorded, checked, (*trace.unconfirmed, *uncovered.writes_sharing_an_operation()))

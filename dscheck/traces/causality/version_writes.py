@@ -11,7 +11,6 @@ from itertools import pairwise
 
 from dscheck.traces.causality.version_events import Key, VersionedEvents
 from dscheck.traces.causality.version_records import (
-    Unused,
     context_of_dot,
     doubtful_failures,
     is_write,
@@ -179,8 +178,7 @@ class Writes:
     def _note_doubtful_failures(self) -> None:
         trace = self._trace
         failures = np.flatnonzero(kinds_of(trace.recorded, ("fail",))).tolist()
-        for failure in doubtful_failures(trace.recorded, failures, trace.invocations, sorted(self.indices)):
-            trace.note(Unused.NOT_FAILED, "kind", failure)
+        trace.unconfirmed += doubtful_failures(trace.recorded, failures, trace.invocations, sorted(self.indices))
 
     def _assign_entries(self) -> None:
         """Let each write without a dot account for one new entry, by preference that of its node.
@@ -200,7 +198,7 @@ class Writes:
             if free := [node for node, number in self._new[index].items() if (node, number) not in taken]:
                 self._assign(index, free[0])
             else:
-                trace.note(Unused.NO_OWN_ENTRY, "vv", trace.events[index])
+                trace.unconfirmed.append(trace.events[index])  # It is taken for a new version.
 
     def _assign(self, index: int, replica: str) -> None:
         trace = self._trace
@@ -218,7 +216,7 @@ class Writes:
             writes.sort()
             for (number, one), (following, other) in pairwise(writes):
                 if number == following and one != other and trace.other_end(one) != other:
-                    trace.note(Unused.NO_OWN_ENTRY, "vv", trace.events[one if trace.events[other].dot else other])
+                    trace.unconfirmed.append(trace.events[one if trace.events[other].dot else other])
 
 
 def _adds_context(later: Event, earlier: Event) -> bool:

@@ -43,7 +43,7 @@ from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
 from dscheck.traces.causality.version_inclusion import UNRECORDED
 from dscheck.traces.causality.version_operations import paired_operations
-from dscheck.traces.causality.version_records import VERSION_FIELDS, Unused, unknown_functions
+from dscheck.traces.causality.version_records import VERSION_FIELDS, unknown_functions
 from dscheck.traces.causality.version_vectors import VersionResult, check_versions
 from dscheck.traces.causality.versions import UNKNOWN_SIBLING
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
@@ -230,9 +230,10 @@ def _clock_fault(
     if "versions" in counts and (keyless := _versions_without_key(trace)):
         unchecked.append(f"{counted(keyless, 'version')} without `key` not compared with those that have one")
         data["without_key"] = keyless
-    for name, count, clause in versions.assumptions:
-        unchecked.append(clause)
-        data[name] = count
+    if places := {(event.place.file, event.place.line): event.place for event in versions.unconfirmed}:
+        first = places[min(places)]
+        unchecked.append(f"the versions of {counted(len(places), 'event')} are taken as recorded, the first at {first}")
+        data["unconfirmed_versions"] = len(places)
     unmatched = int(kinds_of(trace.events, ("recv",)).sum()) - len(matching.send_of) - len(matching.candidates)
     if (not counts.keys().isdisjoint(_SUBJECTS) or matching.send_of) and unmatched and "unexplained" not in data:
         unchecked.append(f"{counted_with(unmatched, 'receive event', 'has', 'have')} no known send to compare with")
@@ -308,10 +309,8 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
     before = partial(_before, trace, SendOf.of(copies), invocations)
     checked = partial(check_versions, columns, edges, invocations=invocations, gaps=trace.header.gaps)
     result = checked(before(certain))
-    if guessed := [trace.events[got] for got in sorted(copies) if differ[id(matching.candidates[got])]]:
-        result = result._replace(assumptions=(*result.assumptions, Unused.FIRST_COPY.assumption("msg", guessed)))
-    for (why, field), ends in doubts.items():
-        result = result._replace(assumptions=(*result.assumptions, why.assumption(field, ends)))
+    guessed = (trace.events[got] for got in copies if differ[id(matching.candidates[got])])
+    result = result._replace(unconfirmed=(*result.unconfirmed, *guessed, *doubts))
     fault = result.fault
     if fault is not None and fault.kind == UNKNOWN_SIBLING and None in matching.ambiguous.values():
         store = next(event for event in trace.events if event.place == fault.core[0].place)

@@ -363,24 +363,13 @@ def _unmatched(
 ) -> Iterator[Omission]:
     """Yield the reasons why it is open whether the two ends of each message belong together."""
     events = messages.trace.events
-    for at in messages.matching.unconfirmed[:1]:
-        reason = (
-            f"{placed(events[at])}, but `{events[at].peer}` has no events, so another node may have taken its place."
-        )
-        yield Omission(
-            MISDELIVERED,
-            reason,
-            "Record node names in `peer`, or translate them with --mapping.",
-            Cause.AMBIGUOUS,
-            events[at].place,
-        )
-    for at in unsent[:1]:
-        yield Omission(
-            UNIDENTIFIED,
-            f"{placed(events[at])}, which only a send without an id explains.",
-            _RECORD_IDS,
-            place=events[at].place,
-        )
+    for event in (events[at] for at in messages.matching.unconfirmed[:1]):
+        reason = f"{placed(event)}, but `{event.peer}` has no events, so another node may have taken its place."
+        remedy = "Record node names in `peer`, or translate them with --mapping."
+        yield Omission(MISDELIVERED, reason, remedy, Cause.AMBIGUOUS, event.place)
+    for event in (events[at] for at in unsent[:1]):
+        reason = f"{placed(event)}, which only a send without an id explains."
+        yield Omission(UNIDENTIFIED, reason, _RECORD_IDS, place=event.place)
     if lossless and len(messages.anonymous):
         yield _anonymous(messages)
     elif lost:
@@ -389,13 +378,8 @@ def _unmatched(
     nodes = columns_of(messages.trace).nodes
     for at in incomplete_broadcasts(packed(events), messages.matching, nodes)[:1].tolist() if lossless else ():
         reason = f"{placed(events[at])}, but not every other node receives it."
-        yield Omission(
-            LOST,
-            reason,
-            "If it was not meant for all, record one send for each receiver.",
-            Cause.AMBIGUOUS,
-            events[at].place,
-        )
+        remedy = "If it was not meant for all, record one send for each receiver."
+        yield Omission(LOST, reason, remedy, Cause.AMBIGUOUS, events[at].place)
 
 
 def _unordered(messages: _Messages) -> Iterator[Omission]:

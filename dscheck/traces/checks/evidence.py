@@ -212,7 +212,7 @@ def require_evidence(
             reason = "there is only one client, and linearizability has checked its lock operations"
             reviewed[position] = TraceFinding(finding.check, TraceOutcome.NOT_ASKED, reason)
     if doubts := [doubt for doubt in map(as_doubt, trace.unparsed) if _matters(trace, doubt, reviewed)]:
-        reviewed.append(unknown(INPUT, UNPARSED, *doubts))
+        reviewed.append(unknown(INPUT, UNPARSED, *doubts, data={"doubts": doubts}))
     elif causality.CHECK not in required and _only_own_clocks_checked(trace, reviewed):
         problem = "Only the clocks that the recorder generated were checked, and they say nothing about the system."
         remedy = "Record operations, messages, locks or roles, or name a spec with --spec."
@@ -523,9 +523,8 @@ def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iter
     if evidence.events < present:
         reason = f"The check examined {evidence.events:,} of {counted(present, subject.noun)}."
         is_skipped = finding.outcome is TraceOutcome.NOT_ASKED
-        yield Omission(
-            "not examined", reason, finding.reason if is_skipped else "Select another check with --checks.", Cause.SETUP
-        )
+        remedy = finding.reason if is_skipped else "Select another check with --checks."
+        yield Omission("not examined", reason, remedy, Cause.SETUP)
     elif present and subject.contested is not None:
         nodes = compress(column_of(trace.events, "node"), selected)
         names = compress(column_of(trace.events, subject.contested), selected) if subject.contested else repeat(None)
@@ -544,15 +543,12 @@ def _uncontested(uses: Collection[tuple[object, str]], subject: _Subject, eviden
     remedy = "Pass the logs of all nodes together, with --merge if necessary."
     if len(nodes) == 1:
         reason = f"The {subject.noun}s come from only one node, {nodes.pop()}, so they cannot show a conflict"
-        yield Omission(_ONE_NODE, f"{reason} (seen: {listed_values(evidence.values)}).", remedy, Cause.VACUOUS)
     elif len({name for name, _ in uses}) == len(uses):
         reason = f"No two nodes use the same {subject.contested}, so the trace cannot show a conflict"
-        yield Omission(
-            _ONE_NODE,
-            f"{reason} (seen: {listed_values(evidence.values)}).",
-            f"Check the names. {remedy}",
-            Cause.VACUOUS,
-        )
+        remedy = f"Check the names. {remedy}"
+    else:
+        return
+    yield Omission(_ONE_NODE, f"{reason} (seen: {listed_values(evidence.values)}).", remedy, Cause.VACUOUS)
 
 
 def _is_covered_by_linearizability(trace: Trace, finding: TraceFinding, findings: Sequence[TraceFinding]) -> bool:

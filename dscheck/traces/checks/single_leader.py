@@ -352,12 +352,8 @@ class _Checker:
         if (ungrouped := min(self._ungrouped_claims(), default=None)) is not None:
             event = self._trace.events[ungrouped]
             reason = f"{placed(event)} without a group, but other events have one."
-            yield Omission(
-                _MISSING_FIELD,
-                reason,
-                f"Record `{self._synonym or 'group'}` with every role and term.",
-                place=event.place,
-            )
+            remedy = f"Record `{self._synonym or 'group'}` with every role and term."
+            yield Omission(_MISSING_FIELD, reason, remedy, place=event.place)
         if self._synonym and self.by_group and not self._groups_are_evident():
             yield Omission(
                 "unclear group",
@@ -382,13 +378,8 @@ class _Checker:
             for name, value in group_labels(event) if status.node in leaders and status.role is not None else ():
                 if seen.setdefault((status.node, status.group if self.by_group else None, name), value) != value:
                     reason = f"The roles of {status.node} differ in `{name}` ({event.place}), but not in their group."
-                    return Omission(
-                        "unclear group",
-                        reason,
-                        "Name the election of each role in `group` alone.",
-                        Cause.AMBIGUOUS,
-                        event.place,
-                    )
+                    remedy = "Name the election of each role in `group` alone."
+                    return Omission("unclear group", reason, remedy, Cause.AMBIGUOUS, event.place)
         return None
 
     def _ungrouped_claims(self) -> Iterator[int]:

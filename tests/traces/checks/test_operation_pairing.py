@@ -74,7 +74,7 @@ def silent_pairings(cases: Sequence[tuple[Step, ...]]) -> Iterator[tuple[tuple[S
     invocations, doubts = paired_operations(trace)
     versioned = VersionedEvents(columns_of(trace), {}, invocations)
     Writes(versioned, gaps=False)
-    named = {event.node for some in (*doubts.values(), *versioned.unused.values()) for event in some}
+    named = {event.node for event in (*doubts, *versioned.unconfirmed)}
     pairings: list[Pairing] = [{} for _ in cases]
     for end, call in invocations.items():
         pairings[int(events[end].node)][events[call].seq - 1] = events[end].seq - 1
@@ -101,34 +101,35 @@ def test_no_unpaired_or_ambiguous_failure_passes_unnamed(length: int, logs: str,
     assert outcomes == ({True, False} if length > 2 else {True})
 
 
-def verified(tmp_path: Path, records: Sequence[dict[str, object]]) -> tuple[int, str]:
+def verified(tmp_path: Path, records: Sequence[dict[str, object]]) -> tuple[int, bool]:
     (tmp_path / "x.jsonl").write_text("".join(json.dumps({"node": "a", **one}) + "\n" for one in records))
     result = dscheck.verify(str(tmp_path), checks="causality")
-    return result.exit_code(), result.traces[0].findings[0].reason
+    return result.exit_code(), "unconfirmed_versions" in result.traces[0].findings[0].data
 
 
 INVALID_WRITE = {"kind": "invoke", "f": "put", "key": "k", "op": "1", "dot": ["a", 2], "vv_context": {"a": 2}}
 
 
 @pytest.mark.parametrize(
-    ("ends", "exit_code", "words"),
+    ("ends", "exit_code", "is_assumed"),
     [
-        ([{"kind": "fail"}, {"kind": "ok", "op": "1"}], 1, "read before it was written"),
-        ([{"kind": "fail"}, {"kind": "ok"}], 0, "has no invocation"),
-        ([{"kind": "fail", "op": "1"}, {"kind": "ok", "op": "1"}], 0, "has no invocation"),
-        ([{"kind": "fail", "f": "get"}], 0, "with another `f`"),
-        ([{"kind": "fail", "key": "j"}], 0, "with another `f`"),
-        ([{"kind": "fail", "f": "delete"}], 0, "with another `f`"),
-        ([{"kind": "fail", "dot": ["a", 3]}], 0, "with another `f`"),
-        ([{"kind": "fail", "f": "put", "key": "k", "vv": {"a": 1}}], 0, ""),
+        ([{"kind": "fail"}, {"kind": "ok", "op": "1"}], 1, False),
+        ([{"kind": "fail"}, {"kind": "ok"}], 0, True),
+        ([{"kind": "fail", "op": "1"}, {"kind": "ok", "op": "1"}], 0, True),
+        ([{"kind": "fail", "f": "get"}], 0, True),
+        ([{"kind": "fail", "key": "j"}], 0, True),
+        ([{"kind": "fail", "f": "delete"}], 0, True),
+        ([{"kind": "fail", "dot": ["a", 3]}], 0, True),
+        ([{"kind": "fail", "f": "put", "key": "k", "vv": {"a": 1}}], 0, False),
     ],
 )
 def test_a_stray_failure_hides_no_invalid_write(
-    tmp_path: Path, ends: list[dict[str, object]], exit_code: int, words: str
+    tmp_path: Path, ends: list[dict[str, object]], exit_code: int, is_assumed: bool
 ) -> None:
-    code, reason = verified(tmp_path, [{"f": "put", "key": "k", "dot": ["a", 1]}, INVALID_WRITE, *ends])
-    assert code == exit_code
-    assert words in reason if words else "assumed" not in reason
+    assert verified(tmp_path, [{"f": "put", "key": "k", "dot": ["a", 1]}, INVALID_WRITE, *ends]) == (
+        exit_code,
+        is_assumed,
+    )
 
 
 def test_an_assumption_alone_is_no_acceptance(tmp_path: Path) -> None:
