@@ -20,7 +20,7 @@ from dscheck.traces.causality.known_order import declares_causes_first, timestam
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.scalar_clocks import hybrid_ranks
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals
-from dscheck.traces.causality.versions import Version, at_most
+from dscheck.traces.causality.versions.comparison import Version, at_most
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import ABSENT

@@ -41,11 +41,11 @@ from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fau
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.causality.vector_clocks import check_vector_clocks
 from dscheck.traces.causality.vector_rules import CYCLE, DUPLICATE, GAP, TOO_MUCH
-from dscheck.traces.causality.version_inclusion import UNRECORDED
-from dscheck.traces.causality.version_operations import paired_operations
-from dscheck.traces.causality.version_records import VERSION_FIELDS, unknown_functions
-from dscheck.traces.causality.version_vectors import VersionResult, check_versions
-from dscheck.traces.causality.versions import UNKNOWN_SIBLING
+from dscheck.traces.causality.versions.checker import VersionResult, check_versions
+from dscheck.traces.causality.versions.comparison import UNKNOWN_SIBLING
+from dscheck.traces.causality.versions.inclusion import UNRECORDED
+from dscheck.traces.causality.versions.operations import paired_operations
+from dscheck.traces.causality.versions.records import VERSION_FIELDS, unknown_functions
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
 from dscheck.traces.event_descriptions import counted_with, listed_values, placed, witness
 from dscheck.traces.events.arrays import np

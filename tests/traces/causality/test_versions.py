@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 import dscheck
 from dscheck.clocks import Siblings, VersionVector
-from dscheck.traces.causality.versions import Version, at_most, supersedes
+from dscheck.traces.causality.versions.comparison import Version, at_most, supersedes
 from dscheck.traces.checks import causality
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import TraceFinding, TraceOutcome

@@ -14,9 +14,9 @@ import pytest
 
 import dscheck
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.version_events import VersionedEvents
-from dscheck.traces.causality.version_operations import paired_operations
-from dscheck.traces.causality.version_writes import Writes
+from dscheck.traces.causality.versions.events import VersionedEvents
+from dscheck.traces.causality.versions.operations import paired_operations
+from dscheck.traces.causality.versions.writes import Writes
 from dscheck.traces.events.event import Event, FileEdges, Place, Trace, TraceHeader
 
 Step = tuple[str, str, str]

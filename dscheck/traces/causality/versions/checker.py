@@ -11,12 +11,12 @@ from typing import NamedTuple
 
 from dscheck.host.interpreter import gc_paused
 from dscheck.traces.causality.columns import Columns
-from dscheck.traces.causality.version_assumptions import UncoveredFields
-from dscheck.traces.causality.version_events import VersionedEvents
-from dscheck.traces.causality.version_inclusion import Before, IncludedWrites
-from dscheck.traces.causality.version_stores import Stores
-from dscheck.traces.causality.version_write_rules import WriteRules
-from dscheck.traces.causality.version_writes import Writes
+from dscheck.traces.causality.versions.events import VersionedEvents
+from dscheck.traces.causality.versions.inclusion import Before, IncludedWrites
+from dscheck.traces.causality.versions.stores import Stores
+from dscheck.traces.causality.versions.unconfirmed import UncoveredFields
+from dscheck.traces.causality.versions.write_rules import WriteRules
+from dscheck.traces.causality.versions.writes import Writes
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Fault
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 from functools import lru_cache
 from itertools import compress, product
 
-from dscheck.traces.causality.versions import Version, at_most
+from dscheck.traces.causality.versions.comparison import Version, at_most
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.events.history import recorded_id

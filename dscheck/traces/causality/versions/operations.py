@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
 from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.version_records import differ_in_key_or_dot, names_a_read
+from dscheck.traces.causality.versions.records import differ_in_key_or_dot, names_a_read
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import kinds_of

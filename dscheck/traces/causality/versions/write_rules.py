@@ -3,10 +3,10 @@
 from collections.abc import Iterable
 
 from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DUPLICATE
-from dscheck.traces.causality.version_events import Key, VersionedEvents
-from dscheck.traces.causality.version_records import context_of_dot, nonzero, version_of
-from dscheck.traces.causality.version_writes import Writes
-from dscheck.traces.causality.versions import Version, at_most, format_dot, not_above, of_key, supersedes
+from dscheck.traces.causality.versions.comparison import Version, at_most, format_dot, not_above, of_key, supersedes
+from dscheck.traces.causality.versions.events import Key, VersionedEvents
+from dscheck.traces.causality.versions.records import context_of_dot, nonzero, version_of
+from dscheck.traces.causality.versions.writes import Writes
 from dscheck.traces.event_descriptions import entries, placed, witness
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault

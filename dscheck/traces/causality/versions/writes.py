@@ -9,8 +9,16 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from itertools import pairwise
 
-from dscheck.traces.causality.version_events import Key, VersionedEvents
-from dscheck.traces.causality.version_records import (
+from dscheck.traces.causality.versions.comparison import (
+    Version,
+    at_most,
+    greatest_entries,
+    is_merge_of,
+    merged,
+    supersedes,
+)
+from dscheck.traces.causality.versions.events import Key, VersionedEvents
+from dscheck.traces.causality.versions.records import (
     context_of_dot,
     doubtful_failures,
     is_write,
@@ -19,7 +27,6 @@ from dscheck.traces.causality.version_records import (
     version_entries,
     version_of,
 )
-from dscheck.traces.causality.versions import Version, at_most, greatest_entries, is_merge_of, merged, supersedes
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.events.packed_events import kinds_of

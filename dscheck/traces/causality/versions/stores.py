@@ -9,11 +9,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 
 from dscheck.traces.causality.vector_rules import BACKWARDS, NOT_CLOSED
-from dscheck.traces.causality.version_events import Key, VersionedEvents
-from dscheck.traces.causality.version_inclusion import IncludedWrites
-from dscheck.traces.causality.version_records import names_a_read, names_a_write, nonzero, returns_context, version_of
-from dscheck.traces.causality.version_writes import Writes
-from dscheck.traces.causality.versions import (
+from dscheck.traces.causality.versions.comparison import (
     HeldVersions,
     Version,
     at_most,
@@ -22,6 +18,10 @@ from dscheck.traces.causality.versions import (
     not_above,
     sibling_fault,
 )
+from dscheck.traces.causality.versions.events import Key, VersionedEvents
+from dscheck.traces.causality.versions.inclusion import IncludedWrites
+from dscheck.traces.causality.versions.records import names_a_read, names_a_write, nonzero, returns_context, version_of
+from dscheck.traces.causality.versions.writes import Writes
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Fault
 

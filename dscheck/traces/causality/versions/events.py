@@ -8,7 +8,7 @@ from collections.abc import Hashable, Mapping
 from dataclasses import replace
 
 from dscheck.traces.causality.columns import Columns
-from dscheck.traces.causality.version_records import VERSION_FIELDS, ends_disagree, joined_ends, names_a_write
+from dscheck.traces.causality.versions.records import VERSION_FIELDS, ends_disagree, joined_ends, names_a_write
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OPERATION_KINDS

@@ -3,11 +3,11 @@
 from collections.abc import Iterator, Mapping
 from itertools import accumulate
 
-from dscheck.traces.causality.version_events import Key, VersionedEvents
-from dscheck.traces.causality.version_records import names_a_write, read_before, returns_context
-from dscheck.traces.causality.version_stores import Store
-from dscheck.traces.causality.version_writes import Writes
-from dscheck.traces.causality.versions import Version, at_most, dominates, merged
+from dscheck.traces.causality.versions.comparison import Version, at_most, dominates, merged
+from dscheck.traces.causality.versions.events import Key, VersionedEvents
+from dscheck.traces.causality.versions.records import names_a_write, read_before, returns_context
+from dscheck.traces.causality.versions.stores import Store
+from dscheck.traces.causality.versions.writes import Writes
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.events.history import OPERATION_KINDS
 

@@ -8,10 +8,10 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.vector_rules import BACKWARDS, CYCLE, DANGLING
-from dscheck.traces.causality.version_events import Key, VersionedEvents
-from dscheck.traces.causality.version_records import names_a_read, sibling_dots, version_entries
-from dscheck.traces.causality.version_writes import NumberedWrite, Writes
-from dscheck.traces.causality.versions import Version, format_dot, greatest_entries, is_newer, of_key
+from dscheck.traces.causality.versions.comparison import Version, format_dot, greatest_entries, is_newer, of_key
+from dscheck.traces.causality.versions.events import Key, VersionedEvents
+from dscheck.traces.causality.versions.records import names_a_read, sibling_dots, version_entries
+from dscheck.traces.causality.versions.writes import NumberedWrite, Writes
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault

@@ -1,0 +1,1 @@
+"""The rules for version vectors and dotted version vectors."""
