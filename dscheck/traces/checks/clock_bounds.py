@@ -14,7 +14,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
+from dscheck.traces.account import Cause, Doubt, Subject
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import CLOCKS_AGREE, DECLARE_SKEW, IF_CLOCKS_AGREE
 from dscheck.traces.causality.messages import SendOf
@@ -36,6 +36,7 @@ from dscheck.traces.finding import (
     TraceOutcome,
     accepted,
     assuming,
+    limitations,
     rejected,
     unconfirmed,
 )
@@ -106,7 +107,7 @@ def _check_bounds(trace: Trace) -> TraceFinding:
     if leases and (shared := find_lease_overlap(trace, system, solved, leases)):
         return shared.finding(CHECK, "", counts=counts, data=data)
     tested = f"{counted(timed, 'timestamp')}: {_describe_model(model, header.unit)}"
-    assumptions = [Assumption(AssumptionKind.SCOPE, text) for text in _unchecked(trace, model)]
+    assumptions = limitations(*_unchecked(trace, model))
     assumptions += lease_assumptions(trace, leases) if leases else ()
     counts["rounds"] = solved.rounds
     evidence = Evidence(timed, (), (*system.omissions, *_unexplained_copies(trace, released, system, solved)))

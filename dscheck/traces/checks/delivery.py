@@ -57,6 +57,7 @@ from dscheck.traces.finding import (
     TraceOutcome,
     accepted,
     doubted,
+    limitations,
     rejected,
     with_omissions,
 )
@@ -224,8 +225,8 @@ def _check(
     if causal and (doubt := orders.undecided):
         omissions.append(Omission(NOT_ORDERED, doubt.problem, doubt.remedy, doubt.cause))
     assumptions = [*skew_assumptions(trace), *([_MULTICAST] if multicast else ())]
-    assumptions += (Assumption(AssumptionKind.SCOPE, text) for text in _unchecked(messages, in_order=fifo or causal))
-    tested = _tested(matching, kept, sends) if deliveries else f"{counted(sends, 'message')} sent, none received"
+    assumptions += limitations(*_unchecked(messages, in_order=fifo or causal))
+    tested = _tested(matching, kept if deliveries else {}, sends + len(matching.unsent))
     finding = accepted(CHECK, tested, *assumptions, counts=counts, data=kept, evidence=Evidence(sends + deliveries))
     return with_omissions(replace(finding, data={}), *dict.fromkeys(omissions)) if omissions else finding
 
@@ -403,7 +404,7 @@ def _anonymous(messages: _Messages) -> Omission:
 
 def _tested(matching: Matching, kept: Mapping[str, bool], sends: int) -> str:
     """Describe an accepted trace, with the strongest order that it keeps and the faults that are allowed."""
-    order = "in causal order" if kept["causal"] else "in FIFO order" if kept["fifo"] else ""
+    order = "in causal order" if kept.get("causal") else "in FIFO order" if kept.get("fifo") else ""
     lost = f"{len(matching.unreceived):,} never received" if matching.unreceived else ""
     again = f"{len(matching.again):,} received twice" if matching.again else ""
     return ", ".join(filter(None, (counted(sends, "message"), order, lost, again)))

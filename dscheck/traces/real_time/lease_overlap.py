@@ -29,8 +29,8 @@ from dscheck.traces.exclusion.checker import (
     undecided,
     unusable_order,
 )
-from dscheck.traces.exclusion.sections import Section, describe_acquisition, section_assumptions
-from dscheck.traces.finding import TraceOutcome, Witness
+from dscheck.traces.exclusion.sections import Section, acquires_and_releases, describe_acquisition, section_assumptions
+from dscheck.traces.finding import TraceOutcome, Witness, limitations
 from dscheck.traces.real_time.bounds_on_time import (
     BoundKind,
     ClockModel,
@@ -95,11 +95,12 @@ def lease_assumptions(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> I
     timed = marks_of(trace.events, "time")
     released = released_sections(trace, locks)
     if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
-        yield Assumption(
-            AssumptionKind.SCOPE,
-            f"The length of {counted(untimed, 'section')} is not checked in full, for lack of `ts`.",
-        )
-    starts = {one.start for one in sections}
+        yield from limitations(f"The length of {counted(untimed, 'section')} is not checked in full, for lack of `ts`.")
+    if begun := sum(section.start is None for section in sections):
+        yield from limitations(f"The length of {counted(begun, 'section')} begun before the trace is unknown.")
+    starts, ends = {one.start for one in sections}, {one.end for one in sections}
+    if not (starts | ends).issuperset(acquires_and_releases(trace)):
+        yield from limitations("A repeated release is not checked.")
     renewals = [one.end for one in sections if one.end is not None and one.end != one.start and one.end in starts]
     for kind in ("fail", "info", "invoke"):
         if kinds_of(trace.events, (kind,))[renewals].any():

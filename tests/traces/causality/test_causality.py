@@ -272,13 +272,13 @@ def test_oversized_clock_table_is_unknown_but_messages_are_checked(monkeypatch: 
     ]
     finding = causality.check(trace_of(stamped))
     assert (finding.outcome, finding.kind) == (TraceOutcome.UNKNOWN, "too large")
-    assert "2 nodes need 0.0 GiB of memory" in finding.reason
+    assert finding.cause == "unfinished"
     unclocked = without(stamped, "vector")
     assert causality.check(trace_of(unclocked, "causal")).outcome is ACCEPTED
     assert causality.check(trace_of(unclocked[::-1], "causal")).kind == "effect before cause"
     assert mutual_exclusion.check(trace_of(unclocked)).outcome is TraceOutcome.UNKNOWN
     assert delivery.check(trace_of(unclocked)).outcome is ACCEPTED
-    assert "causal order cannot be checked" in delivery.check(trace_of(unclocked)).reason
+    assert not delivery.check(trace_of(unclocked)).data["causal"]
     assert delivery.check(trace_of(unclocked), causal=True).kind == "not ordered"
 
 

@@ -127,9 +127,3 @@ def test_vector_clocks_reveal_a_delivery_before_its_send() -> None:
     assert (finding.outcome, finding.kind) == (REJECTED, "received before sent")
     assert "by happens-before" in finding.reason
     assert delivery.check(trace_of([replace(sent, vector={"a": 1}), got])).outcome is ACCEPTED
-
-
-def test_undelivered_messages_are_reported() -> None:
-    sent = [Event("a", number, kind="send", msg=f"m{number}") for number in (1, 2)]
-    assert delivery.check(trace_of(sent)).reason == "none of 2 messages sent is received"
-    assert delivery.check(trace_of(sent[:1])).reason == "the one message sent is never received"

@@ -60,12 +60,12 @@ def test_delivery_verdict(script, words, outcome, kind):
 
 def test_summary_claims_no_order_without_a_matched_message():
     finding = delivery("b<a:m", header={"gaps": True})
-    assert (finding.outcome, finding.reason) == ("accepted", "1 message received without a recorded send")
+    assert (finding.outcome, len(finding.assumptions)) == ("accepted", 1)
     assert finding.data == {"fifo": False, "causal": False}
 
 
-def test_summary_counts_the_events_without_an_id():
-    assert "1 event without a message id not checked" in delivery("a>b:m b<a:m a>b:").reason
+def test_an_event_without_an_id_limits_the_acceptance():
+    assert [one.kind for one in delivery("a>b:m b<a:m a>b:").assumptions] == ["scope"]
 
 
 def test_loss_is_unknown_in_a_trace_with_gaps():

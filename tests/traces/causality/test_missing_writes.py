@@ -222,5 +222,5 @@ def test_an_acceptance_names_what_it_assumes(events, expected):
 
 
 @pytest.mark.parametrize("events", [[put("c", siblings=[A1, B1])], [SEND, DELIVERY | {"siblings": [A1]}]])
-def test_an_acceptance_names_siblings_that_no_version_explains(events):
-    assert "the new siblings of 1 event" in " ".join(result_of([*CONCURRENT, *events], gaps=False).assumptions)
+def test_an_acceptance_counts_siblings_that_no_version_explains(events):
+    assert result_of([*CONCURRENT, *events], gaps=False).findings[0].data["unconfirmed_versions"] == 1

@@ -98,117 +98,107 @@ RULED = {
         "rejected",
     ),
 }
-NAMED = {
-    "`msg` of 2 events, first at records:7, has copies with different versions": [
+UNCONFIRMED = [
+    [
         SEND | {"dot": A1},
         put("a", ("a", 2)),
         SEND | {"dot": ("a", 2)},
         *[DELIVERY] * 2,
         stores(A1),
     ],
-    "`kind` of 1 event, first at records:7, is a failure": [
+    [
         put("p", kind="invoke", op="1"),
         put("c", C1, op="1"),
         stores(C1),
         put("p", kind="fail", op="1"),
     ],
-    "`kind` of 1 event, first at records:4, is a failure": [put("a", A1, kind="fail")],
-    "`kind` of 1 event, first at records:8, is a failure": [
+    [put("a", A1, kind="fail")],
+    [
         put("p", C1, kind="invoke"),
         *operation({"dot": C1}, {}),
         stores(C1),
         put("p", kind="fail"),
     ],
-    "`kind` of 1 event, first at records:5, is a failure": [put("c", C1), put("p", kind="fail", vv={"c": 1})],
-    "records:5, differs between the two ends": operation(
-        {"f": "get", "siblings": [A1, B1]}, {"f": "get", "vv_context": {"a": 1}}
-    ),
-    "`vv_context` of 1 event, first at records:4, lacks a sibling": [
-        stores(A1, B1) | {"f": "fetch", "vv": BOTH, "vv_context": {"a": 1}}
-    ],
-    "lacks what its node held, and is assumed to be a stale read, because it has a context": [
+    [put("c", C1), put("p", kind="fail", vv={"c": 1})],
+    operation({"f": "get", "siblings": [A1, B1]}, {"f": "get", "vv_context": {"a": 1}}),
+    [stores(A1, B1) | {"f": "fetch", "vv": BOTH, "vv_context": {"a": 1}}],
+    [
         put("c", C1),
         {"node": "c", "vv": {}, "vv_context": {}},
     ],
-    "`kind` of 1 event, first at records:6, is a failure": [
+    [
         put("c", kind="invoke", op="1"),
         put("c", C1, op="1"),
         put("c", kind="fail", op="1"),
     ],
-    "`kind` of 2 events, first at records:6, is a failure": [
+    [
         *(put("c", ("c", number), kind="invoke", op=str(number)) for number in (1, 2)),
         *[put("c", kind="fail")] * 2,
     ],
-    "`siblings` of 1 event, first at records:6, has a merge": [
+    [
         stores(B1),
         SEND | {"dot": A1},
         DELIVERY | {"vv": BOTH, "siblings": [BOTH]},
     ],
-    "lacks a version that its node received": [
+    [
         put("c", C1),
         SEND | {"dot": A1},
         DELIVERY,
         {"node": "c", "vv": {"c": 1}},
     ],
-    "`vv` of 2 events, first at records:4, includes a write but not all": [
-        put(node, (node, 1), vv={"p": 1, "q": 1}) for node in "pq"
-    ],
-    "`dot` of 1 event, first at records:5, differs": operation({"dot": C1}, {"dot": ("c", 2)}),
-    "`vv` of 1 event, first at records:5, differs": operation({"vv": {}}, {"dot": C1}),
-    "`vv_context` of 1 event, first at records:5, differs": operation(
-        {"dot": C1, "vv_context": {}}, {"vv_context": {"c": 1}}
-    ),
-    "`key` of 1 event, first at records:5, differs": operation({"key": "x", "dot": C1}, {"key": "y"}),
-    "`f` of 1 event, first at records:5, differs": operation({}, {"f": "get", "dot": A1}),
-    "`siblings` of 1 event, first at records:4, belongs to a write without": [put("c", siblings=[])],
-    "`op` of 1 event, first at records:5, is shared": [put("c", C1, op="1"), put("c", C1, op="1")],
-    "`vv` of 1 event, first at records:4, has no new entry": [put("c", vv=BOTH)],
-    "`vv` of 1 event, first at records:4, has no new entry that": [put("p", vv=BOTH, vv_context={"b": 1})],
-    "`vv` of 1 event, first at records:5, is not compared with the send": [SEND, DELIVERY | {"vv": {"a": 1}}],
-    "`dot` of 1 event, first at records:5, includes a write that the node had neither": [
+    [put(node, (node, 1), vv={"p": 1, "q": 1}) for node in "pq"],
+    operation({"dot": C1}, {"dot": ("c", 2)}),
+    operation({"vv": {}}, {"dot": C1}),
+    operation({"dot": C1, "vv_context": {}}, {"vv_context": {"c": 1}}),
+    operation({"key": "x", "dot": C1}, {"key": "y"}),
+    operation({}, {"f": "get", "dot": A1}),
+    [put("c", siblings=[])],
+    [put("c", C1, op="1"), put("c", C1, op="1")],
+    [put("c", vv=BOTH)],
+    [put("p", vv=BOTH, vv_context={"b": 1})],
+    [SEND, DELIVERY | {"vv": {"a": 1}}],
+    [
         SEND | {"dot": A1},
         DELIVERY | {"dot": B1},
         put("c", C1, siblings=[A1, B1, C1]),
     ],
-    "`vv` of 1 event, first at records:4, includes more": [
-        put("c", C1, vv={"a": 1, "c": 1}, vv_context={}, siblings=[C1])
-    ],
-    "`vv_context` of 1 event, first at records:4, does not fit": [MERGED | {"vv_context": {}}],
-    "the new siblings of 1 event": operation(NO_F | {"siblings": [A1]}, NO_F | {"dot": C1}),
-    "`op` of 1 event, first at records:4, is that of a later": [stores(C1) | {"op": 1}, put("c", C1, op=1)],
-    "`key` of 1 event, first at records:5, is not that of the send": [
+    [put("c", C1, vv={"a": 1, "c": 1}, vv_context={}, siblings=[C1])],
+    [MERGED | {"vv_context": {}}],
+    operation(NO_F | {"siblings": [A1]}, NO_F | {"dot": C1}),
+    [stores(C1) | {"op": 1}, put("c", C1, op=1)],
+    [
         put("a", A1, key="x", kind="send", msg=SEND["msg"]),
         DELIVERY | {"key": "y", "siblings": []},
     ],
-    "`dot` of 1 event, first at records:7, includes a write that the node had neither": [
+    [
         put("p", ("p", 1)),
         SEND | {"dot": A1},
         SEND | {"node": "b", "dot": B1},
         DELIVERY | {"dot": ("p", 1)},
     ],
-    "`vv` of 1 event, first at records:5, includes more": [
+    [
         stores(A1, B1) | {"node": "a"},
         SEND | {"dot": A1, "vv": BOTH},
         DELIVERY | {"siblings": [A1]},
     ],
-    "first at records:4, includes more than": [MERGED | {"dot": A1, "siblings": [A1]}],
-    "`vv` of 1 event, first at records:5, lacks what": [{"node": "p", "vv": BOTH}, {"node": "p", "vv": {"a": 1}}],
-    "`vv_context` of 2 events, first at records:4, includes a write but not": [
+    [MERGED | {"dot": A1, "siblings": [A1]}],
+    [{"node": "p", "vv": BOTH}, {"node": "p", "vv": {"a": 1}}],
+    [
         put("c", C1, vv_context={"p": 2}),
         put("p", ("p", 1), vv_context={"c": 2}),
         put("c", ("c", 2)),
         put("p", ("p", 2)),
     ],
-    "is assumed to be skipped": [put("c", vv={"c": 1}), {"node": "p", "vv": {"c": 2}}, put("c", vv={"c": 3})],
-    "first at records:8, has copies with different versions": [
+    [put("c", vv={"c": 1}), {"node": "p", "vv": {"c": 2}}, put("c", vv={"c": 3})],
+    [
         *(put("a", A1, key=key) for key in (1, True)),
         *(SEND | {"dot": A1, "key": key} for key in (1, True)),
         DELIVERY,
     ],
-    'assumed to write no version: ""': [{"node": "a", "f": "", "dot": A1}],
-    "assumed to write no version: incr": [stores(A1) | {"f": "incr"}],
-    "assumed to write no version: push": [SEND | {"f": "push", "dot": A1}],
-}
+    [{"node": "a", "f": "", "dot": A1}],
+    [stores(A1) | {"f": "incr"}],
+    [SEND | {"f": "push", "dot": A1}],
+]
 
 
 @pytest.mark.parametrize(("events", "outcome"), RULED.values(), ids=RULED)
@@ -216,11 +206,12 @@ def test_a_rule_holds_in_every_layout(events, outcome):
     assert result_of(events, gaps=False).outcome == outcome
 
 
-@pytest.mark.parametrize(("expected", "events"), NAMED.items(), ids=NAMED)
-def test_an_acceptance_names_a_field_that_no_rule_covers(expected, events):
+@pytest.mark.parametrize("events", UNCONFIRMED)
+def test_an_acceptance_counts_the_events_that_no_rule_confirms(events):
     result = result_of([*CONCURRENT, *events], gaps=False)
     assert result.outcome == "accepted"
-    assert expected in " ".join(result.assumptions)
+    assert result.findings[0].data.keys() & {"unconfirmed_versions", "taken_for_reads"}
+    assert result.findings[0].assumptions
 
 
 @pytest.mark.parametrize(

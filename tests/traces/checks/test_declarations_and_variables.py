@@ -310,7 +310,7 @@ def test_verdict_of_a_single_check(verify, check, header, events, exit_code):
 
 ASSUMPTIONS = {
     **{
-        f"renewal in a gap, {check}": (GAPS | LEASE, TIMED_TURNS, {"checks": check}, "the gaps hide no renewal")
+        f"renewal in a gap, {check}": (GAPS | LEASE, TIMED_TURNS, {"checks": check}, "renewal")
         for check in ("mutual-exclusion", "clock-bounds")
     },
     "lease from before the trace": (LEASE, TIMED_TURNS[1:], {"checks": "clock-bounds"}, "begun before the trace"),
@@ -319,7 +319,7 @@ ASSUMPTIONS = {
         LEASE,
         [TIMED_TURNS[0], TURNS[0] | {"kind": "fail", "ts": 5}, *TIMED_TURNS[1:]],
         {"checks": "mutual-exclusion"},
-        "a `fail` event with `hold: true` renews",
+        "`kind: fail`",
     ),
     "second resignation": (
         {},
@@ -343,20 +343,20 @@ ASSUMPTIONS = {
         LEASE,
         [TIMED_TURNS[0], CALLS[0] | HAD_LOCK | {"ts": 5}, CALLS[1] | {"kind": "fail"}, *TIMED_TURNS[1:]],
         {"checks": "mutual-exclusion"},
-        "an `invoke` event with `hold: true` renews",
+        "`kind: invoke`",
     ),
     "second release of a lease": (
         LEASE,
         [*TIMED_TURNS, TURNS[1] | {"ts": 500}],
         {"checks": "clock-bounds"},
-        "a repeated release is not checked",
+        "repeated release",
     ),
     **{
         f"late release operation, {check}": (
             LEASE,
             [TIMED_TURNS[0], *TIMED_TURNS[2:], *(call | {"ts": 500} for call in CALLS[2:])],
             {"checks": check},
-            "whatever the operations without it show",
+            "without `hold`",
         )
         for check in ("mutual-exclusion", "clock-bounds")
     },
@@ -364,13 +364,13 @@ ASSUMPTIONS = {
         TOTAL,
         [TURNS[2], *CALLS[:2], TURNS[3], *TURNS[:2]],
         {"checks": "mutual-exclusion"},
-        "whatever the operations without it show",
+        "without `hold`",
     ),
     "observed lock alone": (TOTAL, [*TURNS, event("a", observes=True, vars={"lock": "L"})], {}, "`lock` of a at"),
     "invalid term before a step": ({}, [*ELECTED, event("b", vars_before={"term": "x"})], {}, "`term` of b in"),
     "list of holds": (TOTAL, [TURNS[0] | {"vars": {"hold": ["L", "M"]}}, *TURNS[1:]], {}, "`hold` of a at"),
     "list of roles": ({}, [ELECTED[0] | {"vars": {"role": ["leader"] * 2}}, ELECTED[1]], {}, "`role` of a at"),
-    "empty role": (TOTAL, [SUCCESSION[0], event("a", role=""), SUCCESSION[2]], {}, "other roles: (empty)"),
+    "empty role": (TOTAL, [SUCCESSION[0], event("a", role=""), SUCCESSION[2]], {}, "(empty)"),
     "initial term": ({"init": {"b.term": 5}}, ELECTED, {}, "`term` of b in the header's `init` is not checked"),
     "term beside the field": ({}, [*ELECTED, event("b", term=1, vars={"term": 0})], {}, "`term` of b at"),
     "term before a step": (
@@ -422,7 +422,7 @@ ASSUMPTIONS = {
         {},
         [ELECTED[0], event("a", term=2), event("a", role="follower", term=5), event("b", role="leader", term=2)],
         {},
-        "assumed not to lead it",
+        "steps down",
     ),
 }
 

@@ -79,7 +79,7 @@ RESENT = [event("a", "send", msg="m"), *message("a", "b", "m")]
 )
 def test_an_acceptance_without_the_order_says_so(events, options, is_noted):
     (result,) = dscheck.verify(events, **options).traces
-    assert any("chains of messages" in text for text in result.assumptions) == is_noted
+    assert any(one.kind == "order" for finding in result.findings for one in finding.assumptions) == is_noted
 
 
 GOVECTOR = ['a {"a":1}', "start", 'b {"a":1, "b":1}', "start"]

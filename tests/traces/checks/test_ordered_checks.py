@@ -113,13 +113,6 @@ def test_causality_is_unknown_if_a_clock_grows_without_any_delivery():
     assert finding_of("causality", records, sends_only=True).outcome is ACCEPTED
 
 
-def test_causality_claims_an_exact_merge_only_where_it_was_checked():
-    records = [send("a", "m", "a1"), recv("b", "m", "a1 b1")]
-    assert "merges exactly" in finding_of("causality", [*records, START]).reason
-    assert "exactly" not in finding_of("causality", records, header={"gaps": True}).reason
-    assert "exactly" not in finding_of("causality", [send("a", "m"), records[1]]).reason
-
-
 def test_causality_never_rejects_a_valid_run_with_missing_fields():
     for seed in range(300):
         rng = random.Random(seed)

@@ -144,7 +144,7 @@ def test_mutual_exclusion_states_that_it_rests_on_the_recorded_copies(header, is
     events = [lock("a", True), lock("a", False), event("a", "send", msg="m"), event("b", "recv", msg="m")]
     (finding,) = verify("mutual-exclusion", header, [*events, lock("b", True), lock("b", False)]).findings
     assert finding.outcome == "accepted"
-    assert ("no unrecorded copy" in finding.reason) == is_assumed
+    assert any(one.kind == "identity" for one in finding.assumptions) == is_assumed
 
 
 def test_acceptance_states_that_lines_order_ties_in_whole_seconds():

@@ -213,11 +213,11 @@ WRITE_AND_READ = [
 ]
 ASSUMPTIONS = {
     "another name of a node": ("mutual-exclusion", {}, UNTIMED, {}),
-    "for lack of timestamps": ("mutual-exclusion", SKEW | {"lease": 10}, UNTIMED, {}),
+    "lack of `ts`": ("mutual-exclusion", SKEW | {"lease": 10}, UNTIMED, {}),
     "order between keys": ("session-guarantees", {}, WRITE_AND_READ, {}),
     "--delivery: not checked": ("causality", {"delivery": ["fifo"]}, SWAPPED[:4], {}),
     "clocks of the nodes agree": ("mutual-exclusion", {}, [lock("a", True, 0, "A"), *TURNS], {}),
-    "no unrecorded copy": ("single-leader", COPIES | {"gaps": True}, HANDOVER, {}),
+    "unrecorded copy": ("single-leader", COPIES | {"gaps": True}, HANDOVER, {}),
     "write no version": ("causality", {}, writes({}, {"f": "patch"}), {}),
     "after sorting": ("mutual-exclusion", {"sort": "time"}, TURNS[::-1], {"order": "total"}),
     "--delay-max: not checked": ("delivery", SKEW, [send("1", ts=0), recv("1", ts=9)], {"delay_max": 5}),

@@ -137,7 +137,7 @@ def test_total_order_against_sequence_numbers_does_not_separate_sections():
 
 def test_lease_without_timestamps_is_reported_as_unchecked():
     result = verify("mutual-exclusion", [acquire("a"), release("a"), acquire("b")], {"order": "total"}, lease=5)
-    assert "the lease is not checked" in result.findings[0].reason
+    assert [one.kind for one in result.findings[0].assumptions] == ["scope"]
 
 
 def test_could_precede_states_how_it_bounds_a_retransmitted_message():

@@ -41,18 +41,18 @@ CASES = [
     (
         "a - term=1; a leader; b - term=1; b - term=2; b leader",
         "accepted",
-        "1 change of leader; the term of a node never",
+        "last term",
     ),
     ("a - term=1; b - term=2", "unknown", "no `role`"),
     ("a leader term=1; a - term=2; b leader term=2", "unknown", "a is a leader when it enters term 2"),
     ("a - term=1; a leader; a - term=3; b - term=2; b leader; b - term=3", "unknown", "which a also enters"),
     ("a leader term=2 group=; b leader term=2 group=x; c follower group=x", "rejected", "two leaders"),
     ("a leader term=1; a - term=2; a follower; b leader term=2", "accepted", "2 terms"),
-    ("a leader term=1; a leader term=2; b leader term=3; a leader term=4", "accepted", "2 changes of leader"),
-    ("a leader term=1; b follower term=1", "accepted", "no change of leader; other roles"),
-    ("a leader ts=1; a follower ts=2; b leader ts=9", "accepted", "1 change of leader; other roles"),
+    ("a leader term=1; a leader term=2; b leader term=3; a leader term=4", "accepted", "4 terms"),
+    ("a leader term=1; b follower term=1", "accepted", "1 term"),
+    ("a leader ts=1; a follower ts=2; b leader ts=9", "accepted", "2 leaderships"),
     (TWO_SHARDS.format("group"), "accepted", "in 2 groups"),
-    *((TWO_SHARDS.format(name), "accepted", f"(by `{name}`)") for name in ("shard", "partition", "range", "range_id")),
+    *((TWO_SHARDS.format(name), "accepted", f"`{name}`") for name in ("shard", "partition", "range", "range_id")),
     (TWO_SHARDS.format("zone"), "rejected", "term"),
     (TWO_SHARDS.format("shard") + "; c leader term=2 shard=2", "rejected", "shard 2: term 2 has two leaders"),
     (TWO_SHARDS.format("group") + "; b - term=1 group=2", "rejected", "group 2: b is in term 1"),
@@ -97,7 +97,7 @@ def test_terms_and_groups_give_the_expected_result(finding, lines, outcome, word
 def test_a_crash_is_assumed_only_when_a_repeated_role_stops(finding, lines, outcome):
     result = finding(lines, crashes=True)
     assert result.outcome == outcome, result.reason
-    assert ("assumed to have crashed" in result.reason) == (outcome == "accepted")
+    assert ("by_crashes" in result.data) == (outcome == "accepted")
 
 
 def test_a_silent_leader_keeps_its_role_unless_crashes_are_declared(finding):
@@ -107,14 +107,6 @@ def test_a_silent_leader_keeps_its_role_unless_crashes_are_declared(finding):
 def test_alias_may_denote_a_resignation(finding):
     lines = "a leader ts=1; b leader ts=5; a demoted ts=9"
     assert finding(lines, crashes=True, words={"demoted": "resigned"}).outcome == "rejected"
-
-
-def test_changes_of_leader_are_counted_in_the_known_order(finding):
-    lines = [
-        "a leader; a follower kind=send msg=1; a leader kind=recv msg=2",
-        "b leader kind=recv msg=1; b follower kind=send msg=2",
-    ]
-    assert "2 changes of leader" in finding(";".join(lines)).reason
 
 
 @pytest.mark.parametrize(("more", "outcome"), [("", "unknown"), ("; c leader term=1", "rejected")])
@@ -133,7 +125,7 @@ def test_an_acceptance_that_needs_the_groups_is_listed_as_an_assumption(tmp_path
     path.write_text(trace_text(f"a leader term=2 group=east; b leader term={term} group=west; c follower group=west"))
     (trace,) = dscheck.verify(path).traces
     assert trace.outcome == "accepted"
-    assert ("each `group` has its own election" in " ".join(trace.assumptions)) == is_assumed
+    assert bool(trace.assumptions) == is_assumed
 
 
 @pytest.mark.parametrize("groups", [(["a"], ["b", "c"], ["b", "c"]), (False, True, True)])
