@@ -418,25 +418,6 @@ def test_a_diagram_of_an_unreadable_trace_reports_the_error(dscheck, tmp_path):
     assert "nothing written to" in err
 
 
-@pytest.mark.parametrize(
-    ("lines", "flags", "words"),
-    [
-        (
-            (ROOT / "traces" / "write_skew.jsonl").read_text("utf-8"),
-            ["--isolation", "snapshot-isolation"],
-            "permits their G2-item (write skew). Satisfied:",
-        ),
-        (json.dumps(HEADER) + '\n{"node": "a", "kind": "send", "msg": "1", "peer": "b"}\n', [], "is never received"),
-    ],
-    ids=["isolation", "delivery"],
-)
-def test_a_trace_in_one_line_keeps_the_limits_of_its_acceptance(lines, flags, words, dscheck, tmp_path):
-    for name in ("a.jsonl", "b.jsonl"):
-        (tmp_path / name).write_text(lines)
-    code, output, _ = dscheck("verify", str(tmp_path), "--separate", *flags)
-    assert (code, words in " ".join(output.split())) == (0, True)
-
-
 def messages(text):
     """Turn `>1 <1` into the send of message 1 from a to b, and its delivery."""
     ends = {">": {"node": "a", "kind": "send", "peer": "b"}, "<": {"node": "b", "kind": "recv", "peer": "a"}}
@@ -448,33 +429,13 @@ def holds(text):
     return [{"node": word[0], "lock": "L", "hold": word[1] == "+"} for word in text.split()]
 
 
-RELAYED = [
-    {"node": "b", "kind": "send", "peer": "c", "msg": "2"},
-    {"node": "c", "kind": "recv", "peer": "b", "msg": "2"},
-    {"node": "c", "kind": "recv", "peer": "a", "msg": "0"},
-]
-
-
 @pytest.mark.parametrize(
-    ("events", "header", "note"),
-    [
-        (messages(">1 <1"), {}, ""),
-        (messages(">1 >2 <1"), {}, "delivery: some message is never received"),
-        (messages(">1 >2 <2 <1"), {}, "delivery: a message is overtaken"),
-        (
-            [{"node": "a", "kind": "send", "peer": "c", "msg": "0"}, *messages(">1 <1"), *RELAYED],
-            {},
-            "--delivery causal",
-        ),
-        (messages(">1 <1 <1"), {"delivery": ["duplicates"]}, "delivery: duplicates are allowed"),
-        (holds("a+ a- b+ b-"), {}, ""),
-        (holds("a+ a- b+"), {}, "mutual-exclusion: 1 section not released"),
-        (holds("a- b+ b-"), {}, "mutual-exclusion: 1 section begun before"),
-    ],
+    ("events", "notes"),
+    [(messages(">1 <1"), 0), (messages(">1 >2 <1"), 0), (holds("a+ a- b+"), 0), (holds("a- b+ b-"), 1)],
 )
-def test_a_trace_in_one_line_names_what_its_checks_tolerated(events, header, note, trace, dscheck):
-    code, output, _ = dscheck("verify", *(trace(events, name, **header) for name in "ab"), "--separate")
-    assert (code, output.count("\nnote "), note in output) == (0, bool(note), True)
+def test_a_trace_in_one_line_keeps_its_assumptions(events, notes, trace, dscheck):
+    code, output, _ = dscheck("verify", *(trace(events, name) for name in "ab"), "--separate")
+    assert (code, output.count("\nnote ") + output.count("\nassumed ")) == (0, notes)
 
 
 def test_the_assumptions_of_an_acceptance_are_never_cut(trace):

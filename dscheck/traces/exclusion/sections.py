@@ -123,7 +123,10 @@ def describe_acquisition(event: Event) -> str:
 
 
 def section_assumptions(sections: Sequence[Section]) -> Iterator[Assumption]:
-    """Yield an assumption if gaps reduce some sections to one event."""
+    """Yield the assumptions about the sections that lack an acquire, or that gaps reduce to one event."""
+    if begun := sum(section.start is None for section in sections):
+        text = f"A release without an acquire ends a section begun before the trace ({counted(begun, 'time')})."
+        yield Assumption(AssumptionKind.COMPLETENESS, text)
     if unpaired := sum(section.start == section.end for section in sections):
         text = f"{counted(unpaired, 'section')} with a missing acquire or release: only the recorded end is checked."
         yield Assumption(AssumptionKind.SCOPE, text)

@@ -96,8 +96,6 @@ def lease_assumptions(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> I
     released = released_sections(trace, locks)
     if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
         yield from limitations(f"The length of {counted(untimed, 'section')} is not checked in full, for lack of `ts`.")
-    if begun := sum(section.start is None for section in sections):
-        yield from limitations(f"The length of {counted(begun, 'section')} begun before the trace is unknown.")
     starts, ends = {one.start for one in sections}, {one.end for one in sections}
     if not (starts | ends).issuperset(acquires_and_releases(trace)):
         yield from limitations("A repeated release is not checked.")

@@ -209,16 +209,17 @@ def test_a_dot_has_the_context_of_its_write(events, outcome):
 
 
 @pytest.mark.parametrize(
-    ("events", "expected"),
+    ("events", "key"),
     [
-        ([put("a", A2, vv={"a": 5})], "`vv` exceeds the dot of 1 write, first at records:2"),
-        ([put("a", A1, kind="invoke"), {"node": "a", "kind": "fail"}, stores(A1)], "write 1 of a at records:4"),
-        (operation({"f": "incr"}, {"f": None, "vv": {"c": 1}}), "assumed to write no version"),
-        ([put("b", vv=BOTH)], "1 missing write (such as write 1 of a at records:2)"),
+        ([put("a", A2, vv={"a": 5})], "unconfirmed_versions"),
+        ([put("a", A1, kind="invoke"), {"node": "a", "kind": "fail"}, stores(A1)], "unconfirmed_versions"),
+        (operation({"f": "incr"}, {"f": None, "vv": {"c": 1}}), "taken_for_reads"),
+        ([put("b", vv=BOTH)], "unconfirmed_versions"),
     ],
 )
-def test_an_acceptance_names_what_it_assumes(events, expected):
-    assert expected in " ".join(result_of(events, gaps=True).assumptions)
+def test_an_acceptance_names_what_it_assumes(events, key):
+    finding = result_of(events, gaps=True).findings[0]
+    assert (finding.outcome, key in finding.data, bool(finding.assumptions)) == ("accepted", True, True)
 
 
 @pytest.mark.parametrize("events", [[put("c", siblings=[A1, B1])], [SEND, DELIVERY | {"siblings": [A1]}]])

@@ -370,4 +370,4 @@ def test_an_acceptance_names_siblings_without_a_write(is_recorded: bool) -> None
     events = [{**OWN, "vv_context": {}}, *({"node": "a", "siblings": siblings} for siblings in stores)]
     (result,) = dscheck.verify([{"format": "dscheck-trace/1", "gaps": True}, *events]).traces
     assert result.outcome is ACCEPTED
-    assert ("contexts that fit" in " ".join(result.assumptions)) != is_recorded
+    assert ("unconfirmed_versions" in result.findings[0].data) != is_recorded

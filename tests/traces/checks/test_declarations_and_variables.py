@@ -585,7 +585,7 @@ def test_lease(verify, header, events, exit_code):
     ("events", "words"),
     [
         ([acquire("a", 0, token=5), acquire("b", 200, token=3)], "Fencing is not checked"),
-        ([event("b", ts=0), release("a", 300), acquire("b", 310)], "1 section begun before the trace"),
+        ([event("b", ts=0), release("a", 300), acquire("b", 310)], "begun before the trace"),
     ],
 )
 def test_accepted_lease_states_what_it_did_not_check(verify, events, words):

@@ -164,7 +164,7 @@ WRITE, TWICE = ("w", 100, 110, "write", 1, None), ("w", 300, 310, "write", 2, No
         ([("r", 200, 210, "read", None, 2), WRITE, TWICE], {}, REJECTED),
         ([("r", 200, 210, "read", None, 2), WRITE, TWICE], {"skew": 10}, REJECTED),
         ([("r", 200, 210, "read", None, 2), WRITE, TWICE], {"skew": 80}, UNKNOWN),
-        ([("r", 200, 210, "read", None, 7), WRITE, TWICE], {"skew": 80}, REJECTED),
+        ([("r", 200, 210, "read", None, 7), WRITE, TWICE], {"skew": 80, "initial": None}, REJECTED),
         ([("r", 110, 120, "read", None, None), WRITE], {}, ACCEPTED),  # at the same time: nothing says which came first
         (
             [WRITE, ("r", 110, 120, "read", None, None), ("w", 90, 95, "read", None, None)],

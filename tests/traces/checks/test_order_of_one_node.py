@@ -503,7 +503,7 @@ def test_a_note_gives_the_order_of_rotations_with_unusual_names(tmp_path: Path, 
         (tmp_path / f"x.jsonl.{date}").write_text(json.dumps({"node": f"n{term}", "role": "leader", "term": term}))
     result = dscheck.verify(list(map(str, tmp_path.iterdir())))
     assert result.exit_code() == 0
-    assert ("names are assumed to mean this order" in " ".join(str(result).split())) == is_assumed
+    assert ("this order" in result.traces[0].why) == is_assumed
 
 
 def test_a_common_source_does_not_order_merged_histories(tmp_path: Path) -> None:
@@ -615,7 +615,7 @@ def test_an_acceptance_names_a_choice_among_open_operations(op: str | None) -> N
     files = native_files(x=[put(1, "invoke", op=op), put(3, "fail", op=op)], y=[put(2, "invoke"), put(4, "ok")])
     [finding] = dscheck.verify(files, checks="causality", merge=True).traces[0].findings
     assert finding.outcome.value == "accepted"
-    assert ("several open operations" in finding.reason) == (op is None)
+    assert ("unconfirmed_versions" in finding.data) == (op is None)
 
 
 def after_a_write(steps: str) -> dict[str, list[dict[str, object]]]:
@@ -631,35 +631,35 @@ def after_a_write(steps: str) -> dict[str, list[dict[str, object]]]:
 
 
 @pytest.mark.parametrize(
-    ("steps", "exit_code", "assumption"),
+    ("steps", "exit_code", "is_assumed"),
     [
-        ("x:get:1 y:put:1 x:ok:1 y:fail:1", 1, ""),
-        ("y:put:1 x:get:1 y:fail:1 x:ok:1", 1, ""),
-        ("x:get:1 y:put:1 x:fail:1 y:ok:1", 0, "several open operations"),
-        ("x:get:1 x:put:1 x:ok:1 x:fail:1", 0, "several open operations"),
-        ("x:put:1 x:ok: x:fail:1", 1, ""),
-        ("x:put:1 x:ok: x:get: x:fail:1", 1, ""),
-        ("x:put: x:ok:1 x:fail:", 1, ""),
-        ("x:put: y:ok: x:fail:", 1, ""),
-        ("x:put:1 y:ok:1 y:get:1 x:fail:1", 0, "several open operations"),
-        ("y:put:1 y:get: x:info:1 y:fail:1", 1, ""),
-        ("x:put: x:fail:1 x:ok:", 1, ""),
-        ("x:put: x:ok:1 x:get:2 x:fail: x:ok:2", 0, "may be that of a recorded write"),
-        ("x:put:1 y:get:1 x:fail:", 0, "several open operations"),
-        ("x:put: x:ok:1 x:get:2 x:fail:", 0, ""),
-        ("x:put:1 x:ok: x:get:1 x:fail:1", 0, ""),
-        ("x:get:1 x:get:1 x:ok:1 x:put:2 x:fail:", 1, ""),
-        ("x:put:1 x:ok:1 x:fail:1", 0, "may be that of a recorded write"),
-        ("x:put:1 x:info:1 x:fail:1", 0, "may be that of a recorded write"),
-        ("x:put: x:info: x:fail:", 0, "may be that of a recorded write"),
-        ("x:put: x:ok:1 x:fail:1", 0, "may be that of a recorded write"),
+        ("x:get:1 y:put:1 x:ok:1 y:fail:1", 1, False),
+        ("y:put:1 x:get:1 y:fail:1 x:ok:1", 1, False),
+        ("x:get:1 y:put:1 x:fail:1 y:ok:1", 0, True),
+        ("x:get:1 x:put:1 x:ok:1 x:fail:1", 0, True),
+        ("x:put:1 x:ok: x:fail:1", 1, False),
+        ("x:put:1 x:ok: x:get: x:fail:1", 1, False),
+        ("x:put: x:ok:1 x:fail:", 1, False),
+        ("x:put: y:ok: x:fail:", 1, False),
+        ("x:put:1 y:ok:1 y:get:1 x:fail:1", 0, True),
+        ("y:put:1 y:get: x:info:1 y:fail:1", 1, False),
+        ("x:put: x:fail:1 x:ok:", 1, False),
+        ("x:put: x:ok:1 x:get:2 x:fail: x:ok:2", 0, True),
+        ("x:put:1 y:get:1 x:fail:", 0, True),
+        ("x:put: x:ok:1 x:get:2 x:fail:", 0, False),
+        ("x:put:1 x:ok: x:get:1 x:fail:1", 0, False),
+        ("x:get:1 x:get:1 x:ok:1 x:put:2 x:fail:", 1, False),
+        ("x:put:1 x:ok:1 x:fail:1", 0, True),
+        ("x:put:1 x:info:1 x:fail:1", 0, True),
+        ("x:put: x:info: x:fail:", 0, True),
+        ("x:put: x:ok:1 x:fail:1", 0, True),
     ],
 )
-def test_a_write_keeps_its_own_completion(steps: str, exit_code: int, assumption: str) -> None:
+def test_a_write_keeps_its_own_completion(steps: str, exit_code: int, is_assumed: bool) -> None:
     result = dscheck.verify(native_files(**after_a_write(steps)), checks="causality", merge=True)
     [finding] = result.traces[0].findings
     assert result.exit_code() == exit_code
-    assert assumption in finding.reason if assumption else "assumed" not in finding.reason
+    assert ("unconfirmed_versions" in finding.data) == is_assumed
 
 
 @pytest.mark.parametrize("cut", [1, 2, 3])

@@ -372,7 +372,7 @@ def test_embedded_records_are_read_like_a_native_file(
     path.write_text(embedded(form, HEADER | header, events))
     report = dscheck.verify(path, **options)
     assert report.exit_code() == exit_code
-    assert words in " ".join(str(report).split())
+    assert words in " ".join((*str(report).split(), *report.traces[0].notes))
 
 
 def test_a_header_among_the_fields_of_a_shiviz_event_is_not_dropped() -> None:

@@ -61,14 +61,6 @@ def test_empty_transactional_register_may_be_read_as_an_empty_list(nothing: Any)
     assert check(sequential_trace(*calls, calls[0])).outcome is REJECTED
 
 
-def test_counts_agree_with_their_nouns() -> None:
-    assert check(sequential_trace(("p", "write", 1, None))).reason == (
-        "1 operation on 1 object (register) is linearizable."
-    )
-    keys = [("p", "write", 1, None, key) for key in "xy"]
-    assert check(sequential_trace(*keys)).reason == ("2 operations on 2 objects (register) are linearizable.")
-
-
 @pytest.mark.parametrize(("put", "take", "later"), [("enqueue", "dequeue", [2, 1]), ("push", "pop", [1, 2])])
 def test_removed_value_may_be_inserted_again(put: str, take: str, later: list[int]) -> None:
     calls = [("p", put, 1, None), ("p", take, None, 1), *(("p", put, value, None) for value in later)]

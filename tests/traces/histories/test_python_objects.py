@@ -539,7 +539,9 @@ class Shelf:
 )
 def test_an_acceptance_says_which_reading_of_a_call_it_took(function, argument, text):
     finding = finding_of(sequential_trace(("a", function, argument, True)), Shelf)
-    assert without_callers(finding.reason).endswith(f"is linearizable.{text}"), finding.reason
+    assert (finding.outcome, without_callers(" ".join(("", *finding.assumptions)))) == ("accepted", text), (
+        finding.reason
+    )
 
 
 def test_an_acceptance_says_that_the_value_of_an_info_event_is_no_argument():
@@ -634,7 +636,7 @@ def test_an_acceptance_names_a_parameter_that_was_filled_by_a_guess(call, text):
             return None
 
     finding = finding_of(sequential_trace(("a", *call)), Store)
-    assert without_callers(finding.reason).endswith(f"is linearizable.{text}")
+    assert (finding.outcome, without_callers(" ".join(("", *finding.assumptions)))) == ("accepted", text)
 
 
 @pytest.mark.parametrize(("key", "is_said"), [("x", True), (None, False)])

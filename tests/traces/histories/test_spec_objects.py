@@ -602,7 +602,7 @@ def test_the_option_replaces_every_spelling_of_a_word_in_the_header(tmp_path):
 @pytest.mark.parametrize(
     ("variables", "text"),
     [
-        ("value: R = R(0)", "is linearizable."),
+        ("value: R = R(0)", "1 accepted"),
         ("value: R = R(1)\n    var n: 0..3 = 0", "sets variables, not the entries of `value`"),
     ],
 )

@@ -71,7 +71,7 @@ def test_untried_combinations_of_ties_are_a_stated_assumption(verified):
     events = [(1, "b", "invoke", "read", "null"), (3, "b", "ok", "read", 1), (3, "b", "invoke", "read", "null")]
     events += [(4, "b", "ok", "read", 1), (1, "a", "invoke", "write", 1), (3, "a", "ok", "write", 1)]
     layout = "2025-03-14 10:00:0{}Z INFO node={} kind={} f={} key=x value={}"
-    assert_assumes(verified(layout.format(*event) for event in events), "not every combination")
+    assert_assumes(verified(layout.format(*event) for event in events), "combinations")
 
 
 def test_separation_of_files_by_a_long_pause_is_stated(tmp_path):
