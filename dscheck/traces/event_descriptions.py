@@ -43,11 +43,6 @@ def counted_with(number: int, noun: str, one: str, several: str) -> str:
     return f"{counted(number, noun)} {one if number == 1 else several}"
 
 
-def all_of(number: int, noun: str) -> str:
-    """Return `all 2 bounds`, or `the one bound`."""
-    return f"the one {noun}" if number == 1 else f"all {counted(number, noun)}"
-
-
 def _verb_phrase(event: Event) -> str:
     if event.kind == "send" and event.msg is not None:
         return f"sends {shortened(event.msg)}" + (f" to {event.peer}" if event.peer is not None else "")

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from dscheck.traces.event_descriptions import all_of, counted_with
+from dscheck.traces.event_descriptions import counted_with
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify
 from dscheck.wording import counted
@@ -17,7 +17,6 @@ def test_counted_uses_singular_and_plural() -> None:
     assert [counted(number, "step") for number in (0, 1, 2, 1000)] == ["0 steps", "1 step", "2 steps", "1,000 steps"]
     assert counted(2, "process", "processes") == "2 processes"
     assert [counted_with(number, "step", "is", "are") for number in (1, 2)] == ["1 step is", "2 steps are"]
-    assert [all_of(number, "step") for number in (1, 2)] == ["the one step", "all 2 steps"]
 
 
 # Where there is one: it forms, it is, the one; never `each of 1`, `all 1`, `1 receipts`, `1 message form`.

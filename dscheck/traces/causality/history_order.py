@@ -184,17 +184,16 @@ def in_program_order(trace: Trace) -> Trace:
 
 
 @once_per_trace
-def why_numbers_are_ambiguous(trace: Trace) -> str:
-    """Return a sentence if sequence numbers contradict the lines but repeat, as after a restart, or an empty string."""
+def repeated_number(trace: Trace) -> Event | None:
+    """Return an event that repeats a sequence number, as after a restart, if the numbers contradict the lines."""
     if packed(trace.events).are_numbered_consecutively():
-        return ""
+        return None
     columns = columns_of(trace)
     at_one_node = np.diff(columns.node) == 0
     repeats = np.flatnonzero(at_one_node & (np.diff(columns.events.numbers("seq")[columns.index]) == 0))
     if not len(repeats) or not (Fact.BY_CAUSES in trace.edges.facts or (np.diff(columns.index)[at_one_node] < 0).any()):
-        return ""
-    first, second = (columns.event(int(repeats[0]) + offset) for offset in (0, 1))
-    return f"Two events of {first.node} have the number {first.seq} ({first.place}, {second.place})."
+        return None
+    return columns.event(int(repeats[0]) + 1)
 
 
 def after_skipped_number(trace: Trace) -> Event | None:

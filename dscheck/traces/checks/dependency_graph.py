@@ -165,7 +165,7 @@ def check(
         return unpaired(CHECK, error)
     except Untraceable as error:
         data = {"repeated values": True} if isinstance(error, RepeatedValue) else {}
-        return unknown(CHECK, UNTRACEABLE, Doubt(Cause.SETUP, str(error), ""), data=data)
+        return unknown(CHECK, UNTRACEABLE, Doubt(Cause.AMBIGUOUS if data else Cause.SETUP, *error.args), data=data)
     evidence = Evidence(table.event_count, table.functions(), omissions)
     finding = replace(_finding(trace, table, verdicts, level), counts=counts, evidence=evidence)
     if finding.outcome is TraceOutcome.ACCEPTED:
@@ -243,7 +243,7 @@ def _initial_values(table: OperationTable, assumed: Assumptions) -> dict[Hashabl
     try:
         return dict(MULTI_REGISTER.initial(assumed))
     except ValueError as error:
-        raise Untraceable(f"{error}.") from None
+        raise Untraceable(f"{error}.", "Correct --initial, or the header's `init`.") from None
 
 
 def _finding(trace: Trace, table: OperationTable, verdicts: Verdicts, level: IsolationLevel) -> TraceFinding:

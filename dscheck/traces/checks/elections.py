@@ -107,7 +107,6 @@ class Election:
         nodes: the nodes that record a role or a term.
         reports: the first event that names each leader of each term.
         falls: pairs of consecutive terms of a node, of which the second is smaller.
-        compared_terms: the number of terms that have an earlier term of their node to be compared with.
         infers_terms: a leader's role without a term was given the last term of its node.
         resigning: the nodes that resign at a time when they are not known to lead.
     """
@@ -117,7 +116,6 @@ class Election:
     leaderships: list[Leadership] = field(default_factory=list)
     reports: dict[tuple[str, int | None], Status] = field(default_factory=dict)
     falls: list[tuple[Status, Status]] = field(default_factory=list)
-    compared_terms: int = 0
     infers_terms: bool = False
     resigning: set[str] = field(default_factory=set)
 
@@ -308,10 +306,8 @@ class _Node:
 
     def _record_term(self, status: Status, term: int, election: Election) -> None:
         last = self._terms.get(election.group) or self._shared_terms.get(election.group)
-        if last is not None and last.term is not None:
-            election.compared_terms += 1
-            if term < last.term:
-                election.falls.append((last, status))
+        if last is not None and last.term is not None and term < last.term:
+            election.falls.append((last, status))
         self._terms[election.group] = status
 
     def _pop_leaderships(self, group: str | None, *, everywhere: bool) -> Iterator[Leadership]:

@@ -12,7 +12,7 @@ from typing import Literal
 from dscheck.record import record
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
-from dscheck.traces.causality.history_order import rests_on_timestamps, why_files_overlap, why_numbers_are_ambiguous
+from dscheck.traces.causality.history_order import repeated_number, rests_on_timestamps, why_files_overlap
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total, ordinary_skew
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.checks import (
@@ -30,7 +30,7 @@ from dscheck.traces.checks.claims import CLAIMED_NAMES
 from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lossy_value
 from dscheck.traces.event_descriptions import counted_with, listed_values, shortened
 from dscheck.traces.events.arrays import Marks, np
-from dscheck.traces.events.confused_values import ConfusedValues
+from dscheck.traces.events.confused_values import RECORD_PLAIN_VALUES, ConfusedValues
 from dscheck.traces.events.event import ALIKE, CONFUSED, GROUP_NAMES, LOSSY, REPORTED_LEADER, Event, Fact, Place, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.lossy_values import (
@@ -266,7 +266,8 @@ def unless_confused(
     for marks in _confusion_marks(trace, initial):
         example = example or marks.get(LOSSY)
         if reason := marks.get(CONFUSED) or (has_own_model and marks.get(ALIKE)):
-            return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, str(reason), ""))
+            problem = str(reason).removesuffix(f" {RECORD_PLAIN_VALUES}")  # A recording saves both as one string.
+            return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, problem, RECORD_PLAIN_VALUES))
     if initial is not UNSET and not has_own_model and trace.format != "records":
         for part, simpler in parts_of(initial):
             if simpler is part and equals_no_copy(part):
@@ -478,8 +479,9 @@ def _doubtful_nodes(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
     """Report a node whose events have no order, and a client that was taken for the fault injector."""
     if finding.outcome is not TraceOutcome.ACCEPTED:
         return
-    if reason := why_numbers_are_ambiguous(trace):
-        yield Omission("order", reason, "Continue `seq` after a restart, or omit it.", Cause.ORDER)
+    if (event := repeated_number(trace)) is not None:
+        reason = f"Two events of {event.node} have the number {event.seq}, the second at {event.place}."
+        yield Omission("order", reason, "Continue `seq` after a restart, or omit it.", Cause.ORDER, event.place)
     if finding.check not in _HISTORY_CHECKS:
         return
     rows = [(row.node.lstrip(":") == FAULT_INJECTOR, row) for row in packed(trace.events).rows()]

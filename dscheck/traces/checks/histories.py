@@ -703,6 +703,7 @@ def with_result_classes(finding: TraceFinding, trace: Trace, model: ObjectType) 
     if not model.result_classes:
         return finding
     if reason := model.confused_result(event.value for event in trace.events if event.kind == "ok"):
-        return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, reason, ""))
+        remedy = "Return and record plain values instead, such as an id or the name of the class."
+        return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, f"{reason}.", remedy))
     names = ", ".join(f"`{name}`" for name in sorted(set[str]().union(*model.result_classes.values())))
     return assuming(finding, *limitations(f"Results of {model.name} were compared without their class: {names}."))

@@ -19,6 +19,7 @@ from dscheck.traces.events.lossy_values import lossy_example
 from dscheck.traces.events.recorded_values import COLLECTIONS, frozen, plain
 from dscheck.traces.events.snapshots import differ
 
+RECORD_PLAIN_VALUES = "Record plain values instead, such as an id or the name of the class."
 _MAX_SAME_HASH = 1000  # Each new value is compared with all others that have its hash.
 _MAX_STREAMED = 1000  # plain texts and maps
 _MAX_BUILT_IN_DEPTH = 8
@@ -163,7 +164,7 @@ def _filter_bits(role: str, form: object) -> list[tuple[int, int]]:
 
 
 def _reason(role: str, problem: str) -> str:
-    return f"The {role} {problem}. Record plain values instead, such as an id or the name of the class."
+    return f"The {role} {problem}. {RECORD_PLAIN_VALUES}"
 
 
 def _comparable_parts(root: object) -> Iterator[tuple[object, int | None]]:

@@ -110,7 +110,8 @@ class Dependencies:
         elif self._unrecorded is not None:
             raise Untraceable(
                 f"The value {format_value(value)} was read, and may come from the unfinished transaction at "
-                f"{self._unrecorded.invoked}. Record the micro-operations in its invocation."
+                f"{self._unrecorded.invoked}.",
+                "Record the micro-operations in its invocation.",
             )
         elif value in observed.aborted:
             problem = f"but {format_value(value)} was written by T2, which aborted"
@@ -143,7 +144,7 @@ class Dependencies:
                 raise not_unique(observed.key, element)
         longest = observed.longest[2]
         if "" in observed.writes and not longest:  # It is an element of a list, but leaves a string unchanged.
-            raise Untraceable(f"The empty string is appended to {key_label(observed.key)}. Append other values.")
+            raise Untraceable(f"The empty string is appended to {key_label(observed.key)}.", "Append other values.")
         self._validate_elements(observed, *observed.longest)
         for reader, step, value in observed.reads:
             elements = as_list(observed.key, value)

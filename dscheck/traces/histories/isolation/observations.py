@@ -27,7 +27,7 @@ _TRANSACTIONS_BETWEEN_REPORTS = 20_000
 
 
 class Untraceable(Exception):
-    """No dependency graph can be built for the history. The message gives the reason and the remedy."""
+    """No dependency graph can be built for the history. The arguments are the problem and the remedy."""
 
 
 class RepeatedValue(Untraceable):
@@ -113,7 +113,7 @@ class Observations:
                 observed = self.keys[key] = KeyObservations(key, initial_value_of(key, self._initial))
             if function != "read":
                 if observed.function not in (function, None):
-                    raise Untraceable(f"The {key_label(key)} is both written and appended to. Use separate keys.")
+                    raise Untraceable(f"The {key_label(key)} is both written and appended to.", "Use separate keys.")
                 observed.function = function
                 own_writes.setdefault(observed, []).append(value)
             elif outcome == OK:
@@ -188,10 +188,10 @@ def _validated_steps(operation: Operation) -> Steps:
         if MULTI_REGISTER.checks_result(operation, Assumptions()):
             return micro_operations(operation)
     except ValueError as error:
-        raise Untraceable(f"{error}.") from None
+        raise Untraceable(f"{error}.", "Correct the transaction.") from None
     raise Untraceable(
-        f"The result at {operation.completed} has other micro-operations than its invocation. Only the values "
-        "read may differ."
+        f"The result at {operation.completed} has other micro-operations than its invocation.",
+        "Only the values read may differ.",
     )
 
 
@@ -201,12 +201,12 @@ def as_list(key: Hashable, value: Hashable) -> tuple[Hashable, ...]:
         return value
     if value in EMPTY:
         return ()
-    raise Untraceable(f"The {key_label(key)} is appended to, but holds {format_value(value)}. Record it as a list.")
+    raise Untraceable(f"The {key_label(key)} is appended to, but holds {format_value(value)}.", "Record it as a list.")
 
 
 def not_unique(key: Hashable, value: Hashable) -> RepeatedValue:
     """Build the error for a value with several possible origins."""
     return RepeatedValue(
-        f"The {key_label(key)} gets the value {format_value(value)} more than once, so reads cannot be traced to "
-        "writes. Write unique values that differ from the initial one."
+        f"The {key_label(key)} gets the value {format_value(value)} more than once, so reads cannot be traced.",
+        "Write unique values that differ from the initial one.",
     )

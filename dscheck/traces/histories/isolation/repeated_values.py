@@ -21,8 +21,8 @@ from dscheck.traces.histories.isolation.verdicts import Verdicts
 from dscheck.traces.options import IsolationLevel
 
 _TOO_LARGE = (
-    "Values repeat, so some reads cannot be traced to writes, and the history is too large to search for their "
-    f"origins. Write unique values, or record at most {MAX_TRANSACTIONS} transactions with few writes per key."
+    "Values repeat, so some reads cannot be traced to writes, and the history is too large to search for origins.",
+    f"Write unique values, or record at most {MAX_TRANSACTIONS} transactions with few writes per key.",
 )
 
 
@@ -60,7 +60,7 @@ class RepeatedValues:
             with suppress(BudgetExhausted):
                 self._search(requested, seconds)
         except TooLarge:
-            raise RepeatedValue(_TOO_LARGE) from None
+            raise RepeatedValue(*_TOO_LARGE) from None
         with suppress(BudgetExhausted, TooLarge, LimitReached, MemoryError):
             for level in satisfied:
                 self._search(level, None)

@@ -130,10 +130,7 @@ class PythonObject(ObjectType):
             return None
         for form, name in (found for result in results for found in classes_in(result)):
             if others := self.result_classes.get(form, set()) - {name}:
-                return (
-                    f"`{name}` in a result and `{min(others)}` of {self.name} are recorded alike, as {text_of(form)}. "
-                    "Return and record plain values instead, such as an id or the name of the class."
-                )
+                return f"`{name}` in a result and `{min(others)}` of {self.name} are recorded alike, as {text_of(form)}"
         return None
 
     def part(self, operation: Operation) -> Hashable:
