@@ -212,7 +212,7 @@ def require_evidence(
             reason = "there is only one client, and linearizability has checked its lock operations"
             reviewed[position] = TraceFinding(finding.check, TraceOutcome.NOT_ASKED, reason)
     if doubts := [doubt for doubt in map(as_doubt, trace.unparsed) if _matters(trace, doubt, reviewed)]:
-        reviewed.append(unknown(INPUT, UNPARSED, *doubts, data={"doubts": doubts}))
+        reviewed.append(unknown(INPUT, UNPARSED, *doubts))
     elif causality.CHECK not in required and _only_own_clocks_checked(trace, reviewed):
         problem = "Only the clocks that the recorder generated were checked, and they say nothing about the system."
         remedy = "Record operations, messages, locks or roles, or name a spec with --spec."

@@ -72,7 +72,7 @@ class _Trials:
         others = [finding for finding in result.answered if finding.outcome is not TraceOutcome.ACCEPTED]
         has_only_doubts = len(result.answered) > len(others) == 1 and others[0].kind == UNPARSED
         if result.advice and has_only_doubts and self.can_read_again(files):
-            return self._reading(result.advice, files).doubts >= set(others[0].data["doubts"])
+            return self._reading(result.advice, files).doubts >= set(others[0].reason.split("\n"))
         return False
 
     def tried(self, advice: str, files: _Files) -> str:

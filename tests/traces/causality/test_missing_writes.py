@@ -85,7 +85,7 @@ def test_gaps_are_accepted_exactly_if_some_contexts_fit(seeds):
         assert result.outcome == ("accepted" if can_be_completed(events) else "rejected"), seed
         lacks_write = {dot for event in events for dot in event.get("siblings", ())} - {e.get("dot") for e in events}
         if lacks_write and result.outcome == "accepted":
-            assert "missing write" in " ".join(result.assumptions), seed
+            assert "unconfirmed_versions" in result.findings[0].data, seed
 
 
 def put(node, dot=None, **fields):

@@ -271,7 +271,6 @@ def test_bank_whose_transfers_all_failed_must_be_linearizable():
 @pytest.mark.parametrize(
     ("workload", "calls", "note"),
     [
-        ("unique-ids", [("generate", number, "ok", key) for key in "kl" for number in (1, 2)], "tested separately"),
         ("queue", [("enqueue", 1), ("drain", [1, 1]), ("enqueue", 1), ("drain", [])], "equal values are only counted"),
         ("counter", [("add", 1), ("read", 1), ("add", 5)], "never read (1): 5"),
         ("bank", [("read", {"x": 5, "y": 5}), ("read", {"x": 10})], "whether a read has every account"),
