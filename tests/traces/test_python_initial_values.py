@@ -154,6 +154,7 @@ def test_an_acceptance_names_a_caller_that_a_model_class_got_in_another_form():
 def test_an_acceptance_says_that_a_lock_with_the_initial_value_0_is_free():
     recorder = dscheck.TraceRecorder()
     recorder.call(1, "acquire").ok()
+    recorder.call(1, "release").ok()
     (result,) = dscheck.verify(recorder, model="owned-lock", initial=0).traces
     assert "taken for a free lock" in " ".join(result.assumptions)
 

@@ -503,7 +503,7 @@ def test_a_note_gives_the_order_of_rotations_with_unusual_names(tmp_path: Path, 
         (tmp_path / f"x.jsonl.{date}").write_text(json.dumps({"node": f"n{term}", "role": "leader", "term": term}))
     result = dscheck.verify(list(map(str, tmp_path.iterdir())))
     assert result.exit_code() == 0
-    assert ("this order" in result.traces[0].why) == is_assumed
+    assert any("this order" in note for note in result.traces[0].notes) == is_assumed
 
 
 def test_a_common_source_does_not_order_merged_histories(tmp_path: Path) -> None:
