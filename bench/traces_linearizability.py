@@ -59,6 +59,7 @@ WORKLOADS = {
     "100,000 operations": MANY_KEYS,
     "100,000 operations, rejected": replace(MANY_KEYS, corrupted=True),
     "1,000,000 operations": Workload(1_000_000, 20, 1_000, 5, 0.01, with_baseline=False),
+    "100 operations": replace(ONE_KEY, operations=100),
     "one key": ONE_KEY,
     "one key, rejected": replace(ONE_KEY, corrupted=True),
     "20 clients on one key": Workload(10_000, 20, 1, 5, 0.01),

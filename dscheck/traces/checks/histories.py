@@ -45,8 +45,9 @@ from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import ANY_INITIAL, has_guessed_types, header_value
 from dscheck.traces.formats.tagged_values import as_saved, may_be_saved_as_text
 from dscheck.traces.histories.drains import with_expanded_drains
+from dscheck.traces.histories.linearizability.data_independence import shapes_of
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label
-from dscheck.traces.histories.linearizability.partitioning import Partition, distinct_operations, partition
+from dscheck.traces.histories.linearizability.partitioning import Partition, partition
 from dscheck.traces.histories.models.catalogue import (
     BUILT_IN_FUNCTIONS,
     MODEL_SPELLINGS,
@@ -230,8 +231,8 @@ def prepare(
         counts = {"failed": len(history.failed), "never returned": len(operations)}
         return unknown(check, "no success", _NO_SUCCESS, counts=counts)
     named = object_named(model) if isinstance(model, str) else model
-    chosen = named or detect_object(operations.distinct.representatives, history.failed)
-    functions = {operation.function.lower() for operation in operations.distinct.representatives}
+    chosen = named or detect_object(operations, history.failed)
+    functions = {name.lower() for name in operations.functions()}
     if chosen is None or not functions <= chosen.functions:
         return TraceFinding(check, TraceOutcome.NOT_ASKED, _unknown_operations(functions, named))
     ignored = chosen.updates & {*conventions.ignored_results, *map(words.get, conventions.ignored_results)}
@@ -253,11 +254,11 @@ def prepare(
             history, drain_caveats = with_expanded_drains(history, words, stored, in_real_time=in_real_time)
             history = history.changed(lambda operation: without_result(operation, ignored))
             operations = history.effective
-        parts = partition(operations, chosen, assumed)
-        groups = distinct_operations(operations, chosen)
+        shapes = shapes_of(operations, chosen)
+        parts, groups = partition(operations, chosen, assumed, shapes), shapes.groups
         evidence = _evidence(history, groups, parts, ignored)
         if guesses_types(trace):
-            evidence = replace(evidence, omissions=(*evidence.omissions, *_confused_values(groups, parts)))
+            evidence = replace(evidence, omissions=(*evidence.omissions, *_confused_values(operations.distinct, parts)))
         # Jepsen echoes arguments by convention.
         echoing = [] if is_jepsen else _echoing_updates(groups, parts[0])
         if echoing and chosen is COUNTER:
@@ -489,7 +490,12 @@ def _evidence(history: OperationTable, groups: Groups, parts: Sequence[Partition
         omissions += islice(unannounced_writes(history), 1)
     functions = history.functions()
     has_writes = any(name.lower() in WRITE | COMPARE for name in functions)
-    if model is MULTI_REGISTER or (model is KEY_VALUE_STORE and (has_writes or assumed.value is not None)):
+    may_see_list = any(
+        isinstance(one.result, tuple) or one.function.lower() in COMPARE for one in groups.representatives
+    )
+    if model is MULTI_REGISTER or (
+        model is KEY_VALUE_STORE and may_see_list and (has_writes or assumed.value is not None)
+    ):
         omissions += islice(_extended_scalars(parts), 1)
     if isinstance(model, Lock) and model.ignored_fields(groups.representatives):
         omissions += islice(_unmatched_releases(parts), 1)

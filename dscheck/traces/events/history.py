@@ -38,7 +38,7 @@ NEVER = (1 << 31) - 1  # the position of the return of an operation that did not
 _OUTCOMES = {"ok": OK, "fail": FAILED}
 
 OperationOutcome = Literal["ok", "fail", "info"]
-Aspect = Literal["contents", "key", "process"]  # The contents are the function, argument, result and outcome.
+Aspect = Literal["contents", "function", "key", "process"]  # The contents are function, outcome, argument and result.
 _Invocation = tuple[int, Event]  # an invocation event and its position in the trace
 
 
@@ -188,8 +188,7 @@ class OperationTable(Sequence[Operation]):
 
     def functions(self) -> tuple[str, ...]:
         """Return the distinct names of the operations, sorted."""
-        _, firsts = dense_codes([self.events.row_codes(_name)[self.calls]])
-        return tuple(sorted({operation.function for operation in self.select(firsts)}))
+        return tuple(sorted({first.function for first in self.grouped_by("function").representatives}))
 
     def values(self) -> Iterator[tuple[Any, Any]]:
         """Yield the values of each invocation and its completion as recorded. The latter is arbitrary if it is open."""
@@ -203,7 +202,7 @@ class OperationTable(Sequence[Operation]):
     def grouped_by(self, *aspects: Aspect) -> Groups:
         """Return groups of operations that agree in some aspects. Operations that agree may still be in two groups."""
         if aspects not in self._groups:
-            codes, firsts = dense_codes([column for aspect in aspects for column in self._codes(aspect)])
+            codes, firsts = dense_codes(self.codes(*aspects))
             built = {first.call: first for groups in self._groups.values() for first in groups.representatives}
             calls = self.calls[firsts].tolist()
             new = self.select(firsts[~np.fromiter(map(built.__contains__, calls), bool, len(calls))])
@@ -211,8 +210,13 @@ class OperationTable(Sequence[Operation]):
             self._groups[aspects] = Groups(list(map(built.__getitem__, calls)), codes)
         return self._groups[aspects]
 
+    def codes(self, *aspects: Aspect) -> list[Numbers]:
+        """Return a code for each recorded field from which some aspects are derived. 0 is an absent field."""
+        return [column for aspect in aspects for column in self._codes(aspect)]
+
     def _codes(self, aspect: Aspect) -> list[Numbers]:
-        """Return a code for each recorded field from which `_operation` derives an aspect. 0 is an absent field."""
+        if aspect == "function":
+            return [self.events.row_codes(_name)[self.calls]]
         if aspect == "process":
             return [self.events.row_codes(lambda row: row.node)[self.calls]]
         column = self.events.codes("key" if aspect == "key" else "value")
@@ -220,7 +224,7 @@ class OperationTable(Sequence[Operation]):
         completed = np.where(self.ends == OPEN, 0, column[self.ends])
         if aspect == "key":
             return [np.where(invoked == 0, completed, invoked)]
-        return [self.events.row_codes(_name)[self.calls], self.outcomes, invoked, completed]
+        return [*self._codes("function"), self.outcomes, invoked, completed]
 
     def with_wrong_key(self) -> Iterator[Operation]:
         """Yield the operations whose completion names another key than their invocation."""

@@ -580,6 +580,16 @@ class PackedEvents(Sequence[Event]):
         """Return the key or value that a code stands for."""
         return self._values[code]
 
+    def frozen_values(self, codes: Numbers) -> list[Hashable]:
+        """Return the hashable forms of the values that some codes stand for."""
+        entries: list[Any] = list(map(self._values.entries.__getitem__, codes.tolist()))
+        texts = [entry for entry in entries if entry.__class__ is bytes]  # They are faster to decode together.
+        decoded = iter(_json_decoder()(b"[%b]" % b",".join(texts)) if texts else ())
+        values = [
+            next(decoded) if one.__class__ is bytes else one if isinstance(one, str) else one[0] for one in entries
+        ]
+        return [value if value.__class__ in SCALAR_TYPES else frozen(value) for value in values]
+
     def values_at(self, positions: Numbers) -> Iterator[Any]:
         """Yield `value` of some events."""
         return map(self._values.__getitem__, self.codes("value")[positions].data)

@@ -8,6 +8,7 @@ This requires that each value read can be split into a written value and appende
 """
 
 from collections.abc import Callable, Hashable, Iterator
+from heapq import heappop, heappush
 from math import inf
 from typing import Any
 
@@ -44,14 +45,17 @@ def unique_appends(part: Partition) -> PartitionResult | None:
     values: dict[int, tuple[str, int]] = {}  # the value after the update, as a text and the length of its prefix
     following: dict[int, int] = {}
     for text, splits in _split_reads(texts):
-        read = texts.reads[text][0]
-        if len(text) not in splits:
+        reads = texts.reads[text]
+        read = reads[0]
+        length: int | None = len(text)
+        if length not in splits:
             return PartitionResult(part, False, METHOD, conflicting=(read,))
         if (last := splits[len(text)]) is None:
             return None
-        readers[last[0]] = texts.reads[text]
+        readers[last[0]] = reads
         later = None
-        for update, length in _updates(splits, len(text)):
+        while length is not None and (step := splits[length]) is not None:  # from the last update to the first
+            update = step[0]
             if later is not None and following.setdefault(update, later) != later:
                 return PartitionResult(part, False, METHOD, conflicting=tuple({revealed_by[following[update]], read}))
             if update in values:
@@ -61,43 +65,48 @@ def unique_appends(part: Partition) -> PartitionResult | None:
                 break  # The rest of the chain is known.
             revealed_by[update] = read
             values[update] = text, length
-            later = update
+            later, length = step
 
-    def chain(update: int | None) -> Iterator[int]:
+    def chain(update: int | None) -> list[int]:
+        operations = []
         while update is not None:
-            yield update
-            yield from readers.get(update, ())
+            operations.append(update)
+            operations += readers.get(update, ())
             update = following.get(update)
+        return operations
 
     def evidence(operation: int) -> list[int]:
         return [shown for shown in (operation, revealed_by.get(operation, operation)) if returned[shown] != inf]
 
     unread = [append for append in texts.appends.values() if append not in revealed_by]
     heads = [head for head in (*texts.writes.values(), *unread) if head in revealed_by or returned[head] != inf]
-    return order_chains(part, (list(chain(head)) for head in heads), METHOD, evidence)
+    return order_chains(part, map(chain, heads), METHOD, evidence)
 
 
 def _texts(part: Partition) -> _Texts | None:
     """Index the operations by value. Return None unless all values are strings, or all are lists, and unique."""
-    calls = part.calls_at(range(len(part)))
+    calls = list(map(part.calls.__getitem__, part.kinds.tolist()))
     functions = {call.function for call in calls} - {"read", "write"}
     if functions not in ({"concat"}, {"append"}):
         return None
-    spell = _list_speller() if functions == {"append"} else lambda value: value if isinstance(value, str) else None
-    initial = "" if part.initial is None else spell(part.initial)
-    if initial is None:
+    values: list[Any] = [result if function == "read" else argument for function, argument, result in calls]
+    initial = part.initial
+    if functions == {"append"}:
+        spell = _list_speller()
+        values = [spell((one,) if call.function == "append" else one) for call, one in zip(calls, values, strict=True)]
+        initial = spell(initial)
+    if not isinstance(initial, str) and part.initial is not None:
         return None
-    texts = _Texts({initial: INITIAL}, {}, {})
-    for index, (call, end) in enumerate(zip(calls, part.intervals[1], strict=True)):
+    texts = _Texts({initial or "": INITIAL}, {}, {})
+    reads, writes, appends = texts.reads, texts.writes, texts.appends
+    for index, (call, text, end) in enumerate(zip(calls, values, part.intervals[1], strict=True)):
         if call.function == "read":
-            text = spell(call.result) if call.result or call.result not in EMPTY else ""
-            if text is None or end == inf:
+            if end == inf or not (isinstance(text, str) or call.result in EMPTY):
                 return None
-            texts.reads.setdefault(text, []).append(index)
+            reads.setdefault(text or "", []).append(index)
             continue
-        text = spell((call.argument,) if call.function == "append" else call.argument)
-        updates = texts.writes if call.function == "write" else texts.appends
-        if not text or updates.setdefault(text, index) != index:
+        updates = writes if call.function == "write" else appends
+        if not text or not isinstance(text, str) or updates.setdefault(text, index) != index:
             return None
     return texts
 
@@ -135,20 +144,14 @@ def _splits(text: str, texts: _Texts, write_lengths: set[int], append_lengths: s
         for length in write_lengths
         if length <= len(text) and text[:length] in texts.writes
     }
-    waiting = set(splits)
+    waiting = sorted(splits)
+    appends = texts.appends
     while waiting:
-        start = min(waiting)
-        waiting.remove(start)
+        start = heappop(waiting)
         for length in append_lengths:
-            end = start + length
-            if end <= len(text) and (append := texts.appends.get(text[start:end])) is not None:
-                splits[end] = None if end in splits or splits[start] is None else (append, start)
-                waiting.add(end)
+            if (piece := text[start : start + length]) in appends and len(piece) == length:
+                end = start + length
+                if end not in splits:
+                    heappush(waiting, end)
+                splits[end] = None if end in splits or splits[start] is None else (appends[piece], start)
     return splits
-
-
-def _updates(splits: _Splits, length: int | None) -> Iterator[tuple[int, int]]:
-    """Yield the updates that build a prefix in its only way, last one first, each with the length that it reaches."""
-    while length is not None and (step := splits[length]) is not None:
-        yield step[0], length
-        length = step[1]

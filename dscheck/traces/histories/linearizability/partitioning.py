@@ -11,7 +11,8 @@ from typing import Any
 
 from dscheck.record import record
 from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, grouped_order, np
-from dscheck.traces.events.history import NEVER, Groups, OperationTable
+from dscheck.traces.events.history import NEVER, OperationTable
+from dscheck.traces.histories.linearizability.data_independence import Shapes, shapes_of
 from dscheck.traces.histories.models.object_type import Assumptions, Call, Item, ObjectType, State
 
 
@@ -59,14 +60,14 @@ class Partition:
     @cached_property
     def intervals(self) -> tuple[list[int], list[float]]:
         """The positions of all invocations, and of all returns. A missing return is at infinity."""
-        return self.called.tolist(), [inf if end == NEVER else end for end in self.ends.data]
+        return self.called.tolist(), [inf if end == NEVER else end for end in self.ends.tolist()]
 
     def _item(self, kind: int, called: int, end: int) -> Item:
         return Item(self.calls[kind], called, None if end == NEVER else end)
 
     def calls_at(self, indices: Sequence[int]) -> list[Call]:
         """Return the calls of some operations."""
-        return [self.calls[kind] for kind in self.kinds[np.asarray(indices, int)].tolist()]
+        return list(map(self.calls.__getitem__, self.kinds[np.asarray(indices, int)].tolist()))
 
     @cached_property
     def distinct_calls(self) -> tuple[list[Call], Numbers]:
@@ -109,12 +110,6 @@ class Partition:
         return replace(self, calls=calls, kinds=kinds)
 
 
-def distinct_operations(operations: OperationTable, model: ObjectType) -> Groups:
-    """Return groups of operations that a model cannot tell apart."""
-    functions = {operation.function.lower() for operation in operations.distinct.representatives}
-    return operations.grouped_by("contents", *model.context(functions))
-
-
 def objects_of(operations: OperationTable, model: ObjectType) -> tuple[list[Hashable], Numbers]:
     """Return the names of the objects in order of appearance, and each operation's index into them."""
     groups = operations.grouped_by(*model.part_aspects)
@@ -122,18 +117,22 @@ def objects_of(operations: OperationTable, model: ObjectType) -> tuple[list[Hash
     return names, codes[groups.codes]
 
 
-def partition(operations: OperationTable, model: ObjectType, assumed: Assumptions) -> list[Partition]:
+def partition(
+    operations: OperationTable, model: ObjectType, assumed: Assumptions, shapes: Shapes | None = None
+) -> list[Partition]:
     """Infer the recording conventions of a history and split it by object, keeping the invocation order.
+
+    `shapes` saves grouping the operations again.
 
     Raises:
         ValueError: the model cannot interpret the initial value or an operation. The message gives the location.
     """
-    groups = distinct_operations(operations, model)
-    assumed = model.infer(groups.representatives, assumed)
-    calls: list[Call | None] = [model.call(operation, assumed) for operation in groups.representatives]
+    shapes = shapes or shapes_of(operations, model)
+    assumed = model.infer(shapes.groups.representatives, assumed)
+    calls = shapes.calls([model.call(operation, assumed) for operation in shapes.groups.representatives])
     initial = model.initial(assumed)
-    [_, *table], kind_of_group = _numbered([None, *calls])
-    kinds = kind_of_group[1:][groups.codes] - 1
+    [_, *table], kind_of_variant = _numbered([None, *calls])
+    kinds = kind_of_variant[1:][shapes.variants] - 1
     names, objects = objects_of(operations, model)
     kept = np.flatnonzero(kinds >= 0)
     kept = kept[grouped_order(objects[kept], len(names))]

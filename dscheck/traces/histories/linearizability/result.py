@@ -58,7 +58,8 @@ def last_to_return(part: Partition, indices: Iterable[int]) -> int:
 
 def is_linearization(part: Partition, order: Sequence[int]) -> bool:
     """Whether an order contains every completed operation exactly once, respects real time, and is legal."""
-    uses = np.bincount(np.asarray(order, int), minlength=len(part))
+    order = np.asarray(order, int).data
+    uses = np.bincount(order, minlength=len(part))
     if (uses > 1).any() or (uses < (part.ends != NEVER)).any():
         return False
     return real_time_violation(part, order) is None and part.object.is_legal(part.initial, part.calls_at(order))

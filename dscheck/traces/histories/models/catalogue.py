@@ -1,12 +1,12 @@
 """The registry of built-in models, and detection of the model that a history uses."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from dscheck.traces.events.history import Operation, OperationTable
 from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, QUEUE, READ, SET, STACK
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.histories.models.object_type import ObjectType
-from dscheck.traces.histories.models.registers import CAS_REGISTER, KEY_VALUE_STORE, REGISTER
+from dscheck.traces.histories.models.registers import CAS_REGISTER, KEY_VALUE_STORE, REGISTER, Cell
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 
 # Detection takes the first match, so a model comes before those that extend it.
@@ -40,17 +40,22 @@ def object_named(name: str) -> ObjectType:
     return _BY_NAME[name]
 
 
-def detect_object(operations: Sequence[Operation], failed: OperationTable | None = None) -> ObjectType | None:
+def detect_object(operations: OperationTable, failed: OperationTable | None = None) -> ObjectType | None:
     """Return the first built-in model that has all the operations of a history and fits their values.
 
     Where counters and sets share all their names, the `failed` operations of other names may reveal one of the two.
     """
-    used = {operation.function.lower() for operation in operations}
-    if not used:
-        return None
-    is_shared = used <= COUNTER.functions & SET.functions
-    if failed and is_shared and any(one.result is not None for one in operations if one.function.lower() in READ):
-        others = [one for one in failed.distinct.representatives if one.function.lower() not in used]
-        if (revealed := detect_object([*operations, *others])) in (COUNTER, SET):
-            return revealed
-    return next((model for model in OBJECTS if used <= model.functions and model.fits(operations)), None)
+    used = {name.lower() for name in operations.functions()}
+    if failed and used <= COUNTER.functions & SET.functions:
+        distinct = operations.distinct.representatives
+        if any(one.result is not None for one in distinct if one.function.lower() in READ):
+            both = [*distinct, *(one for one in failed.distinct.representatives if one.function.lower() not in used)]
+            if (revealed := _first_fit({one.function.lower() for one in both}, lambda: both)) in (COUNTER, SET):
+                return revealed
+    return _first_fit(used, lambda: operations.distinct.representatives) if used else None
+
+
+def _first_fit(used: set[str], operations: Callable[[], Sequence[Operation]]) -> ObjectType | None:
+    """Return the first model that fits. A cell fits any values, which spares building the operations."""
+    named = (model for model in OBJECTS if used <= model.functions)
+    return next((model for model in named if isinstance(model, Cell) or model.fits(operations())), None)

@@ -124,6 +124,8 @@ class ObjectType(ABC):
         name: the value of `--model` that selects it.
         functions: the names of all operations, including synonyms, in lower case.
         updates: the operations whose effect is known without their result.
+        data_independent: the operations whose value the model only compares with their other value and copies into a
+            field of the call, unless it is empty, a flag or an acknowledgement. Its type may matter too.
         noun: what `describe` calls the object.
         is_opaque: its states are not recorded values, and its calls have a user's names, so that an explanation can
             conclude nothing from either.
@@ -138,6 +140,7 @@ class ObjectType(ABC):
     name: str
     functions: frozenset[str]
     updates: frozenset[str] = frozenset()
+    data_independent: frozenset[str] = frozenset()
     noun = "value"
     is_opaque = False
     has_variables = False

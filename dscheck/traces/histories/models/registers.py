@@ -6,8 +6,6 @@ All three describe one cell per key, and differ only in the operations that they
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import replace
 from enum import Enum
-from itertools import groupby
-from operator import attrgetter
 from typing import Any
 
 from dscheck.traces.events.history import COMPARE, Aspect, Operation
@@ -47,6 +45,9 @@ class Written(Enum):
         return self.value
 
 
+_NIL = Written.NIL  # Looking up a member of an enum is slow.
+
+
 def initial_cell(value: Hashable) -> State:
     """Return the state of a cell with the given initial value."""
     return None if value in EMPTY else value
@@ -61,7 +62,7 @@ def reads_as(state: State, value: Hashable) -> bool:
     """Whether a read of a cell in this state may return the value."""
     if state is None:
         return value in EMPTY
-    return value is None if state is Written.NIL else bool(state == value)
+    return value is None if state is _NIL else bool(state == value)
 
 
 def keys_of_lists(reads: Sequence[tuple[Hashable, Hashable]]) -> frozenset[Hashable]:
@@ -130,6 +131,7 @@ def is_wildcard_read(operation: Operation, assumed: Assumptions) -> bool:
 class Cell(ObjectType):
     """One value per key, with some of the operations read, write, compare-and-set, append and delete."""
 
+    data_independent = READ | WRITE | APPEND
     needs_reads = True
     is_native = True
     looks_ahead = True
@@ -162,20 +164,20 @@ class Cell(ObjectType):
 
     def is_legal(self, initial: State, calls: Iterable[Call]) -> bool:
         state = initial
-        for function, group in groupby(calls, attrgetter("function")):
-            run = list(group)
-            # After the first append of a run, the others are applied with one copy.
-            for call in run[:1] if function in ("append", "concat") else run:
-                after = self.step(state, call)
-                if not after:
-                    return False
-                [state] = after
-            if function in ("append", "concat") and len(run) > 1:
-                rest: list[Any] = [call.argument for call in run[1:]]
-                if isinstance(state, tuple):
-                    state += tuple(rest)
-                else:
-                    state = appended(state, function, "".join(rest))
+        previous = ""
+        rest: list[Any] = []  # After the first append of a run, the others are applied with one copy.
+        for call in calls:
+            function = call.function
+            if function == previous and function in ("append", "concat"):
+                rest.append(call.argument)
+                continue
+            if rest:
+                state = state + tuple(rest) if isinstance(state, tuple) else appended(state, previous, "".join(rest))
+                rest.clear()
+            previous = function
+            if not (after := self.step(state, call)):
+                return False
+            [state] = after
         return True
 
     def call(self, operation: Operation, assumed: Assumptions) -> Call | None:
