@@ -8,6 +8,7 @@ from os.path import normpath
 from pathlib import Path
 
 from dscheck.traces.input_files import DAY_IN_NAME, UNIX_TIME_IN_NAME, group_rotations, working_directory
+from dscheck.traces.lazy_pattern import lazy_pattern
 
 _EXTENSION = r"\.(?:log|jsonl?|ndjson|logfmt|txt|out|err|stdout|stderr|csv|tsv)"
 _DATE = rf"[-._]{DAY_IN_NAME}(?:[-T_][\d.:-]+Z?)?"
@@ -16,7 +17,7 @@ _TIME = r"(?:[0-2]\d|\d(?=[-:.]\d\d[-:.]\d\d))(?:[-:.]?[0-5]\d){1,2}(?:[-._]\d+)
 _COUNTER = r"(?:[0-2]\d[-._])?\d{1,3}"  # alone, or after the hour
 _INNER_DATE = rf"[-._]{DAY_IN_NAME}(?:[-T_](?:{_TIME}|{UNIX_TIME_IN_NAME}|{_COUNTER}))?"
 # A number after the extension is a rotation (app.log.1). A number before it belongs to the name (node.1.log).
-_SUFFIX = re.compile(rf"(?<=.)(?:{_INNER_DATE})?(?:{_EXTENSION})+(?:{_DATE}|\.\d+|\.old)?\Z", re.IGNORECASE)
+_SUFFIX = lazy_pattern(rf"(?<=.)(?:{_INNER_DATE})?(?:{_EXTENSION})+(?:{_DATE}|\.\d+|\.old)?\Z", re.IGNORECASE)
 
 
 def node_of_file(path: str, other_paths: Collection[str] = ()) -> str:

@@ -18,6 +18,7 @@ from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.time_zones import ZONE_COMMENT_PATTERN, ZONE_PATTERN, may_abbreviate, zone_named
+from dscheck.traces.lazy_pattern import lazy_pattern
 
 TimeUnit = Literal["ns", "us", "ms", "s"]
 TIME_UNITS: tuple[TimeUnit, ...] = ("ns", "us", "ms", "s")
@@ -62,9 +63,9 @@ _PLAIN = (
     rf"{_YEAR}-(?P<month>\d\d)-(?P<day>\d\d)[T ](?P<hour>[01]\d|2[0-3]):(?P<minute>[0-5]\d):(?P<second>[0-5]\d)"
     rf"{_FRACTION}(?: ?(?P<zone>Z|UTC|{_PLAIN_OFFSET}))?"
 )
-_MINUTE_AND_REST = re.compile(r"(\d{4}-.{11}):([0-5]\d)(?:[.,](\d{1,9}))?((?:[ Z+-].{0,6})?)", re.ASCII)
+_MINUTE_AND_REST = lazy_pattern(r"(\d{4}-.{11}):([0-5]\d)(?:[.,](\d{1,9}))?((?:[ Z+-].{0,6})?)", re.ASCII)
 _FORMS = (_PLAIN, *_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
-_VALUES = re.compile(r"[\d .,]+|[A-Z][a-z]{2}|\A[A-Z]")  # numbers, months, weekdays and the level of klog
+_VALUES = lazy_pattern(r"[\d .,]+|[A-Z][a-z]{2}|\A[A-Z]")  # numbers, months, weekdays and the level of klog
 # Finds a date in a line. It includes the dates whose order of day and month is open, so that no date is cut off.
 DATE_PATTERN = re.sub(
     r"\(\?P<\w+>", "(?:", "|".join((*_DATE_PATTERNS, f"[IWEF]{_KLOG}", rf"\d\d?[./-]\d\d?[./-]\d{{2,4}},? {_TIME}"))
@@ -277,15 +278,15 @@ def parse_unix_time(text: str) -> Timestamp | None:
     return Timestamp(int(Decimal(text) * size), max(1, size // 10 ** len(fraction[:9])), UTC)
 
 
-_NUMBER = re.compile(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)
+_NUMBER = lazy_pattern(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)
 _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadsheet"
-_LOCAL_DATE = re.compile(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
+_LOCAL_DATE = lazy_pattern(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
 _USUAL_READINGS = {
     "exponent": "is assumed not to be rounded",
     "period": "is assumed to be before that midnight or New Year, and not to follow a pause",
     "digits": "has digits below a nanosecond, whose rounding is assumed to hide no violation",
 }
-_BELOW_NANOSECOND = re.compile(r"[.,]\d{9}0*[1-9]")
+_BELOW_NANOSECOND = lazy_pattern(r"[.,]\d{9}0*[1-9]")
 _MONTHS = 12
 _ROUNDED_FROM = 10**11  # spreadsheets round larger numbers and write them with an exponent
 _MAX_DIGITS = 40

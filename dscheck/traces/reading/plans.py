@@ -20,20 +20,21 @@ from dscheck.traces.formats.service_logs.log_fields import (
     native_record,
 )
 from dscheck.traces.formats.service_logs.log_lines import LOGGER, TEXT, TIME, LogRecord, TextRecord, parse_line
+from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.thresholds import THRESHOLDS
 
-_DATA = re.compile(
+_DATA = lazy_pattern(
     r"(?<![A-Za-z\d])(?:(?P<uuid>[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})|(?P<hex>(?=\d*[a-f])(?=[a-f]*\d)[\da-f]{6,}))"
     r"(?![A-Za-z\d])|\d+",
     re.ASCII,
 )
-_DIGIT = re.compile(r"\d")
-_WORD_BEFORE = re.compile(r"([A-Za-z]+)\W*\Z")
-_FRACTION_START = re.compile(r"\d[.,]\Z")
-_AFTER_TIME = re.compile(r":\d\d(?:[.,]\d+)? ?[A-Z]*(?:[+-][\d:]*| )\Z")  # Only some numbers are an offset or a year.
-_IN_TIME = re.compile(r"\d:\d")
-_IN_ESCAPE = re.compile(r"(?:#|\\(?:[xuU][\da-fA-F]{0,7})?)\Z")
-_REST_OF_KEY = re.compile(r"""[\w.@/\[\]-]*+(?: ?=|\\*["']\s*:)""")
+_DIGIT = lazy_pattern(r"\d")
+_WORD_BEFORE = lazy_pattern(r"([A-Za-z]+)\W*\Z")
+_FRACTION_START = lazy_pattern(r"\d[.,]\Z")
+_AFTER_TIME = lazy_pattern(r":\d\d(?:[.,]\d+)? ?[A-Z]*(?:[+-][\d:]*| )\Z")  # Only some numbers are an offset or a year.
+_IN_TIME = lazy_pattern(r"\d:\d")
+_IN_ESCAPE = lazy_pattern(r"(?:#|\\(?:[xuU][\da-fA-F]{0,7})?)\Z")
+_REST_OF_KEY = lazy_pattern(r"""[\w.@/\[\]-]*+(?: ?=|\\*["']\s*:)""")
 _NOT_IN_OUTLINE = b"0123456789abcdef"
 _MAX_SHORT_NUMBER = 8  # digits; the length of a longer number may decide whether it is a term or a time
 _MAX_LINE = 2000  # characters; some expressions of the tokenizer give up after that many

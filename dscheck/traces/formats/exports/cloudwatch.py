@@ -40,7 +40,7 @@ from dscheck.traces.lazy_pattern import lazy_pattern
 
 NAME = "cloudwatch"
 # The fields of an event, and of Logs Insights.
-KEYS = re.compile(r"@?(?:timestamp|message|logStream|logStreamName|ingestionTime)|eventId|id|@ptr|@log")
+KEYS = lazy_pattern(r"@?(?:timestamp|message|logStream|logStreamName|ingestionTime)|eventId|id|@ptr|@log")
 
 _JSON_START = lazy_pattern(r'\s*(?:\[\s*)*\{(?!\s*"format")')  # excludes the header of a native trace
 _JSON = lazy_pattern(
@@ -52,7 +52,7 @@ _GENERIC = {"timestamp", "message"}
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:\.\d+)?")
 _IN_UTC = lazy_pattern(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}\+00:00")  # These sort as strings.
 _SEPARATOR = lazy_pattern(r"[,;\t]")
-_REQUIRED = (re.compile(r'"@?message"'), re.compile(r'"@?timestamp"'))
+_REQUIRED = (lazy_pattern(r'"@?message"'), lazy_pattern(r'"@?timestamp"'))
 _STATES = frozenset({"role", "hold", "kind"})
 _STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
 _SORTED = Assumption(
@@ -60,16 +60,16 @@ _SORTED = Assumption(
 )
 _UNORDERED = "has an event whose order within its millisecond the export does not show"
 # What Fluent Bit adds about the container and the parts of a line.
-_OF_WRAPPER = re.compile(
+_OF_WRAPPER = lazy_pattern(
     r"(?:kubernetes|docker)\..*|_p|logtag|container_(?:id|name)|ecs_(?:cluster|task_arn|task_definition)"
     r"|ec2_instance_id|partial_(?:message|id|ordinal|last)"
 )
 _PART_MARKS = ("partial_message", "partial_last", "_p", "logtag")
 _RUNTIME_TIME = "@runtime_time"  # in an envelope until it is sorted, the time at which a container wrote the line
 _WRAPPER_MARKS = ("stream", "source", *_PART_MARKS)
-_OF_EVENT = re.compile(r"@?ingestionTime|eventId|@ptr|@log")
-_OF_CELL = re.compile(r"field|value(?:\..*)?")
-_OF_RESPONSE = re.compile(
+_OF_EVENT = lazy_pattern(r"@?ingestionTime|eventId|@ptr|@log")
+_OF_CELL = lazy_pattern(r"field|value(?:\..*)?")
+_OF_RESPONSE = lazy_pattern(
     r"[nN]ext(?:Forward|Backward)?Token|log(?:Group|Stream)|owner|messageType|policyLevel|subscriptionFilters|status"
     r"|queryLanguage|encryptionKey|statistics\.(?:recordsMatched|\w+(?:Scanned|Skipped))"
     r"|searchedLogStreams\.(?:logStreamName|searchedCompletely)"

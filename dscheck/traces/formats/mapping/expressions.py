@@ -32,6 +32,7 @@ from dscheck.traces.formats.timestamps import (
     required_date,
     seconds_in_nanoseconds,
 )
+from dscheck.traces.lazy_pattern import lazy_pattern
 
 ABSENT: Any = object()
 NULL: Any = object()  # what a path finds where the record has null
@@ -41,15 +42,15 @@ _NAMES_OR_NUMBERS = ("group", "other.step", "other.step_of", f"other.{REPORTED_L
 _ID_FIELDS = ("node", "peer", "msg", "op", "lock", "key", *_NAMES_OR_NUMBERS)
 _ENCODER = json.JSONEncoder(sort_keys=True, separators=(",", ":"), ensure_ascii=False)
 _LARGEST_ID = 2**64
-_FUNCTION = re.compile(r"(own|date|seconds)\((.*)\)")
-_HEXADECIMAL = re.compile(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
-_OBJECT = re.compile(r"""[\s\ufeff\["]*\{(?:\s*\\?["']|[^:(}]*[:(])""")  # of JSON or Python, with any first key
-_LIST = re.compile(r"""\s*[\[(]\s*(?:["'\[{(]|(?:-?[\d.]+|None|True|False),)""")
-_ENCODED = re.compile(r'\s*["\\]*[\[{(]')
-_SEGMENT = re.compile(r'"(?:[^"\\]|\\.)*"|[^.]+')
-_PLUS = re.compile(r'"(?:[^"\\]|\\.)*"|( \+ )')
-_QUOTED_VALUE = re.compile(r'(.*)(->)(\s*"[^"]*")')
-_GROUP = re.compile(r"\\([1-9])(?!\d)|\\g<([1-9])>")
+_FUNCTION = lazy_pattern(r"(own|date|seconds)\((.*)\)")
+_HEXADECIMAL = lazy_pattern(r"hex\(((?:0[xX])?[0-9a-fA-F]{1,2048})\)")  # Python limits the digits that it prints
+_OBJECT = lazy_pattern(r"""[\s\ufeff\["]*\{(?:\s*\\?["']|[^:(}]*[:(])""")  # of JSON or Python, with any first key
+_LIST = lazy_pattern(r"""\s*[\[(]\s*(?:["'\[{(]|(?:-?[\d.]+|None|True|False),)""")
+_ENCODED = lazy_pattern(r'\s*["\\]*[\[{(]')
+_SEGMENT = lazy_pattern(r'"(?:[^"\\]|\\.)*"|[^.]+')
+_PLUS = lazy_pattern(r'"(?:[^"\\]|\\.)*"|( \+ )')
+_QUOTED_VALUE = lazy_pattern(r'(.*)(->)(\s*"[^"]*")')
+_GROUP = lazy_pattern(r"\\([1-9])(?!\d)|\\g<([1-9])>")
 MAX_VALUES = 10_000  # that a line remembers
 Term = Callable[[Mapping[str, Any], str], Any]
 

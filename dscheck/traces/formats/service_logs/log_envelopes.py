@@ -46,13 +46,13 @@ _SYSLOG_HEADER = (
     r"(?:(?:[A-Z][a-z]{2} [ \d]\d |\d{4}-\d\d-\d\dT)\d\d:\d\d:|[A-Z][a-z]{2} \d{4}-\d\d-\d\d [\d:]{8} )\S++ (\S++) "
     r"([^\s\[]+)(?:\[(\d++)\])?: "
 )
-_SYSLOG_PREFIX = re.compile(rf"{_SYSLOG_HEADER}(?(3)|(?=\d{{4}}-\d\d-\d\d \d|[IWEF]\d{{4}} \d|\d++:X ))")
+_SYSLOG_PREFIX = lazy_pattern(rf"{_SYSLOG_HEADER}(?(3)|(?=\d{{4}}-\d\d-\d\d \d|[IWEF]\d{{4}} \d|\d++:X ))")
 SYSLOG_ESCAPE = "#033["  # how rsyslog writes the start of a colour code
 NO_MESSAGE = "(no message)"  # readers skip blank lines and stack traces, but the envelope alone may be an event
 _ERRORS = ("stderr P ", "stderr F ")
 _DOCKER_ERRORS = '"stream":"stderr"'
 _NODE = lazy_pattern(r"""\bnode(?:_id|_name)?(?:=|["']: ?)["']?([^\s"',}]+)""")
-_WITH_EXPONENT = re.compile(r"1\.(\d{9})(\d{0,9})\d*+e\+09\s")
+_WITH_EXPONENT = lazy_pattern(r"1\.(\d{9})(\d{0,9})\d*+e\+09\s")
 _DOCKER_PART = 4096  # characters; Docker splits a line after 16 KiB
 _ZONE_STEP = 15 * 60 * SECOND  # All offsets of zones are multiples of this.
 _MEAN_YEAR = 146_097 * DAY // 400

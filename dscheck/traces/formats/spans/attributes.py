@@ -3,7 +3,6 @@
 OpenTelemetry has no convention for them, so they are recognized by the names of the native fields.
 """
 
-import re
 from collections.abc import Mapping
 from functools import lru_cache
 from math import inf
@@ -32,16 +31,16 @@ _LOCK = rf"(?!{_FLAG}|{_NOT_HELD}|{_FILE_OR_KEY})(?:(?:.*[\W_])?(?:lock|mutex)|.
 _ELECTION = r"(?:(?:raft|election|leader|node|cluster)[._])?"  # `db.role` and `user.role` describe someone else
 # Where several attributes give one field, the first expression wins.
 _ATTRIBUTES = (
-    *((field, re.compile(field)) for field in sorted(STATE_FIELDS)),
-    ("lock", re.compile(rf"{_LOCK}(?:[._](?:name|resource))?")),
-    ("lock", re.compile(rf"{_LOCK}[._](?:key|path)")),  # these may differ for each holder, as in etcd and ZooKeeper
-    ("lock", re.compile(rf"{_LOCK}[._]id")),
-    ("hold", re.compile(rf"{_LOCK}[._](?:hold|held|acquired)")),
-    ("role", re.compile(rf"{_ELECTION}role|raft[._]state|{_ELECTION}(?:is_)?leader")),
-    ("term", re.compile(rf"{_ELECTION}term")),
-    ("term", re.compile(rf"{_ELECTION}epoch")),
-    ("group", re.compile(rf"{_ELECTION}group")),
-    *((name, re.compile(_ELECTION + name.replace("_", "[._]"))) for name in GROUP_SYNONYMS),
+    *((field, lazy_pattern(field)) for field in sorted(STATE_FIELDS)),
+    ("lock", lazy_pattern(rf"{_LOCK}(?:[._](?:name|resource))?")),
+    ("lock", lazy_pattern(rf"{_LOCK}[._](?:key|path)")),  # these may differ for each holder, as in etcd and ZooKeeper
+    ("lock", lazy_pattern(rf"{_LOCK}[._]id")),
+    ("hold", lazy_pattern(rf"{_LOCK}[._](?:hold|held|acquired)")),
+    ("role", lazy_pattern(rf"{_ELECTION}role|raft[._]state|{_ELECTION}(?:is_)?leader")),
+    ("term", lazy_pattern(rf"{_ELECTION}term")),
+    ("term", lazy_pattern(rf"{_ELECTION}epoch")),
+    ("group", lazy_pattern(rf"{_ELECTION}group")),
+    *((name, lazy_pattern(_ELECTION + name.replace("_", "[._]"))) for name in GROUP_SYNONYMS),
 )
 _LOCK_SUFFIX = lazy_pattern(r"[._](?:name|resource|key|path|id)\Z")
 

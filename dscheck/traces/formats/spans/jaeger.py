@@ -6,7 +6,6 @@ The query service (`/api/traces`) and the user interface produce this format. Ti
 """
 
 import json
-import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -32,9 +31,10 @@ from dscheck.traces.formats.spans.conversion import (
     writer_of,
 )
 from dscheck.traces.formats.spans.record import Span
+from dscheck.traces.lazy_pattern import lazy_pattern
 
 NAME = "jaeger"
-_FIRST = re.compile(  # members with a number or null may precede `data`
+_FIRST = lazy_pattern(  # members with a number or null may precede `data`
     r'\s*\{\s*(?:"\w+"\s*:\s*\w+\s*,\s*)*"data"\s*:\s*\[\s*\{(?=(?s:.*)"(?:spans|traceID|spanID)"\s*:)'
 )
 _KIND = "span.kind"

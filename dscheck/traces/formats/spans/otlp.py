@@ -15,9 +15,10 @@ from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.spans.conversion import doubt_other_spans, span_lines, spans_of, trace_of_spans
 from dscheck.traces.formats.spans.record import Span
+from dscheck.traces.lazy_pattern import lazy_pattern
 
 NAME = "otlp"
-_FIRST = re.compile(
+_FIRST = lazy_pattern(
     r"""
     ^[ \t]*+\{\s*
     (?:"(?:result|trace)"\s*:\s*\{\s*)?
@@ -25,7 +26,7 @@ _FIRST = re.compile(
     """,
     re.MULTILINE | re.VERBOSE,  # lines with metrics may precede the first spans
 )
-_SNAKE_CASE = re.compile(r'_[a-z]++"\s*:')
+_SNAKE_CASE = lazy_pattern(r'_[a-z]++"\s*:')
 
 
 def looks_like(head: str, _: str) -> str | None:
