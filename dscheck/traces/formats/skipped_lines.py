@@ -34,6 +34,7 @@ _REMEDIES = {
     Cause.AMBIGUOUS: f"Log each field once and quote its value, or choose one reading in a mapping file, {_SKIP}",
     Cause.INCOMPLETE: f"Collect the log again without omissions, {_SKIP}",
     Cause.ORDER: f"Pass the lines in the order in which they were written, {_SKIP}",
+    Cause.GROUPING: f"Pass the files in one call, or concatenate the rotations of each log, {_SKIP}",
     Cause.VACUOUS: f"Leave the file out, or say in a mapping file which lines are events, {_SKIP}",
     Cause.SETUP: f"Correct the mapping or the header, {_SKIP}",
 }

@@ -15,7 +15,7 @@ from typing import Any, Literal
 
 from dscheck.host.terminal import shell_command
 from dscheck.record import record
-from dscheck.traces.account import Assumption, AssumptionKind
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ORDERS, Fact, FileEdges, OrderKind, Place, Trace, TraceHeader
@@ -67,10 +67,6 @@ _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
 _ONCE = ("skew", "drift_ppm", "delay_min", "delay_max", "spec")
 _MAX_SETTINGS = 12  # in a note
-_NOT_RECOGNIZED = (
-    "{} was not read with the named mapping of the other files, so its elections may have been skipped. Pass --mapping "
-    "with that name, or check the file separately."
-)
 
 
 @record
@@ -111,17 +107,17 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     differences = tuple(_differences(parts, rotated=rotated))
     parts.clear()
     for place, problem in boundary_problems(traces, rotated=rotated):
-        doubts.doubt_at(place, problem)
+        doubts.doubt_at(place, problem, Cause.GROUPING)
     if (forwards := against_reversed(traces)) is not None:
         problem = "is read from its first line, although another file is read in reverse"
         if rotated:
-            doubts.doubt_at(Place(forwards.name, 0), problem)
+            doubts.doubt_at(Place(forwards.name, 0), problem, Cause.ORDER)
         else:
             differences += (f"{forwards.name} {problem}.",)
     traces = list(with_common_node_key(list(with_nodes_of_other_rotations(traces)))) if rotated else traces
     problems = chain(naming_problems(traces), carry_problems(traces)) if rotated else namesake_problems(traces)
     for place, problem in problems:
-        doubts.doubt_at(place, problem)
+        doubts.doubt_at(place, problem, Cause.GROUPING)
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     formats = tuple(dict.fromkeys(trace.format for trace in traces))
     chosen = traces[0].why
@@ -142,7 +138,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     unread |= _compared_readings(traces, spellings, doubts)
     if mentions := [trace.mentioned for trace in traces if trace.mentioned is not None]:
         unread["mentioned"] = frozenset().union(*mentions)
-        unread["unparsed"] += tuple(_NOT_RECOGNIZED.format(trace.name) for trace in traces if trace.is_guessed)
+        unread["unparsed"] += tuple(_not_recognized(trace.name) for trace in traces if trace.is_guessed)
     if all(trace.spans for trace in traces):  # messages connect spans of different files
         coarser = "jaeger" if len(formats) > 1 else None
         spans = [in_nanoseconds(span) if trace.format == coarser else span for trace in traces for span in trace.spans]
@@ -203,10 +199,19 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     if Fact.CLOCKS_RESTART in whole.edges.facts:  # Also if found within a part, since the others count its events.
         events.forget_clocks()
     if continued and has_falling_times(whole):
-        doubts.doubt_at(continued[0], "continues a log that is to be sorted by time, but has no header with `sort`")
+        doubts.doubt_at(
+            continued[0], "continues a log that is to be sorted by time, but has no header with `sort`", Cause.SETUP
+        )
     if header.order != "per-node" and Fact.NEWEST_FIRST in whole.edges.facts:
-        doubts.doubt(0, f"declares {header.order} order, but a file that continues it has its newest line first")
+        doubts.doubt(
+            0, f"declares {header.order} order, but a file that continues it has its newest line first", Cause.ORDER
+        )
     return doubts.attach_to(with_recounted_messages(whole) if rotated else whole)
+
+
+def _not_recognized(file: str) -> Doubt:
+    problem = f"{file} was not read with the named mapping of the other files, so its elections may have been skipped."
+    return Doubt(Cause.SETUP, problem, "Pass --mapping with that name, or check the file separately.", Place(file, 0))
 
 
 def _order_of(trace: Trace) -> OrderKind:
@@ -242,13 +247,13 @@ def _under_their_headers(parts: Sequence[Part]) -> Iterator[Part]:
 
 def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: SkippedLines) -> dict[str, Any]:
     """Raise the doubts that one file with all these lines would have. Return the fields that a later join needs."""
-    problems = list(spellings.problems_in(traces))
+    for place, problem in spellings.problems_in(traces):
+        doubts.doubt_at(place, problem, Cause.AMBIGUOUS)
     claims = tuple(claim for trace in traces for claim in trace.claims)
     if claims and any((marks_of(trace.events, "role") | marks_of(trace.events, "term")).any() for trace in traces):
-        problems += claims
+        for claim in claims:
+            doubts.doubt_at(*claim)
         claims = ()
-    for place, problem in problems:
-        doubts.doubt_at(place, problem)
     return {"spellings": spellings.first, "claims": claims}
 
 

@@ -11,11 +11,12 @@ from dataclasses import replace
 from io import BufferedIOBase, BufferedReader
 from pathlib import Path
 
-from dscheck.traces.events.event import Trace
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.sources import GZIP, STANDARD_INPUT
 
 _BLOCK = 1 << 20
-_COUNTED_TWICE = "{} repeats {}, so the run holds their events twice. List only one of them, or pass --separate."
+_REMEDY = "List only one of them, or pass --separate."
 
 
 def without_repeated_names(sources: Sequence[str | Trace]) -> list[str | Trace]:
@@ -28,8 +29,17 @@ def without_repeated_names(sources: Sequence[str | Trace]) -> list[str | Trace]:
 
 def with_repeat_doubts(trace: Trace) -> Trace:
     """Prevent the acceptance of a run if two of its files are one file, or one is the other's `.gz` copy."""
-    doubts = [_COUNTED_TWICE.format(*pair) for pair in repeated_files(trace.files).items()]
-    return replace(trace, unparsed=tuple(dict.fromkeys((*trace.unparsed, *doubts))), advice="") if doubts else trace
+    for copy, first in repeated_files(trace.files).items():
+        trace = with_grouping_doubt(
+            trace, copy, f"{copy} repeats {first}, so the run holds their events twice.", _REMEDY
+        )
+    return trace
+
+
+def with_grouping_doubt(trace: Trace, file: str, problem: str, remedy: str) -> Trace:
+    """Add a doubt about which files belong to a trace. No draft mapping can remove it."""
+    doubt = Doubt(Cause.GROUPING, problem, remedy, Place(file, 0))
+    return replace(trace, unparsed=tuple(dict.fromkeys((*trace.unparsed, doubt))), advice="")
 
 
 def repeated_files(files: Sequence[str]) -> dict[str, str]:

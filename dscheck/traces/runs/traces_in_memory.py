@@ -11,16 +11,14 @@ from dataclasses import replace
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.input_files import absolute_name, group_rotations
+from dscheck.traces.runs.repeated_inputs import with_grouping_doubt
 
 _READ_EARLIER = (
     "Traces in memory are compared as they were read. The names of their nodes and clock entries, their order, their "
     "skipped lines and the links between their spans are assumed not to depend on the other inputs. Pass the files "
     "themselves to check that."
 )
-_WITHOUT_ROTATION = (
-    "The trace {} cannot be joined with {}, another rotation of its log. Read all rotations in one call, or pass "
-    "merge=False if they are separate runs."
-)
+_READ_ALL_ROTATIONS = "Read all rotations in one call, or pass merge=False if they are separate runs."
 _REPEATED = "{} is part of several inputs. If they are merged, their events are assumed to be different ones."
 
 Log = list[str | Trace]  # rotations, oldest first, or one other source
@@ -81,8 +79,9 @@ def with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[L
         if repeated:
             trace = replace(trace, notes=tuple(dict.fromkeys((*trace.notes, _REPEATED.format(repeated[0])))))
         if unseen := {name for file in own for name in log_of[file] if name in given and name not in seen}:
-            doubt = _WITHOUT_ROTATION.format(trace.name, given[min(unseen)])
-            return replace(trace, unparsed=tuple(dict.fromkeys((*trace.unparsed, doubt))), advice="")
+            rotation = given[min(unseen)]
+            problem = f"The trace {trace.name} cannot be joined with {rotation}, another rotation of its log."
+            return with_grouping_doubt(trace, rotation, problem, _READ_ALL_ROTATIONS)
         return trace
 
     return [[limited(source, log) for source in log] for log in logs]

@@ -6,11 +6,12 @@ from itertools import product
 from math import prod
 
 from dscheck.record import record
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE
 from dscheck.traces.checks.evidence import INPUT, MESSAGE_CHECKS
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed, unknown
 from dscheck.traces.runs.outlines import (
     RunOutline,
     have_unnamed_objects,
@@ -89,9 +90,9 @@ def revised_results(
         for position in positions:
             result = results[position]
             findings = [_reviewed(finding, together, reason, is_likely=is_likely) for finding in result.findings]
-            if result.outcome is TraceOutcome.ACCEPTED and not is_accepted(together):
-                findings.append(TraceFinding(INPUT, TraceOutcome.UNKNOWN, f"{reason}\n{_REMEDY}", kind=MAY_BE_ONE_RUN))
             revised[position] = replace(result, findings=tuple(findings))
+            if is_accepted(result) and not is_accepted(together):
+                revised[position] = _withheld(result, reason)
     accepted = [entry for entry in outlined if all(is_accepted(revised[run.position]) for run in entry[0])]
     for members in linked_groups([outline for _, outline in accepted], may_be_one_run):
         group, outlines = zip(*(accepted[member] for member in members), strict=True)
@@ -138,8 +139,7 @@ def _unless_conflicting(
     )
     if conflicts and isinstance(together, TraceResult) and _is_likely(outlines):
         reason = f"{names} could be one run. Together they {_describe(replace(together, findings=conflicts))}"
-        doubt = TraceFinding(INPUT, TraceOutcome.UNKNOWN, f"{reason}\n{_REMEDY}", kind=MAY_BE_ONE_RUN)
-        yield from ((at, replace(result, findings=(*result.findings, doubt))) for at, result in alone.items())
+        yield from ((at, _withheld(result, reason)) for at, result in alone.items())
     else:
         at, first = next(iter(alone.items()))
         outcome = f"were not checked: {together}." if isinstance(together, str) else _describe(together)
@@ -177,12 +177,13 @@ def confirmed_results(results: Sequence[TraceResult], together: TraceResult | st
     """Withhold the acceptances of inputs that were listed as one run but checked apart, unless `together` agrees."""
     if is_accepted(together):
         return list(results)
-    reason = (
-        f"the inputs are listed as one run, but one holds several executions. Together they {_describe(together)}\n"
-        "Check each run on its own, with one execution per file."
-    )
-    finding = TraceFinding(INPUT, TraceOutcome.UNKNOWN, reason, kind=MAY_BE_ONE_RUN)
-    return [replace(result, findings=(*result.findings, finding)) for result in results]
+    reason = f"The inputs are listed as one run, but one holds several executions. Together they {_describe(together)}"
+    return [_withheld(result, reason, "Check each run on its own, with one execution per file.") for result in results]
+
+
+def _withheld(result: TraceResult, reason: str, remedy: str = _REMEDY) -> TraceResult:
+    finding = unknown(INPUT, MAY_BE_ONE_RUN, Doubt(Cause.GROUPING, reason, remedy))
+    return replace(result, findings=(*result.findings, finding))
 
 
 def _reviewed(finding: TraceFinding, together: TraceResult | str, reason: str, *, is_likely: bool) -> TraceFinding:
@@ -192,8 +193,8 @@ def _reviewed(finding: TraceFinding, together: TraceResult | str, reason: str, *
     outcomes = {other.outcome for other in together.findings if other.check == finding.check}
     if TraceOutcome.REJECTED in outcomes or not (TraceOutcome.ACCEPTED in outcomes or is_likely):
         return finding
-    reason = f"{reason}\n{_REMEDY} Alone, this file is rejected: {finding.reason}"
-    return replace(finding, outcome=TraceOutcome.UNKNOWN, kind=MAY_BE_ONE_RUN, reason=reason)
+    alone = replace(finding, reason=f"Alone, this file is rejected: {finding.reason}")
+    return unconfirmed(alone, MAY_BE_ONE_RUN, Doubt(Cause.GROUPING, reason, _REMEDY))
 
 
 def _describe(together: TraceResult | str) -> str:
