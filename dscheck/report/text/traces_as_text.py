@@ -48,6 +48,7 @@ def traces_as_text(
         options: the level of detail.
         style: highlights text according to its role.
     """
+    report = _with_each_draft_once(report)
     blocks = [unreadable_as_text(error, style) for error in report.errors]
     accepted_count, after_a_line = 0, False
     for trace in report.traces:
@@ -71,6 +72,19 @@ def traces_as_text(
     is_one_acceptance = len(blocks) == len(report.traces) == accepted_count == 1
     blocks.append(summary_of_traces(report, style=style))
     return ("\n" if is_one_acceptance else "\n\n").join(blocks) + "\n"
+
+
+def _with_each_draft_once(report: TraceReport) -> TraceReport:
+    """Keep a draft mapping file only where it first appears, since one draft serves all files."""
+    seen: set[str] = set()
+
+    def once(advice: str) -> str:
+        is_repeated = "\n" in advice and advice in seen
+        seen.add(advice)
+        return "use the draft mapping file above" if is_repeated else advice
+
+    errors = tuple(replace(error, help=once(error.help)) for error in report.errors)
+    return replace(report, errors=errors, traces=tuple(replace(one, advice=once(one.advice)) for one in report.traces))
 
 
 def _assumptions(report: TraceReport, style: Style) -> Iterator[str]:

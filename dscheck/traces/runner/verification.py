@@ -22,8 +22,6 @@ from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.evidence import (
     INPUT,
-    MISSING_FIELD,
-    UNPARSED,
     incomplete_event_notes,
     require_evidence,
     tied_operation_notes,
@@ -40,6 +38,7 @@ from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.draft_mapping import NO_DRAFT
 from dscheck.traces.formats.service_logs.reading_summary import node_notes
 from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.formats.time_bases import reading_notes
@@ -48,7 +47,7 @@ from dscheck.traces.input_files import is_directory, is_same_file, trace_files
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.diagrams import with_diagrams
-from dscheck.traces.runner.draft_trial import with_tried_drafts
+from dscheck.traces.runner.draft_trial import is_uninterpreted, with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
@@ -81,6 +80,7 @@ if TYPE_CHECKING:
     from dscheck.traces.runner.rule_runs import RuleRun
     from dscheck.traces.runner.specs import TraceSpecs
 
+_MAX_TRIAL_SECONDS = 10.0  # A draft is offered if its trial takes longer.
 _CONFORMANCE_FIELDS = frozenset({"variables", "before", "other"})
 _READ_WITHOUT_SPEC = (
     "Some files were read before the spec was known, so their skipped lines and the order of their simultaneous events "
@@ -110,7 +110,11 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
 
         report = verify_with_rules(expanded, options, lambda given: _Verification(given, observer).run(expanded))
     else:
-        report = _Verification(options, observer).run(expanded)
+        verification = _Verification(options, observer)
+        report = verification.run(expanded)
+        # Standard input cannot be read again, so its draft is offered untried.
+        if not report.interrupted and all(isinstance(source, str) and _is_on_disk(source) for source in expanded):
+            report = with_tried_drafts(report, partial(verification.run_with_draft, expanded))
     if not expanded:
         report = replace(
             report,
@@ -165,11 +169,14 @@ class _Verification:
         except KeyboardInterrupt:
             self._interrupted = True
         results = tuple(map(with_sorted_notes, self._results))
-        report = TraceReport(version(), results, tuple(self._errors), interrupted=self._interrupted, apart=runs.apart)
-        if not self._interrupted:
-            with suppress(LimitReached, MemoryError), self._limits.enforced():
-                return with_tried_drafts(report, options.format, runs.reading)
-        return report
+        return TraceReport(version(), results, tuple(self._errors), interrupted=self._interrupted, apart=runs.apart)
+
+    def run_with_draft(self, sources: Sequence[str | Trace], draft: str) -> TraceReport:
+        """Repeat the verification with a draft mapping file, within the time that is left."""
+        reading = replace(self._options.reading, mapping=draft, mapping_file="the draft")
+        remaining = self._limits.remaining().timeout
+        timeout = _MAX_TRIAL_SECONDS if remaining is None else min(remaining, _MAX_TRIAL_SECONDS)
+        return _Verification(replace(self._options, reading=reading, timeout=timeout), quiet).run(sources)
 
     def _verify_runs(self, runs: Runs, sources: Sequence[str | Trace]) -> None:
         files = len(files_of(*sources))
@@ -422,7 +429,7 @@ class _Verification:
         result = replace(_result(trace, file, findings), asked=required, notes=(*trace.notes, *notes))
         if result.outcome is TraceOutcome.ACCEPTED or any(finding.data.get("by_timestamps") for finding in findings):
             result = replace(result, notes=(*result.notes, *reading_notes(trace)))
-        if _is_uninterpreted(result):
+        if is_uninterpreted(result) and trace.advice != NO_DRAFT:
             result = replace(result, advice=trace.advice)
         return replace(self._with_diagrams(result, trace), seconds=perf_counter() - start_time)
 
@@ -568,16 +575,6 @@ def _result(trace: Trace, file: str, findings: tuple[TraceFinding, ...]) -> Trac
         skipped=trace.skipped,
         reading=trace.edges.reading,
         lines=trace.edges.lines,
-    )
-
-
-def _is_uninterpreted(result: TraceResult) -> bool:
-    """Whether the trace is unknown for a reason that a mapping file can fix."""
-    if result.outcome is not TraceOutcome.UNKNOWN:
-        return False
-    return not result.answered or any(
-        finding.outcome is TraceOutcome.NOT_ASKED or finding.kind in (MISSING_FIELD, UNPARSED)
-        for finding in result.answered
     )
 
 
