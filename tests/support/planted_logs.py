@@ -81,6 +81,29 @@ def register(random, broken):
 WORKLOADS = {workload.__name__: workload for workload in (locks, roles_without_terms, elections, register)}
 
 
+# What applications log beside their events. Each line has a word or a key that an event might have too.
+UNRELATED = (
+    {"user": "kim", "role": "admin"},
+    {"user": "lee", "role": "editor", "action": "login"},
+    {"method": "GET", "path": "/leaders", "status": 200, "duration_ms": 12},
+    {"note": "payment", "state": "paid", "value": "12"},
+    {"cache": "miss", "key": "x"},
+    {"kind": "Deployment", "name": "web"},
+    {"query": "select", "table": "locks", "rows": 3},
+    {"queue": "mail", "dropped": 2, "unit": "messages"},
+    {"search": "shoes", "term": "red"},
+    {"backup": "started", "hold_days": 30},
+)
+
+
+def with_unrelated_lines(facts, random):
+    """Return the facts of a run, each followed by up to two unrelated lines of its node."""
+    mixed = []
+    for fact in facts:
+        mixed += [fact, *(fact._replace(fields=fields) for fields in random.sample(UNRELATED, random.randrange(3)))]
+    return mixed
+
+
 def run_of(workload, random, *, broken, gaps_ms):
     """Return the facts of a run, whose distance in milliseconds is drawn from a range."""
     time = random.choice(STARTS)

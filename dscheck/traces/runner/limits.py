@@ -7,7 +7,8 @@ from contextlib import contextmanager
 from dscheck.host.memory import resident_bytes
 from dscheck.limits import OutOfMemory, OutOfTime, alarm, guarded, memory_limit
 from dscheck.options import Limits
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.finding import TraceFinding, unknown
 
 
 class VerificationLimits:
@@ -41,9 +42,11 @@ class VerificationLimits:
     def finding(self, check: str, cause: BaseException) -> TraceFinding:
         """Return the unknown result of a check that was stopped by `LimitReached` or `MemoryError`."""
         if isinstance(cause, OutOfTime):
-            reason = f"not decided in {self._limits.timeout:g} s; raise --timeout"
-            return TraceFinding(check, TraceOutcome.UNKNOWN, reason, kind="timeout")
-        reason = f"not decided within {memory_limit(self._limits.max_memory) / 2**20:,.0f} MiB; raise --max-memory"
+            doubt = Doubt(Cause.UNFINISHED, f"not decided in {self._limits.timeout:g} s;", "raise --timeout")
+            return unknown(check, "timeout", doubt)
         if isinstance(cause, MemoryError):
-            reason = "not decided, because the system ran out of memory"
-        return TraceFinding(check, TraceOutcome.UNKNOWN, reason, kind="memory")
+            problem, remedy = "not decided, because the system ran out of memory;", "verify a shorter trace"
+        else:
+            problem = f"not decided within {memory_limit(self._limits.max_memory) / 2**20:,.0f} MiB;"
+            remedy = "raise --max-memory"
+        return unknown(check, "memory", Doubt(Cause.UNFINISHED, problem, remedy))

@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
+from dscheck.traces.account import Cause, Doubt, detail
 from dscheck.traces.causality.time_intervals import truncated_clocks
 from dscheck.traces.checks.claims import field_value, with_unchecked_claims
 from dscheck.traces.checks.elections import group_of, has_falling_term
@@ -126,11 +127,13 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
             listed = ", ".join(
                 f"`{name}`" for name in (*CHECKED_VARIABLES, REPORTED_LEADER, *GROUP_NAMES) if name in names
             )
-            trace = replace(promoted, notes=(*trace.notes, f"These variables are read as event fields: {listed}."))
+            note = detail(f"These variables are read as event fields: {listed}.")
+            trace = replace(promoted, notes=(*trace.notes, note))
     for name, event in unreadable.items():
         text = f"The variable `{name}` at {event.place} is not a valid `{name}`, so it is not checked."
         if marks_of(trace.events, CHECKED_VARIABLES[name]).any():
-            trace = replace(trace, unparsed=(*trace.unparsed, f"{text} Correct it."))
+            doubt = Doubt(Cause.UNREADABLE, text, "Correct it.", event.place)
+            trace = replace(trace, unparsed=(*trace.unparsed, doubt))
         else:
             trace = replace(trace, notes=(*trace.notes, text))
     return with_unchecked_claims(trace, words, reads_variables=True)

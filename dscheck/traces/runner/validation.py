@@ -7,18 +7,21 @@ from collections.abc import Collection, Iterator
 from typing import Any
 
 from dscheck.spelling import closest
+from dscheck.traces.account import Cause, Doubt, detail
 from dscheck.traces.checks import MODELS, NAMES, WrongQuestion, names_a_spec
 from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ORDERS, Place, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import (
     ANY_INITIAL,
     GUESSED,
     GUESSED_TYPES,
     HEADER_FIELDS,
+    KINDS,
     MERGED,
     OF_TRACE,
     UNITS,
@@ -73,7 +76,7 @@ def require_valid_header(trace: Trace, file: str, options: VerifyOptions) -> Non
         TraceError: a value is invalid.
     """
     header = trace.header
-    place = Place(file, 1 if trace.format == json_lines.NAME else 0)
+    place = _header_place(trace, file)
     attributes = {name: getattr(header, name) for name in OF_TRACE if name not in ("nodes", "init")}
     for name, value in (attributes | {name: header.other.get(name) for name in HEADER_FIELDS}).items():
         if name == "model" and (options.model is not None or options.object is not None):
@@ -108,8 +111,8 @@ def _suggestion(word: object, choices: Collection[str]) -> str:
 
 def unknown_key_notes(trace: Trace) -> tuple[str, ...]:
     """Return a note on the keys of the header that mean nothing to dscheck."""
-    keys = [f"`{key}`" for key in _unknown_keys(trace) if not _correction(key)]
-    return (f"No check reads {listed(keys, _MAX_LISTED)} of the header.",) if keys else ()
+    keys = [f"`{key}`" for key, value in _unknown_keys(trace) if not _correction(key, value)]
+    return (detail(f"No check reads {listed(keys, _MAX_LISTED)} of the header."),) if keys else ()
 
 
 def unread_argument_notes(trace: Trace) -> tuple[str, ...]:
@@ -121,29 +124,34 @@ def unread_argument_notes(trace: Trace) -> tuple[str, ...]:
     return ()
 
 
-def misspelled_key_findings(trace: Trace) -> tuple[TraceFinding, ...]:
+def misspelled_key_findings(trace: Trace, file: str) -> tuple[TraceFinding, ...]:
     """Return an unknown finding if a key of the header may be a setting that was not applied."""
     lines = [
         f"`{key}` is not a header field: {correction}"
-        for key in _unknown_keys(trace)
-        if (correction := _correction(key))
+        for key, value in _unknown_keys(trace)
+        if (correction := _correction(key, value))
     ]
     if not lines:
         return ()
-    reason = "\n".join([*lines[:_MAX_LISTED], "Correct the key, or give it a name that resembles no setting."])
-    return (TraceFinding(INPUT, TraceOutcome.UNKNOWN, reason, kind="header"),)
+    remedy = "Correct the key, or give it a name that resembles no setting."
+    doubt = Doubt(Cause.SETUP, "\n".join(lines[:_MAX_LISTED]), remedy, _header_place(trace, file))
+    return (unknown(INPUT, "header", doubt),)
 
 
-def _unknown_keys(trace: Trace) -> Iterator[str]:
+def _header_place(trace: Trace, file: str) -> Place:
+    return Place(file, 1 if trace.format == json_lines.NAME else 0)
+
+
+def _unknown_keys(trace: Trace) -> Iterator[tuple[str, Any]]:
     # The header of an ITF trace keeps that format's own metadata, unless it is restored from a converted trace.
     has_metadata = itf.NAME in trace.format and itf.FIRST in trace.header.other
     if not has_metadata or trace.files:  # Another file may add a header of its own.
         known = {*_SETTINGS, *_DESCRIPTIVE, *(itf.HEADER_KEYS if has_metadata else ())}
-        yield from (str(key) for key in trace.header.other if key not in known)
+        yield from ((str(key), value) for key, value in trace.header.other.items() if key not in known)
 
 
-def _correction(key: str) -> str:
-    """Say which setting an unknown key resembles; return an empty string if there is none."""
+def _correction(key: str, value: Any) -> str:
+    """Say which setting an unknown key may stand for; return an empty string if there is none."""
     group, dot, name = key.casefold().replace("-", "_").strip().rpartition(".")
     names = [field.partition(".")[2] for field in json_lines.NESTED_FIELDS if field.startswith(f"{group}.")]
     if names:  # These objects hold nothing but settings.
@@ -152,5 +160,15 @@ def _correction(key: str) -> str:
     near = closest(name, (*_SETTINGS, *_MISPLACED, *_OPTIONS_ONLY), _MIN_SIMILARITY)
     if near in _OPTIONS_ONLY:
         return f"it can only be given as the option --{near.replace('_', '-')}."
+    if not near or (near != name and not _may_hold(near, value)):
+        return ""
     group, dot, name = _MISPLACED.get(near, near).rpartition(".")
-    return near and f"did you mean `{name}`{f' in `{group}`' if dot else ''}?"
+    return f"did you mean `{name}`{f' in `{group}`' if dot else ''}?"
+
+
+def _may_hold(setting: str, value: Any) -> bool:
+    """Whether a value suits a setting. A key such as `mode` is the user's own if its value is no `model`."""
+    if isinstance(value, str) and setting in _CHOICES:
+        return bool(closest(value.casefold(), _CHOICES[setting])) or (setting == "model" and _is_model(value))
+    is_duration = KINDS.get(setting) == "count" and isinstance(value, str) and has_unit(value)
+    return setting not in KINDS or is_duration or expected(setting, value) is None

@@ -15,6 +15,7 @@ from dscheck.internal_errors import describe_internal_error
 from dscheck.limits import LimitReached
 from dscheck.progress import Observer, Progress, quiet
 from dscheck.spelling import closest
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
@@ -31,9 +32,9 @@ from dscheck.traces.checks.evidence import (
 )
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
-from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.readers import read_traces
@@ -81,6 +82,7 @@ if TYPE_CHECKING:
     from dscheck.traces.runner.specs import TraceSpecs
 
 _MAX_TRIAL_SECONDS = 10.0  # A draft is offered if its trial takes longer.
+_REPEAT = "run the command again"
 _CONFORMANCE_FIELDS = frozenset({"variables", "before", "other"})
 _READ_WITHOUT_SPEC = (
     "Some files were read before the spec was known, so their skipped lines and the order of their simultaneous events "
@@ -421,7 +423,7 @@ class _Verification:
         if self._checks_conformance and spec not in (None, model):
             required = (*required, CONFORMANCE)
         findings = require_evidence(trace, tuple(self._findings(trace, lines, file, spec, model)), required)
-        findings += misspelled_key_findings(trace)
+        findings += misspelled_key_findings(trace, file)
         notes += (
             *unread_state_notes(trace, findings, promotes=spec in (None, model)),
             *untested_notes(trace, findings),
@@ -518,13 +520,14 @@ class _Verification:
         except (OSError, SpecError) as error:
             entries = spec_errors(error, spec)
             self._errors += [entry for entry in entries if entry not in self._errors]
-            reason = f"the trace cannot be checked against {spec}: {'; '.join(entry.message for entry in entries)}"
-            return TraceFinding(check, TraceOutcome.UNKNOWN, reason, kind="spec")
+            problem = f"the trace cannot be checked against {spec}: {'; '.join(entry.message for entry in entries)}."
+            place = Place(entries[0].file, entries[0].line)
+            return unknown(check, "spec", Doubt(Cause.SETUP, problem, "Correct the spec or its settings.", place))
 
     def _supervised(self, trace: Trace, name: str, run: Callable[[], TraceFinding]) -> TraceFinding:
         """Run and time a check. A limit, Ctrl-C or an internal error makes its result unknown."""
         if self._interrupted:
-            return TraceFinding(name, TraceOutcome.UNKNOWN, "skipped after an interrupt", kind="interrupted")
+            return unknown(name, "interrupted", Doubt(Cause.UNFINISHED, "skipped after an interrupt;", _REPEAT))
         start_time = perf_counter()
         try:
             self._observer(_progress(trace.name, name))
@@ -533,13 +536,13 @@ class _Verification:
         except (LimitReached, MemoryError) as cause:
             finding = self._limits.finding(name, cause)
         except ModelError as error:
-            finding = TraceFinding(name, TraceOutcome.UNKNOWN, str(error), kind="model")
+            finding = unknown(name, "model", Doubt(Cause.SETUP, error.problem, error.remedy))
         except KeyboardInterrupt:
             self._interrupted = True
-            finding = TraceFinding(name, TraceOutcome.UNKNOWN, "interrupted", kind="interrupted")
+            finding = unknown(name, "interrupted", Doubt(Cause.UNFINISHED, "interrupted;", _REPEAT))
         except Exception as error:  # noqa: BLE001 - the other checks can still run
             message = self._report_internal_error(error, trace.name)
-            finding = TraceFinding(name, TraceOutcome.UNKNOWN, message, kind="fault")
+            finding = unknown(name, "fault", Doubt(Cause.UNFINISHED, f"{message};", self._errors[-1].help))
         return replace(finding, seconds=perf_counter() - start_time)
 
 

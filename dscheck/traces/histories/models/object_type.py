@@ -28,7 +28,11 @@ _BOOLEANS: dict[Hashable, bool] = {Truth.TRUE: True, Truth.FALSE: False, 1: True
 
 
 class ModelError(Exception):
-    """A user's sequential specification misbehaved. The message gives the location and the remedy."""
+    """A user's sequential specification misbehaved. `problem` says where and how."""
+
+    def __init__(self, problem: str, remedy: str) -> None:
+        super().__init__(f"{problem} {remedy}")
+        self.problem, self.remedy = problem, remedy
 
 
 class Unknown(Enum):

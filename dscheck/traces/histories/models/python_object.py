@@ -82,8 +82,9 @@ class PythonObject(ObjectType):
             refused = next((call for call in calls if not self._execute(instance, call)), None)
         if refused is not None:
             raise ModelError(
-                f"{self.name}.{refused.function} behaves differently on a copy of the instance. Compare with `==` "
-                "instead of `is`, give constants an `__eq__`, and keep no state in closures or global variables."
+                f"{self.name}.{refused.function} behaves differently on a copy of the instance.",
+                "Compare with `==` instead of `is`, give constants an `__eq__`, and keep no state in closures or "
+                "global variables.",
             )
 
     def _created(self, assumed: Assumptions) -> Any:
@@ -92,7 +93,7 @@ class PythonObject(ObjectType):
             return self._model(*arguments)
         except (Exception, SystemExit) as error:
             remedy = "Its constructor must take the initial value if one is given, and otherwise no argument."
-            raise ModelError(f"{self._model.__name__} cannot be created: {_described(error)}. {remedy}") from error
+            raise ModelError(f"{self._model.__name__} cannot be created: {_described(error)}.", remedy) from error
 
     def _execute(self, instance: Any, call: Call) -> bool:
         """Call a method of an instance, and return whether that gives the recorded result."""
@@ -107,16 +108,16 @@ class PythonObject(ObjectType):
             raise
         except (Exception, SystemExit) as error:
             remedy = "Correct the class. To refuse an operation, raise ValueError, LookupError or AssertionError."
-            raise ModelError(f"{name} raised {_described(error)}. {remedy}") from error
+            raise ModelError(f"{name} raised {_described(error)}.", remedy) from error
         if inspect.iscoroutine(returned):
             returned.close()  # Python would warn that it was never awaited.
         if isinstance(returned, CoroutineType | GeneratorType | AsyncGeneratorType):
-            raise ModelError(f"{name} does not run when it is called. Write it without `async` and `yield`.")
+            raise ModelError(f"{name} does not run when it is called.", "Write it without `async` and `yield`.")
         if method.is_void and returned is not None:
-            raise ModelError(f"{name} is annotated with `-> None` but returned a value. Correct the annotation.")
+            raise ModelError(f"{name} is annotated with `-> None` but returned a value.", "Correct the annotation.")
         is_legal = call.result is Unknown.RESULT or matches(returned, call.result)
         if not is_legal and isinstance(returned, Iterator):
-            raise ModelError(f"{name} returned an iterator, which equals no recorded result. Return a list.")
+            raise ModelError(f"{name} returned an iterator, which equals no recorded result.", "Return a list.")
         if is_legal and call.result is not Unknown.RESULT:
             if self.lossy_value is None and (example := unordered_example(returned)):
                 self.lossy_value = f"the result {example}, in any order"

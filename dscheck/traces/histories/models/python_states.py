@@ -20,6 +20,7 @@ _Identify = Callable[[Any], int | None] | None  # returns a number for each part
 
 # A change to a class attribute outlasts the check that has detected it, and affects all models that use the class.
 _SPOILED: WeakKeyDictionary[type, str] = WeakKeyDictionary()  # the error for each class that a method has changed
+_KEEP_STATE = "Keep all state in attributes that `__init__` creates."
 
 
 class InstanceStates:
@@ -41,7 +42,7 @@ class InstanceStates:
         used = (one for one in self._definitions.values() if isinstance(one, type) and not issubclass(one, Enum))
         self._watch([*bases, *(one for one in used if one.__module__ in modules)])
         if spoiled := [_SPOILED[owner] for owner in self._shared if owner in _SPOILED]:
-            raise ModelError(spoiled[0])
+            raise ModelError(spoiled[0], _KEEP_STATE)
         return state
 
     def pickled(self, value: Any, identify: _Identify = None) -> bytes:
@@ -92,7 +93,7 @@ class InstanceStates:
         if isinstance(error, MemoryError):
             raise error
         remedy = "Keep only plain data in its attributes, so that `pickle` can save and load an instance."
-        raise ModelError(f"The state of {self._model.__name__} cannot be copied: {error}. {remedy}") from error
+        raise ModelError(f"The state of {self._model.__name__} cannot be copied: {error}.", remedy) from error
 
     def _watch(self, classes: Sequence[type]) -> None:
         self._shared = {owner: list(filter(self._is_watched, _attributes_of(owner))) for owner in classes}
@@ -100,9 +101,9 @@ class InstanceStates:
 
     def _require_unchanged(self, before: Mapping[type, object], culprit: str, identify: _Identify = None) -> None:
         if (after := self._pickled_classes(identify)) != before:
-            error = f"{culprit} changed a class attribute. Keep all state in attributes that `__init__` creates."
+            error = f"{culprit} changed a class attribute."
             _SPOILED.update({owner: error for owner in after if after[owner] != before[owner]})
-            raise ModelError(error)
+            raise ModelError(error, _KEEP_STATE)
 
     def _is_watched(self, value: Any) -> bool:
         """Whether a class attribute may hold state. A collection must be copyable, unlike a lock or a property."""

@@ -23,7 +23,7 @@ class _SavedText(str):
 
     def _refuse(self, _other: object) -> NoReturn:
         remedy = "Record a number or a string instead, or verify the trace in memory."
-        raise ModelError(f"The model computes with {self}, which a file has only as text. {remedy}")
+        raise ModelError(f"The model computes with {self}, which a file has only as text.", remedy)
 
     __add__ = __radd__ = __mul__ = __rmul__ = _refuse
 
@@ -80,7 +80,7 @@ def _unmerged(copy: Sized, recorded: Sized) -> Sized:
     """Return the copy of a set or a map, or raise `ModelError` if it has lost an entry."""
     if len(copy) != len(recorded):
         reason = f"{text_of(recorded)} has entries that Python takes for equal, such as 1 and true."
-        raise ModelError(f"{reason} Record it as a list.")
+        raise ModelError(reason, "Record it as a list.")
     return copy
 
 

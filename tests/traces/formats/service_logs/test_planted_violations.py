@@ -13,6 +13,7 @@ from tests.support.planted_logs import (
     SPELLINGS,
     WORKLOADS,
     run_of,
+    with_unrelated_lines,
     write_logs,
 )
 
@@ -45,6 +46,7 @@ def test_no_spelling_gives_a_wrong_verdict(tmp_path, workload, division, seeds):
             random = Random(f"{workload} {division} {seed}")
             styles = styles_of(random, SPELLINGS)
             facts = run_of(workload, random, broken=broken, gaps_ms=random.choice([CLOSE, APART]))
+            facts = with_unrelated_lines(facts, random) if random.random() < 0.5 else facts
             paths = write_logs(tmp_path / f"{seed}-{broken}", facts, division, styles)
             report = dscheck.verify(paths, merge=random.choice([None, None, True]))
             assert report.outcome != wrong, shown(report, paths)
@@ -54,12 +56,14 @@ def test_no_spelling_gives_a_wrong_verdict(tmp_path, workload, division, seeds):
 @pytest.mark.parametrize("seeds", SEEDS)
 @pytest.mark.parametrize("division", DIVISIONS)
 @pytest.mark.parametrize("workload", WORKLOADS)
-def test_complete_timestamps_give_the_right_verdict(tmp_path, workload, division, seeds):
+@pytest.mark.parametrize("is_mixed", [False, True], ids=["events only", "with unrelated lines"])
+def test_complete_timestamps_give_the_right_verdict(tmp_path, is_mixed, workload, division, seeds):
     for seed in seeds:
         for broken, right in ((True, "rejected"), (False, "accepted")):
             random = Random(f"{workload} {division} {seed}")
             styles = styles_of(random, COMPLETE_SPELLINGS)
             facts = run_of(workload, random, broken=broken, gaps_ms=APART)
+            facts = with_unrelated_lines(facts, random) if is_mixed else facts
             paths = write_logs(tmp_path / f"{seed}-{broken}", facts, division, styles)
             report = dscheck.verify(paths, merge=True)
             assert report.outcome == right, shown(report, paths)
