@@ -279,6 +279,8 @@ class SkippedLines:
             sentence = f"{place if place.line else place.file} {problem}"
             self._doubts[cause, subjects] = _DoubtedLines(place, sentence)
             self.first_problem = self.first_problem or sentence
+        elif place.line in self._unreadable:
+            return
         self._doubts[cause, subjects].count += 1
         if place.line and not self.permitted:
             self._unreadable.add(place.line)

@@ -370,7 +370,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             continue
         convert = _typed_once if key in _RECURRING else typed
         value = convert(key, written, written_as_text=untyped) if isinstance(written, str) else written
-        if key in _COMMON_WORDS and not is_valid(key, value):
+        if (key in _COMMON_WORDS and not is_valid(key, value)) or (key == "term" and _is_word(value, renamed)):
             other[key] = written
         else:
             (entries if "." in key else native)[key] = value
@@ -384,6 +384,11 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         _add_zone_to_timestamp(native, other)
     native["other"] = other
     return native
+
+
+def _is_word(term: Any, record: Mapping[str, Any]) -> bool:
+    """Return whether a `term` is the application's, such as that of a search, and not an election's."""
+    return isinstance(term, str) and not any(map(str.isdecimal, term)) and not is_role(record.get("role"))
 
 
 def _other_value(written: Any, *, written_as_text: bool) -> Any:
