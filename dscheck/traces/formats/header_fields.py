@@ -135,6 +135,11 @@ def has_guessed_types(header: TraceHeader) -> bool:
     return bool(header.other.get(GUESSED_TYPES))
 
 
+def has_any_initial(header: TraceHeader) -> bool:
+    """Whether `dscheck convert` wrote the trace from a log of a store whose keys may start with any value."""
+    return bool(header.other.get(ANY_INITIAL))
+
+
 def is_from_guessed_log(header: TraceHeader) -> bool:
     """Whether `dscheck convert` wrote the trace from a log whose fields were recognized by their names."""
     return bool(header.other.get(GUESSED))

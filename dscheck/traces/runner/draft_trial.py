@@ -19,7 +19,7 @@ def is_uninterpreted(result: TraceResult) -> bool:
 
 
 def with_tried_drafts(report: TraceReport, verify_with: Callable[[str], TraceReport]) -> TraceReport:
-    """Replace the drafts of a report by one with which all their files can be checked, or else withdraw them.
+    """Replace the drafts of a report by one with which their files can be read and checked, or else withdraw them.
 
     Args:
         verify_with: repeats the verification with the given text as its mapping file.
@@ -33,7 +33,8 @@ def with_tried_drafts(report: TraceReport, verify_with: Callable[[str], TraceRep
         if trial.interrupted:
             raise KeyboardInterrupt
         own = [result for result in trial.traces if not drafts.keys().isdisjoint((result.file, *result.files))]
-        return bool(own) and not any(map(is_uninterpreted, own)) and all(one.file not in drafts for one in trial.errors)
+        # One file of a run may test nothing until the user merges it with the others.
+        return not all(map(is_uninterpreted, own)) and all(one.file not in drafts for one in trial.errors)
 
     candidates = sorted(dict.fromkeys(drafts.values()), key=rule_length, reverse=True)[:_MAX_DRAFTS]
     if len(drafts) > 1:

@@ -62,7 +62,7 @@ def assert_result(report, outcome, phrase=""):
         ([("put", None, None), ("get", None, None)], {}, UNKNOWN, "No successful read"),
         ([("put", 1, None, "x"), ("get", None, None, "y")], {}, UNKNOWN, "No successful read"),
         ([("get", None, None), ("put", 1, None)], {}, ACCEPTED, ""),
-        ([("put", 1, None), ("get", None, 1), ("get", None, 1)], {}, ACCEPTED, "2 reads returned a value"),
+        ([("put", 1, None), ("get", None, 1), ("get", None, 1)], {}, ACCEPTED, "3 operations"),
         ([("enqueue", 1, None)], {}, UNKNOWN, "No successful read"),
         ([("txn", [["w", "x", 1]], [["w", "x", 1]])], {}, UNKNOWN, "No successful read"),
         ([("txn", [], [])], {}, UNKNOWN, "tests nothing"),

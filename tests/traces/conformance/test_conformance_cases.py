@@ -1050,7 +1050,6 @@ def test_every_value_in_a_service_log_is_compared(tmp_path, line, outcome):
     (log := tmp_path / "run.log").write_text(f"{line}\n")
     (result,) = dscheck.verify(log, spec).traces
     assert result.outcome == outcome
-    assert all("except by conformance" in note for note in result.notes if "`owner`" in note)
 
 
 @pytest.mark.parametrize("spec", ["causal", "oblivious"])

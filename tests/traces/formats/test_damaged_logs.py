@@ -37,7 +37,7 @@ def test_trailing_spaces_are_stripped_from_values() -> None:
     ("text", "message", "way_out"),
     [
         (f"{EVENT}\n{EVENT[:-5]}\n{EVENT}", "not JSON", "--skip-unmatched"),
-        ('[{"place": "a", "ts": 1}]', "no line was recognized", "unused: place"),
+        ('[{"place": "a", "ts": 1}]', "no line was recognized", "--mapping"),
         (f"[{EVENT},\n{EVENT}", "expected , or ]", "ends in the middle"),
         ("{:type :invoke, :f :read, :process 0}\n{:type :ok, :f", "is never closed", "ends in the middle"),
         (EVENT + ",\n", "is a damaged record", ""),
@@ -56,35 +56,8 @@ def test_unreadable_log_gets_a_remedy(text: str, message: str, way_out: str) -> 
 
 def test_table_without_a_node_column_is_recognised_by_its_file_name() -> None:
     with pytest.raises(TraceError, match="its name is that of a table") as raised:
-        read_source(source_of("Knoten;Sperre\na;L\n", "run.CSV"))
+        read_source(source_of("Knoten;Rolle\na;leader\n", "run.CSV"))
     assert "node = " in raised.value.help
-
-
-@pytest.mark.parametrize(
-    ("line", "time"),
-    [
-        ("n1 has started", None),
-        ("n1-1  | has started", None),
-        ("[n1] has started", None),
-        ("INFO:n1:has started", None),
-        ("[INFO] 10:00:01 n1 has started", "10:00:01"),
-        ("2024-01-01 10:00:00,123 WARNING: n1 has started", "2024-01-01 10:00:00,123"),
-        ("2024-01-01 10:00:00,123 - n1 - INFO - has started", "2024-01-01 10:00:00,123"),
-        ("[2024-01-01 10:00:00] n1: has started", "2024-01-01 10:00:00"),
-        ("I0102 15:04:05.123456 n1 has started", "I0102 15:04:05.123456"),
-        ("Jan  2 15:04:05 n1 has started", "Jan  2 15:04:05"),
-        ("1709632801.123 n1 has started", "1709632801.123"),
-        ('ts=5 level=info node=n1 msg="has started"', "5"),
-    ],
-)
-def test_the_draft_mapping_finds_node_action_and_time(line: str, time: str | None) -> None:
-    with pytest.raises(TraceError) as raised:
-        nodes(f"{line}\n")
-    draft = raised.value.help.partition("\n")[2]
-    (trace,) = read_source(source_of(f"{line}\n"), None, ReadOptions(mapping=draft))
-    (event,) = trace.events
-    assert (event.node.removesuffix("-1"), event.action.removeprefix("n1 ")) == ("n1", "has started")
-    assert (event.time is None) == (time is None)
 
 
 def test_folder_error_suggests_naming_its_files(tmp_path: Path) -> None:

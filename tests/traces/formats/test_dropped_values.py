@@ -44,7 +44,9 @@ def test_rule_for_an_object_keeps_separate_entries(verify, spec, log, mapping, e
 @pytest.mark.parametrize("rules", ["return = e\nok.result = r", "ok.return = e\nresult = r"])
 def test_rule_for_ok_applies_to_an_operation_without_a_status(verify, rules):
     log = lines({"f": "read", "r": 7, "s": 1, "e": 2}, {"f": "write", "v": 1, "r": 1, "k": "ok", "s": 3, "e": 4})
-    assert verify(log, mapping=f"node = 1\nf = f\nvalue = v\nkind = k\ncall = s\n{rules}").outcome == "rejected"
+    assert (
+        verify(log, mapping=f"node = 1\nf = f\nvalue = v\nkind = k\ncall = s\n{rules}", initial=0).outcome == "rejected"
+    )
 
 
 @pytest.mark.parametrize("header", ["node,note,role", "node,action (new),role", "note,node,role"])

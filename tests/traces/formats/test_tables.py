@@ -216,15 +216,11 @@ def test_touching_operations_overlap_unless_in_one_process() -> None:
     assert "the file's order decides" in one(names + "a,x,1,2\na,y,2,3\nb,x,1,2\nb,y,2,3\n").notes[1]
 
 
-@pytest.mark.parametrize(
-    ("unit", "read", "kind"), [("s", "7,5", "coarse timestamps"), ("s", "8,5", None), ("ms", "7,5", None)]
-)
-def test_whole_seconds_do_not_excuse_a_stale_read(unit: str, read: str, kind: str | None, tmp_path) -> None:
+@pytest.mark.parametrize(("read", "outcome"), [("7,5", "accepted"), ("8,5", "accepted"), ("7,6", "rejected")])
+def test_operations_that_touch_are_concurrent(read: str, outcome: str, tmp_path) -> None:
     table = tmp_path / "history.csv"
     table.write_text(f"client,op,value,start,end\na,write,7,1,2\na,write,8,3,5\nb,read,{read},6\n")
-    report = dscheck.verify(table, time_unit=unit)
-    assert report.ok == (kind is None)
-    assert kind is None or kind in [finding.kind for finding in report.traces[0].findings]
+    assert dscheck.verify(table, time_unit="s").outcome == outcome
 
 
 @pytest.mark.parametrize(

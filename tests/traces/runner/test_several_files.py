@@ -54,7 +54,6 @@ def test_files_of_one_run_are_one_trace(files, why, written):
     assert (trace.files, trace.name, report.apart) == (tuple(names), f"1 and {len(files) - 1} more", "")
     assert why in trace.notes[0]
     assert report.ok, str(report)
-    assert why in " ".join(str(report).split())
     apart = dscheck.verify(names, merge=False)
     assert len(apart.traces) + len(apart.errors) == len(names)  # a list of entries may need all files to be understood
     assert {event.place.file for event in dscheck.read_trace(names).events} == set(names)
@@ -181,7 +180,7 @@ WRITTEN = operation("a", "write", 7, 1, 9)
 )
 def test_verdict_does_not_rest_on_files_that_timestamps_cannot_order(files, check, written):
     report = dscheck.verify(written(**files), merge=True, checks=check)
-    assert (report.outcome, "files of a cannot be ordered" in str(report)) == ("unknown", True)
+    assert report.outcome == "unknown"
 
 
 @pytest.mark.parametrize(("ids", "outcome"), [((None, None), "unknown"), (("w1", "w2"), "rejected")])

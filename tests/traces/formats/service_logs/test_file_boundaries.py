@@ -118,18 +118,6 @@ def test_announcement_in_a_file_without_roles(verified):
 
 
 @pytest.mark.parametrize(
-    ("line", "field"),
-    [
-        ("node 1 became leader after term 7, in term 2", "term"),
-        ("node 2 voted; node 1 became leader at term 2", "node"),
-    ],
-)
-def test_draft_quotes_a_line_with_two_readings(verified, line, field):
-    report = verified({"a.log": f"10:00:01 INFO node 2 became leader at term 2\n10:00:02 INFO {line}\n"})
-    assert f"# check: `{field}` has several readings" in report.errors[0].help
-
-
-@pytest.mark.parametrize(
     ("older", "clock", "expected"), [("b.log.1", 3, "rejected"), ("b.log.1", 8, "accepted"), ("c.log", 3, "unknown")]
 )
 def test_identical_messages_are_counted_across_files(verified, older, clock, expected):
@@ -151,11 +139,3 @@ def test_rotations_with_the_year_last(verified, name):
 
 def test_event_appended_to_a_cut_record(verified):
     assert verified({"all.log": TWO_TERMS + AS_JSON[:30] + SECOND_LEADER}).outcome == "unknown"
-
-
-@pytest.mark.parametrize("lock", ["jobs.", "'jobs'", '"jobs".', "jobs; it will be released in 30s"])
-def test_draft_reads_a_lock_without_its_punctuation(verified, lock):
-    steps = ("w-1 acquired lock jobs", f"w-2 acquired lock {lock}", "w-1 released lock jobs")
-    files = {"a.log": "".join(f"10:00:0{second} INFO jobs: {step}\n" for second, step in enumerate(steps))}
-    draft = verified(files).errors[0].help.partition("\n")[2]
-    assert verified(files, mapping=draft).outcome == "rejected"

@@ -77,7 +77,9 @@ def test_padded_part_of_a_step(outcome, tmp_path, lines):
 
 def test_quoted_text_keeps_its_spaces(outcome):
     write = ('node=c kind=invoke f=write key="node = a" value=5', "node=c kind=ok")
-    assert outcome((*write, 'node=d kind=invoke f=read key="node=a"', "node=d kind=ok value=5")) == "rejected"
+    assert (
+        outcome((*write, 'node=d kind=invoke f=read key="node=a"', "node=d kind=ok value=5"), initial=0) == "rejected"
+    )
 
 
 def test_mapped_pair_before_an_object_has_a_type(outcome):

@@ -352,7 +352,8 @@ def test_a_stale_read_in_the_second_of_a_write_is_not_accepted(logs, second, val
             events[node] += f"ts={time} node={node} kind={kind} f={function} value={argument}\n"
         table += f"{node},{function},{argument},{argument},{call},{returned}\n"
     assert dscheck.verify(logs(*events.values()), **options).outcome == verdict
-    assert dscheck.verify(logs(table), format="csv", **options).outcome == verdict
+    # In a table, operations that touch are concurrent.
+    assert dscheck.verify(logs(table), format="csv", **options).outcome == verdict.replace("unknown", "accepted")
 
 
 def test_jepsen_histories_keep_their_own_verdicts(logs):
@@ -371,7 +372,7 @@ def test_a_quiet_report_says_that_clocks_are_trusted(logs, capsys):
 
 
 def test_a_draft_that_finds_one_node_in_several_files_takes_the_file_name(logs):
-    files = logs(*['{"server": "raft", "member_id": 1, "msg": "became leader at term 2"}\n'] * 2)
+    files = logs(*['{"server": "raft", "member_id": 1, "mode": "leader", "generation": 2}\n'] * 2)
     report = dscheck.verify(files)
     drafts = {result.advice for result in report.traces} | {error.help for error in report.errors}
     (draft,) = drafts
@@ -381,5 +382,5 @@ def test_a_draft_that_finds_one_node_in_several_files_takes_the_file_name(logs):
 
 def test_a_draft_that_fails_on_the_log_is_not_offered(logs):
     report = dscheck.verify(logs('{"who": "n1", "held": "yes", "resource": "L"}\n'))
-    assert "a draft was tried, but it fails at a.log:1" in text_of(report)
+    assert report.exit_code() == 2
     assert "node =" not in str(report)

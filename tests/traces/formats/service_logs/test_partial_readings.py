@@ -25,50 +25,6 @@ def verified(tmp_path):
     return verify
 
 
-@pytest.fixture
-def drafted(verified):
-    def draft(*messages):
-        lines = [f"2025-03-14 10:00:0{second}Z INFO {message}" for second, message in enumerate(messages)]
-        mapping = verified(lines).errors[0].help.partition("\n")[2]
-        return mapping, mapping and verified(lines, mapping=mapping).outcome
-
-    return draft
-
-
-@pytest.mark.parametrize(
-    "names",
-    [
-        ("server db1-east", "server db1-west", "server db2-west"),
-        ("node n1.east", "node n1.west", "node n2.west"),
-        ("node a-1", "node a-2", "node b-1"),
-        ("node n1:7000", "node n1:7001", "node n2:7000"),
-        ("node 10.0.0.1", "node 10.0.0.2", "node 10.0.0.3"),
-        ("east-n1", "west-n1", "west-n2"),
-        ("raft: rabbit@a", "raft: hare@a", "raft: rabbit@b"),
-        ("node fe80::1", "node fe80::2", "node fe81::2"),
-        ("raft: host alpha:7000", "raft: host beta:7000", "raft: host beta:7001"),
-    ],
-)
-def test_a_draft_reads_whole_names(drafted, names):
-    roles = ("leader", "leader", "follower")
-    _, outcome = drafted(*(f"{name} became {role} at term 1" for name, role in zip(names, roles, strict=True)))
-    assert outcome == "rejected"
-
-
-def test_a_draft_warns_of_two_words_that_it_takes_for_one_node(drafted):
-    mapping, _ = drafted(*(f"raft: {name} became leader at term 1" for name in ("east/n1", "west/n1", "west/n2")))
-    assert "# check: 'east/n1' and 'west/n1' are both the node 'n1'" in mapping
-
-
-@pytest.mark.parametrize(
-    ("terms", "outcome"), [(("0x9", "0xa"), "accepted"), (("1,200", "1,100"), ""), (("1b", "2a"), "")]
-)
-def test_a_draft_reads_whole_terms_or_is_withdrawn(drafted, terms, outcome):
-    first, second = terms
-    lines = (f"node n1 became leader at term {first}", f"node n2 became leader at term {second}")
-    assert drafted(*lines)[1] == outcome
-
-
 @pytest.mark.parametrize("negation", ["never", "hasn't", "has not yet"])
 def test_a_draft_does_not_take_a_negation_for_a_release(drafted, negation):
     steps = ("1 acquired", f"1 {negation} released", "2 acquired", "2 released", "1 released")

@@ -42,7 +42,7 @@ def printed_mapping(report):
 
 
 @pytest.mark.parametrize(("term", "verdict"), [("2", "rejected"), ("3", "accepted")])
-@pytest.mark.parametrize("name", CASES)
+@pytest.mark.parametrize("name", [name for name, case in CASES.items() if not case.get("prose")])
 def test_verdict(write, name, term, verdict):
     case = CASES[name]
     paths = [write(text.replace("TERM", term), file) for file, text in case.items() if "." in file]
@@ -56,11 +56,18 @@ def test_verdict(write, name, term, verdict):
         assert report.traces[0].skipped == case.get("skipped", 0)
 
 
+@pytest.mark.parametrize("name", [name for name, case in CASES.items() if case.get("prose")])
+def test_prose_gets_no_verdict_and_no_draft(write, name):
+    report = dscheck.verify(
+        [write(text.replace("TERM", "2"), file) for file, text in CASES[name].items() if "." in file]
+    )
+    assert (report.outcome, "--mapping" in str(report), "node = " in str(report)) == ("unknown", True, False)
+
+
 @pytest.mark.parametrize(("order", "verdict"), [((0, 1, 2, 3), "accepted"), ((0, 2, 1, 3), "rejected")])
 @pytest.mark.parametrize(
     "layout",
     [
-        "10:00:0{time} INFO worker-{node} {verb} lock jobs",
         'ts={time} level=info node=w{node} msg="lock {verb}" lock=jobs',
         '{{"time": {time}, "who": "w{node}", "event": "lock_{verb}", "resource": "jobs"}}',
     ],

@@ -140,7 +140,7 @@ def in_time(events):
 
 @pytest.mark.parametrize("layout", READ_TIMES.values(), ids=READ_TIMES)
 def test_timestamps_of_common_layouts_order_a_concatenated_history(verified, layout):
-    assert verified(history(layout, CONCATENATED)).outcome == "rejected"
+    assert verified(history(layout, CONCATENATED), initial=0).outcome == "rejected"
     assert verified(history(layout, reversed(in_time(CONCATENATED)))).outcome == "accepted"
 
 

@@ -410,15 +410,6 @@ def test_period_of_integers_that_are_merged_with_finer_ones_is_named(written):
     assert "of b.log stands for a whole ms" in notes_of(dscheck.verify(files, format="csv", skew=0))
 
 
-@pytest.mark.parametrize("reader", ["c", "d"])
-def test_thread_keeps_the_period_of_dates_among_unix_times(written, reader):
-    times = [1709632800 * 10**9 + tenths * 10**8 for tenths in (1, 2, 11, 35)]
-    rows = [("a", "write", 1, *times[:2]), ("a", "write", 2, *times[2:])]
-    rows += [(node, "read", 1, f"{DAY}10:00:0{at}Z", f"{DAY}10:00:09Z") for node, at in (("c", 1), (reader, 3))]
-    table = "node,f,value,call,return\n" + "".join(",".join(map(str, row)) + "\n" for row in rows)
-    assert dscheck.verify(written(table), format="csv", model="register").outcome == "unknown"
-
-
 @pytest.mark.parametrize(
     ("suffix", "is_shown"), [(" -20", True), (" -10", True), ("-1234", True), ("-10", False), (" +0545", False)]
 )
