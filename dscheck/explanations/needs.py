@@ -132,7 +132,8 @@ def changes_needed(condition: Expression, scope: EvaluationScope, *, wanted: boo
     """Yield a need for each variable of a condition that has the wrong value."""
     for part, inner, value in unmet_parts(condition, scope, wanted=wanted):
         for slot in sorted(slots_read(part, inner)):
-            yield ChangeNeed(slot, part, inner, value)
+            if inner.layout.slots[slot][0].role != "time":  # No statement of the spec assigns these.
+                yield ChangeNeed(slot, part, inner, value)
 
 
 def is_constant(value: Expression) -> bool:

@@ -1,7 +1,5 @@
 """Indexed timers, compared with the same protocols written with single timers."""
 
-from itertools import cycle
-
 import pytest
 
 from dscheck.engines.strategy import explore_system
@@ -10,11 +8,17 @@ from dscheck.options import CheckOptions, Limits
 from dscheck.pipeline import check_text
 from dscheck.results.run_as_diagram import diagram_of
 from tests.support.agreement import system_of
+from tests.support.generator.indexed_timers import random_indexed_spec
 from tests.support.generator.timed import random_timed_spec, with_indexed_timers
 from tests.support.manual import ROOT
 
 DETECTOR = (ROOT / "tests" / "cases" / "timed" / "indexed_timers.dsc").read_text("utf-8")
 MIXED = (ROOT / "tests" / "tla" / "cases" / "indexed_timers.dsc").read_text("utf-8")
+
+
+def with_constant_indices(seed, *, liveness):
+    text = random_timed_spec(seed, liveness=liveness)
+    return with_indexed_timers(text, ["0..2", "A", "near | far"][seed % 3]), text
 
 
 def verdicts(result):
@@ -23,12 +27,12 @@ def verdicts(result):
 
 
 @pytest.mark.parametrize("liveness", [False, True])
+@pytest.mark.parametrize("pair_of", [with_constant_indices, random_indexed_spec])
 @pytest.mark.parametrize("seeds", [range(4), pytest.param(range(4, 250), marks=pytest.mark.slow)], ids=["few", "many"])
-def test_entries_behave_like_single_timers(seeds, liveness):
+def test_entries_behave_like_single_timers(seeds, pair_of, liveness):
     compared = 0
-    for seed, index_type in zip(seeds, cycle(["0..2", "A", "near | far"])):
-        text = random_timed_spec(seed, liveness=liveness)
-        indexed = with_indexed_timers(text, index_type)
+    for seed in seeds:
+        indexed, text = pair_of(seed, liveness=liveness)
         single = indexed and explore_system(system_of(text), limits=Limits(max_states=2000), reduce="none")
         if single and single.end is SearchEnd.EXHAUSTED:
             assert verdicts(explore_system(system_of(indexed), reduce="all")) == verdicts(single), indexed
@@ -85,3 +89,11 @@ def test_an_index_outside_its_range_violates_range():
         "protocol P\nprocess A:\n    timer t[0..1]\n    action go(i in 0..2): start t[i]\n    on timeout t[i]: pass\n"
     )
     assert [run.property for run in check_text(text, CheckOptions()).checks[0].counterexamples] == ["range"]
+
+
+def test_an_entry_that_waits_for_ever_is_a_deadlock():
+    text = (
+        "protocol P\nprocess A:\n    timer t[0..1] = 1\n    on start: start t[0]\n"
+        "    on timeout t[i] when running(t[1]): pass\n"
+    )
+    assert [run.property for run in check_text(text, CheckOptions()).checks[0].counterexamples] == ["deadlock"]
