@@ -82,8 +82,10 @@ class CheckpointFiles:
         levels: The saved progress of the compact store, if any.
     """
 
-    def __init__(self, folder: Path, compiled: Compiled, store: StoreKind) -> None:
+    def __init__(self, folder: Path, compiled: Compiled, store: StoreKind, *, is_hull: bool = False) -> None:
         """Open the folder. A search that another version or other bytecode saved there is discarded.
+
+        So are convex hulls of zones, which no run need reach, unless this search `is_hull` too.
 
         Raises:
             CheckpointError: the folder cannot be used, or its contents are damaged.
@@ -101,6 +103,7 @@ class CheckpointFiles:
         image = compiled.image
         digest = blake2b(repr(image.parts).encode() + bytes(image.code) + bytes(image.constants), digest_size=16)
         self._identity = {"dscheck": version(), "format": FORMAT, "model": digest.hexdigest(), "store": store}
+        self._is_hull = is_hull
         self._has_graph = bool(compiled.queries.runs or compiled.queries.progress)
         self._number = 0  # The suffix of new files.
         self._last_end = self._last_took = 0.0
@@ -109,7 +112,8 @@ class CheckpointFiles:
     # --- restoring -------------------------------------------------------------------------------------------
 
     def _check_identity(self) -> None:
-        if any(known and known | self._identity != known for known in (self._known, self._known_levels)):
+        is_inexact = self._known is not None and self._known.get("hull", False) and not self._is_hull
+        if is_inexact or any(known and known | self._identity != known for known in (self._known, self._known_levels)):
             how = "by a different version of dscheck or with other reductions"  # A depth limit rules some out.
             self.remark = f"{self.folder} was saved {how}, so the search restarted"
             self.forget_levels()
@@ -253,6 +257,7 @@ class CheckpointFiles:
         sync_folder(self.folder)
         document = {
             **self._identity,
+            "hull": self._is_hull,
             "seconds": seconds,
             "number": self._number,
             "states": report.states,

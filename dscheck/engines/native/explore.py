@@ -12,6 +12,7 @@ from dscheck.engines.native.queries import separate_formulas
 from dscheck.engines.native.stores import search_with_store_fallback
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Request
+from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.limits import guarded
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
@@ -56,7 +57,8 @@ def _search_breadth_first(job: SearchJob, supervisor: Supervisor) -> Exploration
         return search_with_store_fallback(job, supervisor, None)
     from dscheck.engines.native.checkpoint import CheckpointFiles
 
-    checkpoints = CheckpointFiles(request.options.checkpoint, job.compiled, request.options.store)
+    is_hull = request.merging is ZoneMerging.HULL
+    checkpoints = CheckpointFiles(request.options.checkpoint, job.compiled, request.options.store, is_hull=is_hull)
     result = search_with_store_fallback(job, supervisor, checkpoints)
     return replace(result, notes=(*result.notes, checkpoints.remark)) if checkpoints.remark else result
 

@@ -37,7 +37,9 @@ def search_with_store_fallback(job: SearchJob, supervisor: Supervisor, checkpoin
     if not starts_compact and any(map(job.request.stop_at, result.violations)):
         return result
     result, is_abandoned = _ask_pacer(result, supervisor)
-    if is_abandoned or options.store in {"plain", "fingerprint"} or job.request.merging is not ZoneMerging.EQUAL:
+    # The compact store merges only equal zones. That replaces inclusion, and a search of exact zones follows the hull.
+    is_for_hull = job.request.merging is ZoneMerging.HULL or job.request.confirmation is not None
+    if is_abandoned or options.store in {"plain", "fingerprint"} or is_for_hull:
         return result
     if not starts_compact and (reason := _why_not_compact(result, job.request)):
         return with_notes(result, f"the compact store was not tried, as {reason}; pass `--max-states N` to try it")

@@ -90,7 +90,8 @@ class ConvexHull:
                 return exact
             if exact.violations:
                 return explore(self.problem)
-            turn *= TURN_GROWTH
+            has_merged = result.statistics.transitions != exact.statistics.transitions
+            turn *= TURN_GROWTH if has_merged else TURN_GROWTH**3  # Otherwise both searches do the same work.
             result = explore(replace(self.apply(), max_states=turn))
         return self._confirmed(result, result.only_in_hull, explore)
 

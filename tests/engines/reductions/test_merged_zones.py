@@ -4,11 +4,13 @@ from dataclasses import replace
 
 import pytest
 
+from dscheck.engines.native.job import SearchJob
 from dscheck.engines.reductions import merged_zones
 from dscheck.engines.strategy import explore_system
 from dscheck.limits import SearchEnd
 from dscheck.options import CheckOptions, Limits, NativeOptions
 from dscheck.pipeline import check_paths, check_text, resume
+from dscheck.results.verdict import Outcome
 from tests.support.agreement import system_of
 from tests.support.generator.timed import random_timed_spec
 from tests.support.manual import ROOT
@@ -49,6 +51,10 @@ def checked(text, reduce="hull,inclusion", **options):
 
 def kinds_of_warnings(check):
     return [warning.kind for warning in check.warnings]
+
+
+def stopped_by_memory(result):
+    return replace(result, end=SearchEnd.MAX_MEMORY, outcomes=dict.fromkeys(result.outcomes, Outcome.UNKNOWN))
 
 
 def counts(result):
@@ -120,3 +126,18 @@ def test_merged_zones_agree_with_exact_ones_on_generated_protocols(seeds):
         if system.timing and exact.end is SearchEnd.EXHAUSTED:
             proofs += compare_merged(system, exact, text, ("hull,inclusion,symmetry", "inclusion"))
     assert proofs >= len(seeds) // 3
+
+
+def test_a_search_of_exact_zones_does_not_resume_from_hulls(tmp_path):
+    spec, saving = tmp_path / "gap.dsc", NativeOptions(checkpoint=tmp_path / "saved")
+    spec.write_text(GAP.format("invariant never: not P.between"), "utf-8")
+    (part,) = check_paths([spec], CheckOptions(reduce="all", limits=Limits(max_states=4), native=saving)).checks
+    assert part.met is None
+    (resumed,) = resume(tmp_path / "saved", CheckOptions(limits=Limits(max_depth=50))).checks  # That excludes the hull.
+    assert resumed.met
+
+
+def test_the_compact_store_takes_over_from_inclusion_if_the_memory_is_full(monkeypatch):
+    search = SearchJob.run
+    monkeypatch.setattr(SearchJob, "run", lambda *given: stopped_by_memory(search(*given)))
+    assert checked(GAP.format("invariant never: not P.between"), "inclusion", limits=Limits(max_states=1000)).met
