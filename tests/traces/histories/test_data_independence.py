@@ -50,7 +50,7 @@ def interpretation(trace, initial, conventions):
     if not isinstance(prepared, PreparedHistory):
         return prepared
     parts = [(part.name, part.items) for part in prepared.parts]
-    return parts, prepared.evidence, prepared.counts, prepared.caveats
+    return parts, prepared.evidence, prepared.counts, prepared.assumptions
 
 
 @pytest.mark.parametrize("seeds", [range(200), pytest.param(range(200, 3000), marks=pytest.mark.slow)], ids=len)
