@@ -97,6 +97,28 @@ def test_generated_specs(name: str, seeds: range) -> None:
     assert compared
 
 
+IDLE = """
+protocol Idle
+shared var x: 0..2 = 0
+process P[2]:
+    action keep when x != 1:
+        x = x
+    {fair}action saturate:
+        x = min(x + 1, 2)
+progress returns: x == 1 ~> x == 0
+progress arrives: eventually x == 2
+"""
+
+
+@pytest.mark.parametrize("fair", ["", "fair "])
+def test_steps_that_change_nothing_are_counted_and_prevent_a_deadlock(fair: str) -> None:
+    (system,) = systems_of(SourceFile.of_bytes("idle", IDLE.format(fair=fair).encode()))
+    expected = explore_system(system, "reference", reduce="none")
+    for way in WAYS:
+        found = explore_system(system, "native", native=way, reduce="none")
+        assert (summary(found), found.fired) == (summary(expected), expected.fired)
+
+
 def test_lassos_do_not_depend_on_the_number_of_workers() -> None:
     properties = (
         "eventually worked: exists c in Client: c.done == 3",

@@ -47,6 +47,8 @@ struct context {
     struct memo steps;
     const word *prepared;         /* the states whose steps are the output of that memo */
     uint32_t prepared_count, prepared_next;
+    uint32_t idle_counts[GROUP];  /* per state of that output, the idle steps that follow its items */
+    bool has_idle_steps;          /* one was ever emitted */
     struct cache instances;
     struct formulas state_formulas, step_formulas;
     struct memo truths;           /* for `evaluate_truths`, which opens it */

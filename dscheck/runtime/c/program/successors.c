@@ -9,6 +9,7 @@ enum step_flags {
     STEP_PROGRESS = 1, /* its rule is not a fault */
     STEP_FAILS = 2,
     STEP_DISTURBS = 4, /* the successor of a normalised state may need normalising */
+    STEP_IDLE = 8,     /* it changes nothing, takes no obligation, and no step property needs to see it */
 };
 
 /* The item of a rule instance. */
@@ -105,6 +106,11 @@ static void emit_step(struct context *context, uint32_t instance, const struct l
         if ((has_symmetry(vm) && label->change_count != 0) ||
             (vm->floor_count != 0 && may_lower_clocks(vm, context->rows, label->changes, label->change_count)))
             step.flags |= STEP_DISTURBS;
+        bool is_idle = !(step.flags & STEP_DISTURBS) && step.obligations == 0 && vm->parts.steps == 0;
+        for (unsigned i = 0; i < context->width; i++)
+            is_idle &= flips[i] == 0;
+        step.flags |= is_idle ? STEP_IDLE : 0;
+        context->has_idle_steps |= is_idle;
     }
     memcpy(item, &step, sizeof step);
     memo_add_item(&context->steps, item, sizeof item);
@@ -223,6 +229,22 @@ static inline const struct step *step_at(const struct memo *memo, struct items s
     return memo_record(memo, steps.records[i]);
 }
 
+/* Move the idle steps of a key behind its items, which keep their order, and return their number. */
+static uint32_t set_idle_steps_aside(struct memo *memo, uint32_t key)
+{
+    const struct items steps = memo_items(memo, key);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < steps.count; i++) {
+        const uint32_t record = steps.records[i];
+        const bool is_idle = step_at(memo, steps, i)->flags & STEP_IDLE;
+        steps.records[i] = steps.records[kept];
+        steps.records[kept] = record;
+        kept += !is_idle;
+    }
+    memo->item_counts[key] = kept;
+    return steps.count - kept;
+}
+
 /* Sort a few steps by counting, for each, the keys below its own. Unlike insertion, that has no unpredictable branch. */
 static void sort_few_steps(const struct memo *memo, struct items steps)
 {
@@ -339,6 +361,9 @@ static void collect_steps(struct context *context, const word *states, uint32_t 
 {
     context->prepared_count = 0;
     memo_collect(&context->steps, states, count, query);
+    const bool omits_idle = context->has_idle_steps && context->labels->omits_idle && query == memo_batch(&context->steps);
+    for (uint32_t key = 0; key < count; key++)
+        context->idle_counts[key] = omits_idle ? set_idle_steps_aside(&context->steps, key) : 0;
     for (uint32_t key = 0; !context->labels->any_order && key < count; key++)
         sort_steps(&context->steps, memo_items(&context->steps, key));
     if (normalises(&context->vm))
@@ -419,6 +444,12 @@ ALWAYS_INLINE void append_steps(struct context *context, const word *state, uint
         reserve_successors(context, steps.count);
     const size_t first = labels->count;
     const unsigned flags = apply_steps(context, state, steps, width);
+    for (uint32_t i = 0; i < context->idle_counts[key]; i++) {
+        const struct step *step = step_at(&context->steps, steps, steps.count + i);
+        labels->fired[step->rule]++;
+        labels->progress |= step->flags & STEP_PROGRESS;
+    }
+    labels->labels += context->idle_counts[key];
     const size_t count = labels->count - first;
     if (context->vm.parts.steps != 0 && count > 0)
         check_steps(context, state, labels->successors + first * width, count);

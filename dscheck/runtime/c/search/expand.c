@@ -290,7 +290,7 @@ static bool expand_state(struct worker *worker, struct batch *batch, uint32_t po
     size_t j = batch->labels.count;
     if (!take_steps(worker, &batch->labels, position, state))
         return false;
-    if (search->model->fair && search->model->counters == 0 && !search->bounds)
+    if (batch->labels.omits_idle)
         WITH_WIDTH(search->words, drop_idle_steps, &batch->labels, j, state);
     do { /* fill a fixed number at a time, because a varying trip count is mispredicted */
         uint32_t *parents = batch->parents + j;
@@ -368,6 +368,7 @@ void expand_level(struct worker *worker)
     struct batch *next = &worker->batches[0], *last = &worker->batches[1];
     next->labels.any_order = search->any_order;
     last->labels.any_order = search->any_order;
+    next->labels.omits_idle = last->labels.omits_idle = search->model->fair && search->model->counters == 0 && !search->bounds;
     empty(next);
     empty(last);
     do {

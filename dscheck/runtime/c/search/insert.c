@@ -23,15 +23,14 @@ static void check_new_states(struct worker *worker, const struct batch *batch, u
     }
 }
 
-static bool record_step(struct worker *worker, const struct batch *batch, size_t successor, uint32_t target)
+ALWAYS_INLINE bool record_step(struct worker *worker, const struct batch *batch, size_t successor, uint32_t target)
 {
     struct search *search = worker->search;
     struct edge *edge = (struct edge *)search->record.edges.data + batch->first_edge + successor;
     edge->target = target;
     const int32_t *counts = batch->labels.counts + successor * columns(search->model);
     /* Many steps in a row have the same weight, above all those without obligations. */
-    if (successor > 0 && columns(search->model) == FAIR_COLUMNS &&
-        !memcmp(counts, counts - FAIR_COLUMNS, FAIR_COLUMNS * sizeof *counts)) {
+    if (successor > 0 && columns(search->model) == FAIR_COLUMNS && counts[0] == counts[-2] && counts[1] == counts[-1]) {
         edge->weight = edge[-1].weight;
         return true;
     }

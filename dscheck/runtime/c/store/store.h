@@ -143,7 +143,11 @@ ALWAYS_INLINE const word *store_key(const struct store *store, uint32_t position
 
 ALWAYS_INLINE bool same_key(const word *left, const word *right, unsigned width)
 {
-    return memcmp(left, right, width * sizeof(word)) == 0;
+    word difference = 0; /* gcc would call memcmp even for a constant width */
+#pragma GCC unroll 4
+    for (unsigned i = 0; i < width; i++)
+        difference |= left[i] ^ right[i];
+    return difference == 0;
 }
 
 enum sought { FOUND_OLD, FOUND_NEW, NEED_PIECE };
