@@ -15,12 +15,11 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import column_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.service_logs.log_lines import TEXT
-from dscheck.traces.lazy_pattern import lazy_pattern
 
-_FRACTION = lazy_pattern(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?")
+_FRACTION = re.compile(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?")
 _PAIR = r'(?<![\w.-])(?i:{})=("(?:[^"\\]++|\\.)*+"|\S*+(?: (?![\w.]++=)\S++)*+)'
-_VALUE = lazy_pattern(_PAIR.format("value|result"))
-_KEY = lazy_pattern(r'(?<![\w.-])(?i:key)=("?\w++"?)')
+_VALUE = re.compile(_PAIR.format("value|result"))
+_KEY = re.compile(r'(?<![\w.-])(?i:key)=("?\w++"?)')
 _ANY_TEXT = "text"  # the noun of differences that are usually harmless, such as `None` and `nil`
 NAME = "name"  # the noun of an entry in the other direction: for a text, the name that was read from it
 _TYPED_FIELDS = {"key": "`key`", "value": "`value`", "result": "`value`"}

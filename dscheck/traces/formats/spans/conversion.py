@@ -36,13 +36,12 @@ from dscheck.traces.formats.spans.attributes import STATE_FIELDS, end_of
 from dscheck.traces.formats.spans.names import Moment, has_failed
 from dscheck.traces.formats.spans.record import Span, SpanDoubt
 from dscheck.traces.formats.spans.states import UNIX_TIME, SpanStates
-from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.wording import counted
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")
-_ID = lazy_pattern(r"[0-9a-fA-F]+")
+_ID = re.compile(r"[0-9a-fA-F]+")
 _IN_BASE64 = re.compile(r"[A-Za-z0-9+/]{11}=|[A-Za-z0-9+/]{22}==")  # 8 or 16 bytes
-_SPAN_ID = lazy_pattern(r'"(?:spanId|span_id|spanID)"\s*:')
+_SPAN_ID = re.compile(r'"(?:spanId|span_id|spanID)"\s*:')
 _SPAN_ID_NAMES = ("spanId", "span_id", "spanID")
 _SCOPES = ("scopeSpans", "scope_spans", "instrumentationLibrarySpans", "instrumentation_library_spans")
 _SCALARS = frozenset(kind + suffix for kind in ("string", "bool", "int", "double") for suffix in ("Value", "_value"))

@@ -15,10 +15,9 @@ from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.spans.conversion import doubt_other_spans, span_lines, spans_of, trace_of_spans
 from dscheck.traces.formats.spans.record import Span
-from dscheck.traces.lazy_pattern import lazy_pattern
 
 NAME = "otlp"
-_FIRST = lazy_pattern(
+_FIRST = re.compile(
     r"""
     ^[ \t]*+\{\s*
     (?:"(?:result|trace)"\s*:\s*\{\s*)?
@@ -26,7 +25,7 @@ _FIRST = lazy_pattern(
     """,
     re.MULTILINE | re.VERBOSE,  # lines with metrics may precede the first spans
 )
-_SNAKE_CASE = lazy_pattern(r'_[a-z]++"\s*:')
+_SNAKE_CASE = re.compile(r'_[a-z]++"\s*:')
 
 
 def looks_like(head: str, _: str) -> str | None:

@@ -27,7 +27,6 @@ _GROWTH_PER_TURN = 8
 _QUANTUM = 5_000_000  # steps between checks of the clock and of Ctrl-C; some tens of milliseconds
 _STEPS_PER_WORK_UNIT = 200
 _THREADS_FROM = 10_000  # operations
-_SAMPLE = 20  # operations, which usually show a call that cannot be translated
 _MAX_AMOUNT = 1 << 31  # With fewer operations than this, no sum of a count and amounts overflows.
 _MAX_COUNT = 1 << 61
 _VERDICTS: dict[int, bool | None] = {
@@ -185,8 +184,6 @@ def _encode(parts: Sequence[Partition]) -> tuple[ObjectHistories, _StateNumberin
     if not parts or not parts[0].object.is_native:
         return None
     to_transition = parts[0].object.transition
-    if any(to_transition(call, parts[0].initial) is None for call in parts[0].calls_at(range(len(parts[0]))[:_SAMPLE])):
-        return None
     calls, kinds = _shared_calls(parts)
     transitions = []
     for call in calls:

@@ -45,9 +45,6 @@ class Written(Enum):
         return self.value
 
 
-_NIL = Written.NIL  # Looking up a member of an enum is slow.
-
-
 def initial_cell(value: Hashable) -> State:
     """Return the state of a cell with the given initial value."""
     return None if value in EMPTY else value
@@ -62,7 +59,7 @@ def reads_as(state: State, value: Hashable) -> bool:
     """Whether a read of a cell in this state may return the value."""
     if state is None:
         return value in EMPTY
-    return value is None if state is _NIL else bool(state == value)
+    return value is None if state is Written.NIL else bool(state == value)
 
 
 def keys_of_lists(reads: Sequence[tuple[Hashable, Hashable]]) -> frozenset[Hashable]:
