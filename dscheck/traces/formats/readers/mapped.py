@@ -15,6 +15,7 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Ca
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
 from dscheck.traces.events.event import REPORTED_LEADER, Event, Fact, FileEdges, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import EventList, kinds_of
+from dscheck.traces.events.role_names import is_member_role
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.exports.cloudwatch import NAME as CLOUDWATCH
@@ -51,6 +52,7 @@ from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaim
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
     add_mapped_context,
+    is_role,
     layout_of,
     message_text,
     normalized,
@@ -170,7 +172,14 @@ class MappedReader:
             TraceError: a record is invalid, or none is an event.
         """
         options = self._options
-        entries = self._with_nodes(self._translated(records))
+        entries = self._translated(records)
+        if (
+            self._has_chatter
+            and self.mapping.is_partial
+            and not (self.skipped.has_spec or "seq" in self.mapping.fields)
+        ):
+            entries = self._without_foreign_numbers(entries)
+        entries = self._with_nodes(entries)
         compares_times = self.mapping.detect is not None and "term" not in self.mapping.fields  # of its leaders
         if compares_times:
             entries = with_own_times(entries)
@@ -416,6 +425,25 @@ class MappedReader:
         is_checked = is_observation or is_report or is_sign_of_life
         return is_event or is_mapped_json or is_checked or ("node" in native and not text)
 
+    def _without_foreign_numbers(self, entries: Iterator[Entry]) -> Iterator[Entry]:
+        """Skip the records that only `seq` makes events, if the first event has none. Packets have numbers too."""
+
+        def is_checked(entry: Entry) -> bool:
+            fields = {name: value for name, value in entry.native.items() if name != "seq"}
+            return is_checked_event(fields, has_spec=False, is_mapped="role" in self.mapping.fields)
+
+        first = []
+        for entry in entries:
+            first.append(entry)
+            if is_checked(entry):
+                break
+        is_numbered = not first or "seq" in first[-1].native or not is_checked(first[-1])
+        for entry in chain(first, entries):
+            if is_numbered or "seq" not in entry.native or is_checked(entry):
+                yield entry
+            else:
+                self.skipped.add(entry.place.line)
+
     def _with_nodes(self, entries: Iterator[Entry]) -> Iterator[Entry]:
         """Give every entry a node, and skip those for which there is none."""
         if "node" not in self.mapping.fields:
@@ -445,8 +473,13 @@ class MappedReader:
         _, logged, native = entry
         fields = native.keys() & EVENT_FIELDS
         if not self._is_table:
-            # Only conformance reads an action, and audit lines have one too.
-            return bool(fields - ({"term"} if self.skipped.has_spec else {"term", "action"}))
+            # Only conformance reads an action, and audit lines have one too, beside the role of a user.
+            role = str(native.get("role"))
+            is_of_user = not (
+                "role" in self.mapping.fields or "term" in native or is_role(role) or is_member_role(role)
+            )
+            ignored = {"term", *(["role"] if is_of_user else []), *([] if self.skipped.has_spec else ["action"])}
+            return bool(fields - ignored)
         has_values = self.skipped.has_spec and native.keys() - {"node", "ts", "timestamp"}
         return bool(fields or has_values or "call" in native or resembles_event(uninterpreted_text(logged, (FILE,))))
 

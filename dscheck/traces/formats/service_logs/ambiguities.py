@@ -154,7 +154,8 @@ class Ambiguities:
         label = logged.label if isinstance(logged, LogRecord) else ""
         if (label in wanted and wanted[label] not in _IN_PROSE) or label.startswith(self._prefixes):
             return f"{label} {{...}}"
-        if wanted or any(text.count(prefix) > len(native.get(prefix[:-1], ())) for prefix in self._prefixes):
+        read = {name: len(value) for name, value in native.items() if isinstance(value, dict | list)}
+        if wanted or any(text.count(prefix) > read.get(prefix[:-1], 0) for prefix in self._prefixes):
             for pair, key, sign in _NEAR_PAIR.findall(text):
                 field = wanted.get(key) or (key.startswith(self._prefixes) and "vars")
                 if field in VECTOR_CLOCKS and "[" not in pair and "{" not in pair:

@@ -53,6 +53,7 @@ _WHOLE_NUMBER = lazy_pattern(r"\s*(\d{1,18})(?:\.0)?\s*", re.ASCII)
 # These fields repeat their values. Only scalars are valid in them, so records can share the result of a conversion.
 _RECURRING = frozenset({"node", "role", "term", "lock", "hold", "kind", "f"})
 _typed_once = lru_cache(maxsize=1024, typed=True)(typed)
+_SHORT_WORDS = frozenset({"term", "hold", "lc", "vc", "dot", "siblings", "vars"})
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
@@ -370,7 +371,9 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             continue
         convert = _typed_once if key in _RECURRING else typed
         value = convert(key, written, written_as_text=untyped) if isinstance(written, str) else written
-        if (key in _COMMON_WORDS and not is_valid(key, value)) or (key == "term" and _is_word(value, renamed)):
+        if (key in _COMMON_WORDS and not is_valid(key, value)) or (
+            key in _SHORT_WORDS and _is_foreign(key, value, renamed)
+        ):
             other[key] = written
         else:
             (entries if "." in key else native)[key] = value
@@ -386,9 +389,17 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     return native
 
 
-def _is_word(term: Any, record: Mapping[str, Any]) -> bool:
-    """Return whether a `term` is the application's, such as that of a search, and not an election's."""
-    return isinstance(term, str) and not any(map(str.isdecimal, term)) and not is_role(record.get("role"))
+def _is_foreign(key: str, value: Any, record: Mapping[str, Any]) -> bool:
+    """Return whether a key has the application's meaning, as in `term=shoes` for a search or `lc=en_US` for a locale.
+
+    That is so if its value does not suit the field, and no other key makes an event of the record.
+    """
+    if isinstance(value, dict | list) or is_valid(key, value) or str(value).startswith(("[", "{")):
+        return False
+    if key == "term":
+        return not any(map(str.isdecimal, str(value))) and not is_role(record.get("role"))
+    is_flag = key == "hold" and str(value) in ("0", "1")  # as C prints a Boolean
+    return not is_flag and EVENT_FIELDS.intersection(record) <= {key, "seq", "action"}
 
 
 def _other_value(written: Any, *, written_as_text: bool) -> Any:
@@ -403,6 +414,8 @@ def conversion_of(key: str, value: Any, native: Mapping[str, Any]) -> tuple[bool
     other = native["other"]
     is_name = key in ("peer", "op", "msg") and isinstance(value, str | int)
     has_entries = any(start.removesuffix(".") in native for start in DOTTED_FIELDS)
+    if key in _SHORT_WORDS - {"term"} and (key in other or EVENT_FIELDS.intersection(native) <= {key, "seq", "action"}):
+        return None
     if key == "kind" or (key in _COMMON_WORDS and not is_name) or has_entries or "other" in other or key == "other":
         return None
     if _has_zone(tuple(other)):

@@ -150,3 +150,20 @@ def test_translation_is_unused_only_if_no_file_uses_it(verify, more, unused):
     }
     (result,) = verify(files, f"hold = msg\n  lock acquired -> true\n  lock released -> false{more}").traces
     assert (result.outcome, sum("log.map:" in note for note in result.notes)) == ("accepted", unused)
+
+
+@pytest.mark.parametrize("node", ["node=a ", ""], ids=["of a node", "without a node"])
+@pytest.mark.parametrize(
+    "pairs",
+    ["role=admin", "role=student term=fall", "term=shoes", "seq=17 topic=orders", "hold=pending", "lc=en_US", "vars=3"],
+)
+def test_keys_in_their_everyday_meaning_change_no_verdict(verify, node, pairs):
+    line = f'time=2026-03-14T10:00:00.100Z level=info msg="a request" {node}{pairs}\n'
+    assert verify({"a.log": line + logfmt(HEALTHY)}).outcome == "accepted"
+    assert verify({"a.log": line + logfmt(OVERLAP)}).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("last", "outcome"), [(3, "accepted"), (4, "rejected")])
+def test_other_lines_count_if_the_events_are_numbered(verify, last, outcome):
+    lines = ["node=a seq=1", "node=a seq=2 role=leader term=1", f"node=a seq={last}", "node=b role=follower term=1"]
+    assert verify({"a.log": "".join(f"level=info msg=step {line}\n" for line in lines)}).outcome == outcome

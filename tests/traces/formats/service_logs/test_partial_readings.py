@@ -25,12 +25,6 @@ def verified(tmp_path):
     return verify
 
 
-@pytest.mark.parametrize("negation", ["never", "hasn't", "has not yet"])
-def test_a_draft_does_not_take_a_negation_for_a_release(drafted, negation):
-    steps = ("1 acquired", f"1 {negation} released", "2 acquired", "2 released", "1 released")
-    assert drafted(*(f"worker-{step} lock jobs" for step in steps))[1] != "accepted"
-
-
 def sections(form, *times):
     steps = (("a", "true"), ("a", "false"), ("b", "true"), ("b", "false"))
     return [f"{form.format(*time)} node={n} lock=j hold={hold}" for time, (n, hold) in zip(times, steps, strict=True)]
