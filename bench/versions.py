@@ -114,6 +114,14 @@ GROUPS = {
         for name in TIMED_SPECS
         for check in re.findall(r"(?m)^check (\w+)", (SHIPPED / f"{name}.dsc").read_text("utf-8"))
     },
+    "closest": {  # the rows of `peers.py` with the lowest ratio to SPIN
+        name: Row(spec, "", (*options.split(), "--engine", "native", "--reduce", "none"))
+        for name, spec, options in (
+            ("ra-unreduced", SPECS / "ra.dsc", "--set N=3 --set R=5"),
+            ("window-unreduced", MODELS / "sliding_window.dsc", "--set W=4 --set ROOM=6"),
+            ("ring-unreduced", MODELS / "quiet_ring.dsc", "--set N=8 --set LAPS=2 --check liveness"),
+        )
+    },
     "huge": {"ra-5": Row(SPECS / "ra.dsc", "N = 5")},  # more than 20 GB without partial-order reduction
 }
 ROWS = {name: row for group in GROUPS.values() for name, row in group.items()}
