@@ -31,7 +31,7 @@ from dscheck.traces.formats.header_fields import (
 )
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.service_logs.reading_summary import node_notes
-from dscheck.traces.formats.time_bases import header_with_time_bases, reading_notes
+from dscheck.traces.formats.time_bases import header_with_time_bases
 from dscheck.traces.formats.writers import WRITERS, itf, json_lines, shiviz
 from dscheck.traces.input_files import skipped_files_notes, trace_files
 from dscheck.traces.runner.verification import unreadable
@@ -81,7 +81,7 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
                 raise UserError(f"{times[0]} looks like a time, and contradicts the order of the lines", remedy)
             write = partial(shiviz.write, clocks=with_vector_clocks) if form == shiviz.NAME else WRITERS[form]
             text = "".join(write(read))
-            notes = (note for trace in read for note in (*trace.notes, *reading_notes(trace), *node_notes(trace)))
+            notes = (note for trace in read for note in (*trace.notes, *node_notes(trace)))
             for note in dict.fromkeys(notes):
                 write_stderr(f"note: {note}")
             for note in skipped_files_notes(skipped):

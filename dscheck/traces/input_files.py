@@ -17,9 +17,6 @@ _MAX_NAMED_FILES = 3
 DAY_IN_NAME = r"(?:19|20)\d\d-?[01]\d-?[0-3]\d"
 _YEAR_LAST = r"([0-3]\d)([0-3]\d)(20\d\d)"
 UNIX_TIME_IN_NAME = r"1[4-9]\d{8}(?:\d{3})*(?!\d)"
-_TIME_OF_DAY = r"[T_.-]?\d\d(?:(?P<colon>[_.:-]?)\d\d(?:(?P=colon)\d\d(?:\.\d+)?)?)?"
-_YEAR_FIRST = r"(?:19|20)\d\d-?(?:0[1-9]|1[0-2])-?\d\d"
-_SORTS_AS_TEXT = rf"(?!{_YEAR_LAST})(?:{_YEAR_FIRST}(?:{_TIME_OF_DAY})?|{UNIX_TIME_IN_NAME})"
 _DAILY = rf"{DAY_IN_NAME}.{{0,2}}|{_YEAR_LAST}"
 _ROTATION = r"(?:\.old|\.(?P<number>\d{1,4})|[._-](?P<date>\d{4}-?\d\d-?\d\d[\dT_.:-]*))"
 _SUFFIXED = re.compile(rf"(?P<stem>.+\.[A-Za-z]+){_ROTATION}", re.DOTALL)  # app.log.1, app.log-20250314
@@ -107,21 +104,6 @@ def missing_rotation(log: Sequence[str]) -> int | None:
     return next(
         (number for number in range(min(numbers, default=0), max(numbers, default=0)) if number not in numbers), None
     )
-
-
-def assumed_order(log: Sequence[str]) -> list[str]:
-    """Return the suffixes of the rotations of a log, which are given oldest first, if they may mean another order.
-
-    They cannot if they are short numbers, Unix times, or year-first dates of one layout without an offset or counter.
-    """
-    rotations = _rotations(log).values()
-    dates = [match["date"] or "old" for match in rotations if not match["number"]]
-    dates += [match["number"] for match in rotations if len(match["number"] or "") == len("2025")]
-    layouts = {re.sub(r"\d", "0", date) for date in dates}
-    is_plain = len(layouts) < 2 and all(re.fullmatch(_SORTS_AS_TEXT, date) for date in dates)
-    if is_plain or len(rotations if "old" in dates else dates) < 2:
-        return []
-    return [match["number"] or match["date"] or "old" for match in rotations]
 
 
 def working_directory() -> str:

@@ -338,7 +338,7 @@ class Trace:
         unparsed: one sentence for each group of skipped lines that may be events. Such a trace is never accepted.
         advice: a draft mapping file, shown when the checks cannot interpret the trace.
         time_bases: the time base of each node. A node without an entry has `TimeBase()`.
-        time_readings: for each spelling of timestamps that is not plain, how an example was read.
+        time_readings: accepted for compatibility, and not used.
         has_header: a header of the native format declares it to be one execution.
         is_guessed: the fields of a service log were recognized by their names, so the report names the nodes found.
         unread_time: quotes what looks like a time of an operation, was not read, and contradicts the order of lines.

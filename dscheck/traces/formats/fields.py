@@ -25,7 +25,6 @@ from dscheck.traces.events.event import (
     draft,
     finished,
 )
-from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import ABSENT, EventColumns, PackedEvents
 from dscheck.traces.formats.clock_parsing import clock_in_text, listed
 from dscheck.traces.formats.json_text import DECODER
@@ -306,7 +305,6 @@ class EventBuilder:
         self._unit = unit
         self.numbered_nodes: dict[str, list[bool]] = {}
         self._has_ids = False
-        self._id_notes: tuple[str, ...] = ()
         self.unknown: dict[str, Place] = {}
         self.pairing = Pairing()
         self._nodes = frozenset(nodes)
@@ -360,16 +358,9 @@ class EventBuilder:
         self._last[node] = event_draft.seq
         if event_draft.op is not None:
             self._has_ids = True
-            if "#" in event_draft.op and not self._id_notes and "src" not in record:  # Conversion writes such ids.
-                self._watch_id(event_draft)
         elif event_draft.kind in OPERATION_KINDS:
             event_draft.op = self.pairing.operation(node, event_draft.kind, event_draft.place)
         return finished(event_draft)
-
-    def _watch_id(self, event: Event) -> None:
-        if event.kind in OPERATION_KINDS and recorded_id(event) is None:
-            pairing = "each completion is paired with the last invocation of its process"
-            self._id_notes = (f"An `op` of the form NODE#NUMBER ({event.place}) is not compared: {pairing}.",)
 
     def complete_columns(self, columns: EventColumns) -> EventColumns | None:
         """Do for many events what `event` does for one. Return None, and change nothing, if that is not possible."""
@@ -379,10 +370,6 @@ class EventBuilder:
             return None
         if not self._times_are_whole and (columns.time != ABSENT).any():
             return None
-        if not self._id_notes and "#" in "".join(ids := columns.operations.table):
-            parts = (op.rpartition("#") for op in ids)
-            if any(node in nodes and number.isdigit() for node, _, number in parts):
-                return None
         has_seq = bool(columns.seq[0] != ABSENT)
         if any((node in self.numbered_nodes) != has_seq for node in nodes if node in self._last):
             return None
@@ -420,7 +407,7 @@ class EventBuilder:
         more = f" and {len(descriptions) - _MAX_UNREAD_FIELDS} more" if len(descriptions) > _MAX_UNREAD_FIELDS else ""
         fields = f"{', '.join(descriptions[:_MAX_UNREAD_FIELDS])}{more}"
         note = f"No check reads {fields}, except conformance if the spec has such a variable or argument."
-        return (*self._id_notes, note if may_be_misspelled else detail(note)) if descriptions else self._id_notes
+        return (note if may_be_misspelled else detail(note),) if descriptions else ()
 
     def _time(self, value: Any, place: Place, node: object) -> int:
         time = self.times.read("ts", value, place, node)

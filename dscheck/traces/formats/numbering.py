@@ -11,7 +11,6 @@ from dscheck.traces.events.event import EventKind, Place
 from dscheck.traces.events.packed_events import ABSENT, CodedColumn, EventColumns, PackedEvents
 
 OPERATION_KINDS = frozenset({"invoke", "ok", "fail", "info"})
-_MAX_PAIRING_NOTES = 3
 _MAX_CONTINUED_SEQ = 1 << 62  # Counting on from a larger sequence number could overflow a column.
 
 
@@ -19,9 +18,9 @@ class Pairing:
     """Assigns operation ids to the invocations and completions of a history."""
 
     def __init__(self) -> None:
-        self._open: dict[str, tuple[str, Place]] = {}
+        self._open: dict[str, str] = {}
         self._count = 0
-        self._odd: list[str] = []
+        self._first_odd = ""
 
     def operation(self, process: str, kind: EventKind, place: Place) -> str:
         """Return the operation id for the next event of a process.
@@ -29,19 +28,19 @@ class Pairing:
         A second invocation leaves the first one open, and a completion without an invocation gets a new id. Both
         are noted but not refused, because part of the log may be missing.
         """
-        if kind == "invoke":
-            if process in self._open:
-                _, invoked_at = self._open[process]
-                self._odd.append(f"{place}: {process} begins an operation while that of {invoked_at} has not ended")
-            self._count += 1
-            name = f"{process}#{self._count}"
-            self._open[process] = name, place
-            return name
-        if process in self._open:
-            return self._open.pop(process)[0]
-        self._odd.append(f"{place}: {process} ends an operation that it did not begin")
+        is_open = process in self._open
+        if is_open and kind != "invoke":
+            return self._open.pop(process)
+        if (is_open or kind != "invoke") and not self._first_odd:
+            problem = (
+                "begins an operation before its last one has ended" if is_open else "ends one that it did not begin"
+            )
+            self._first_odd = f"Operations have no ids, and at {place}, {process} {problem}."
         self._count += 1
-        return f"{process}#{self._count}"
+        name = f"{process}#{self._count}"
+        if kind == "invoke":
+            self._open[process] = name
+        return name
 
     def operations(self, columns: EventColumns, nodes: CodedColumn, by_node: Numbers) -> Numbers | None:
         """Return the numbers in the operation ids of many events, with 0 for events that are not operations.
@@ -75,22 +74,14 @@ class Pairing:
         lasts = by_node[np.append(is_first[1:], True)].tolist()
         for process, first, last in zip(processes, by_node[is_first].tolist(), lasts, strict=True):
             if process in self._open:
-                name, _ = self._open.pop(process)
-                ids[first] = int(name.rpartition("#")[2])
+                ids[first] = int(self._open.pop(process).rpartition("#")[2])
             if invokes[last]:
-                self._open[process] = f"{process}#{ids[last]}", columns.place(last)
+                self._open[process] = f"{process}#{ids[last]}"
         return ids
 
     def notes(self) -> tuple[str, ...]:
-        """Return notes on the events that did not pair up."""
-        if not self._odd:
-            return ()
-        more = len(self._odd) - _MAX_PAIRING_NOTES
-        return (
-            "Operations have no ids, so each completion is paired with the last invocation of its process.",
-            *self._odd[:_MAX_PAIRING_NOTES],
-            *([f"{more} more events do not pair up."] if more > 0 else []),
-        )
+        """Return a note on the first event that did not pair up."""
+        return (self._first_odd,) if self._first_odd else ()
 
 
 def numbered(columns: EventColumns, last_seq: dict[str, int], pairing: Pairing) -> EventColumns | None:

@@ -40,7 +40,6 @@ _REMEDIES = {
 }
 _IS_PART = "is only a part of a line, which the container runtime or collector has split"
 OUTCOME = "@outcome"  # in an envelope, where the reader leaves the events that it makes of the message
-_MAX_ENDING = 40  # characters
 _MAX_OVERLAP = 1000  # characters of a part of a line that are searched together with the next part
 _PAIRS_AFTER_OBJECT = lazy_pattern(r'\{".* (?:role|hold|kind|action)=\w')  # a line in another layout was appended
 _STRING = lazy_pattern(r'"(?:[^"\\]++|\\.)*+"?')

@@ -3,11 +3,11 @@
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import islice, pairwise
+from itertools import pairwise
 from typing import Any
 
 from dscheck.record import record
-from dscheck.traces.account import about_times, detail
+from dscheck.traces.account import about_times
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -28,7 +28,6 @@ from dscheck.traces.formats.timestamps import (
     may_include_leap_day,
 )
 from dscheck.traces.time_formatting import EPOCH_SECONDS
-from dscheck.wording import listed
 
 TIME_BASES = "time_bases"  # the header field that keeps them in a converted trace
 UNIT_OF_TIME = "unit of time"  # in `Trace.spellings`: the unit that a table names, by the unit that it is read in
@@ -42,11 +41,7 @@ _NO_WHOLE_DAYS = about_times(
 )
 _ROUNDED = "Timestamps are rounded down to whole {}, the unit of the header, which is assumed to hide no violation."
 _ONE_START = about_times("The files are assumed to begin on the same day, or in the same year if they name the day.")
-_FINEST = "Timestamps of {} have fewer digits in some rotations, so the missing digits are assumed to be 0."
-_COARSEST = "Timestamps of {} have fewer digits in some files, so all are taken to be as coarse as those."
 _MAX_TIME = (1 << 63) - 1
-_MAX_NODES = 6  # in a note
-_MAX_READINGS = 12
 
 # The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
 _ZONE_DIFFERENCES = range(30 * MINUTE, 26 * 60 * MINUTE + 1, 15 * MINUTE)
@@ -108,12 +103,10 @@ def timing_of(
         given = None if every else declared or parser.defaults.unit
         unit, sizes = _integer_units(times, given or ("ns" if _outgrows_unix_seconds(codes[timed], times) else None))
         unit = declared or unit
-        if given is None and (sizes != sizes[0]).any():
-            units = [name for name in TIME_UNITS if (sizes == NANOSECONDS[name]).any()]
-            notes = (*notes, detail(f"Timestamps are read as Unix time in {' and '.join(units)}."))
-        elif given is None and sizes[0] > 1:
+        is_guessed = given is None and (sizes == sizes[0]).all()
+        if is_guessed and sizes[0] > 1:
             facts = (Fact.UNIT_GUESSED,)
-        elif given is None and any(_within(times, NANOSECONDS[name], UNIX_SECONDS).any() for name in TIME_UNITS[1:]):
+        elif is_guessed and any(_within(times, NANOSECONDS[name], UNIX_SECONDS).any() for name in TIME_UNITS[1:]):
             facts = (Fact.AS_NANOSECONDS,)
         for name in names if every else ():  # The thread `c (2)` has the dates and fractions of the client `c`.
             spellings.setdefault(name, [*spellings.get(name.rpartition(" (")[0], ())])
@@ -235,11 +228,6 @@ def time_bases_of(trace: Trace) -> Mapping[str, TimeBase]:
     return {**implied, **trace.time_bases}
 
 
-def reading_notes(trace: Trace) -> tuple[str, ...]:
-    """Return a note for each spelling of timestamps that is not plain, which shows how an example was read."""
-    return tuple(detail(f"The timestamp {reading}") for reading in islice(trace.time_readings.values(), _MAX_READINGS))
-
-
 def time_range(trace: Trace) -> tuple[int, int] | None:
     """Return the earliest and the latest timestamp in nanoseconds, or None if there is none."""
     times = times_of(trace.events)[marks_of(trace.events, "time")]
@@ -297,16 +285,9 @@ def _in_unit(trace: Trace, unit: TimeUnit, timestamps_agree: bool) -> Trace:
         trace = replace(trace, unit_doubt=doubt)
     factor = NANOSECONDS[header.unit] // NANOSECONDS[unit]
     bases = {node: replace(base, resolution=base.resolution * factor) for node, base in time_bases_of(trace).items()}
-    notes = (*trace.notes, detail(f"The files use different units of time, so all are converted to {unit}."))
     exact = {node for node, base in bases.items() if base == TimeBase(factor) and header.unit != "s"}
     if timestamps_agree:
         bases |= dict.fromkeys(exact, TimeBase())
-    elif exact and factor > 1:
-        notes += (
-            about_times(
-                f"Each timestamp of {trace.name} stands for a whole {header.unit}, as other files have finer ones."
-            ),
-        )
     events = packed(trace.events)
     events.numbers("time")[marks_of(events, "time")] *= factor
     if marks_of(events, "time_error").any():
@@ -314,7 +295,7 @@ def _in_unit(trace: Trace, unit: TimeUnit, timestamps_agree: bool) -> Trace:
     if lease := header_value(header, "lease"):
         header = header_with_field(header, "lease", lease * factor)
     bounds = {name: value * factor for name in ("skew", "delay_min", "delay_max") if (value := getattr(header, name))}
-    return replace(trace, events=events, header=replace(header, unit=unit, **bounds), time_bases=bases, notes=notes)
+    return replace(trace, events=events, header=replace(header, unit=unit, **bounds), time_bases=bases)
 
 
 def joined_time_bases(traces: Sequence[Trace], *, rotated: bool) -> tuple[dict[str, TimeBase], tuple[str, ...]]:
@@ -326,19 +307,15 @@ def joined_time_bases(traces: Sequence[Trace], *, rotated: bool) -> tuple[dict[s
     for trace, origin in zip(traces, _origins(sources), strict=True):
         for node, base in time_bases_of(trace).items():
             of_node.setdefault(node, []).append(replace(base, scale=base.scale + origin))
-    uneven: dict[str, list[str]] = {}
-    for node, several in of_node.items():
-        if len({base.resolution for base in several}) > 1:
-            is_one_format = rotated and all(base.may_omit_zeros and base.scale == several[0].scale for base in several)
-            uneven.setdefault(_FINEST if is_one_format else _COARSEST, []).append(node)
-            if is_one_format:
-                several[:] = [min(several, key=lambda base: base.resolution)]
+    for several in of_node.values() if rotated else ():  # A rotation may happen to show only round times.
+        if all(base.may_omit_zeros and base.scale == several[0].scale for base in several):
+            finest = min(base.resolution for base in several)
+            several[:] = [replace(base, resolution=finest) for base in several]
     bases = {node: _combined(node, several) for node, several in of_node.items()}
     recorded = {node for trace in traces for node in trace.time_bases}
     bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
     times = [time for source in sources for time in source.times or ()]
     notes = (*_zone_notes(bases), *_calendar_notes(bases, times))
-    notes += tuple(about_times(note.format(listed(nodes, _MAX_NODES))) for note, nodes in uneven.items())
     # Over half a period, a file that seems to precede the others may as well lie within or after them.
     periods = [base.period for base in bases.values() if NO_DATE in base.scale or NO_YEAR in base.scale]
     is_long = bool(times) and any(period < 2 * (max(times) - min(times)) for period in periods)
@@ -360,13 +337,6 @@ def wrapping_nodes(traces: Sequence[Trace], bases: Mapping[str, TimeBase]) -> se
         for node, of_node in ranges.items()
         if any(bases[node].period < 2 * (start - end) for (_, end), (start, _) in pairwise(sorted(of_node)))
     }
-
-
-def mixed_scale_notes(nodes: Collection[str], bases: Mapping[str, TimeBase]) -> tuple[str, ...]:
-    """Return a note if one of the nodes, which are in several files, has timestamps that cannot be compared."""
-    mixed = [node for node, base in bases.items() if node in nodes and MIXED_AT in base.scale]
-    note = "Where timestamps order the files of {}, they are assumed to have the same zone, date and unit."
-    return (about_times(note.format(listed(mixed, _MAX_NODES))),) if mixed else ()
 
 
 def _calendar_notes(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tuple[str, ...]:

@@ -2,7 +2,6 @@
 
 A timestamp keeps its resolution and its scale, which says what it can be compared with. What a date omits is supplied
 by the user or else by a placeholder: UTC, a leap year, the first day. The scale then names the omission.
-Plain ISO 8601 has one reading. Of every other spelling, an example is kept, so that a result can show how it was read.
 """
 
 import re
@@ -13,7 +12,7 @@ from functools import cache, lru_cache
 from typing import Any, Literal, NamedTuple
 
 from dscheck.record import record
-from dscheck.traces.account import about_times, detail
+from dscheck.traces.account import about_times
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
@@ -65,7 +64,6 @@ _PLAIN = (
 )
 _MINUTE_AND_REST = lazy_pattern(r"(\d{4}-.{11}):([0-5]\d)(?:[.,](\d{1,9}))?((?:[ Z+-].{0,6})?)", re.ASCII)
 _FORMS = (_PLAIN, *_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
-_VALUES = lazy_pattern(r"[\d .,]+|[A-Z][a-z]{2}|\A[A-Z]")  # numbers, months, weekdays and the level of klog
 # Finds a date in a line. It includes the dates whose order of day and month is open, so that no date is cut off.
 DATE_PATTERN = re.sub(
     r"\(\?P<\w+>", "(?:", "|".join((*_DATE_PATTERNS, f"[IWEF]{_KLOG}", rf"\d\d?[./-]\d\d?[./-]\d{{2,4}},? {_TIME}"))
@@ -121,28 +119,12 @@ class Timestamp(NamedTuple):
         resolution: the value of its last digit, in nanoseconds.
         scale: see `TimeBase.scale`.
         period: the nanoseconds after which the format repeats itself; 0 if it never does.
-        spelling: equal for timestamps that are read by the same rules; empty if there is only one reading.
     """
 
     time: int
     resolution: int
     scale: str
     period: int = 0
-    spelling: tuple[object, ...] = ()
-
-    def described(self) -> str:
-        """Return the time and its scale, without the placeholders for what the timestamp omits."""
-        seconds, nanoseconds = divmod(self.time, SECOND)
-        if self.scale == SECONDS:
-            return f"{Decimal(self.time) / SECOND:f} seconds"
-        if NO_YEAR in self.scale:
-            start = (datetime(_LEAP_YEAR, 1, 1) - _EPOCH) // timedelta(seconds=1)
-            seconds = start + (seconds - start) % (YEAR // SECOND)
-        moment = _EPOCH + timedelta(seconds=seconds)
-        day = f"{_MONTH_NAMES[moment.month - 1]} {moment.day}" if NO_YEAR in self.scale else str(moment.date())
-        fraction = f".{nanoseconds:09}".rstrip("0").rstrip(".")
-        scale = self.scale.replace(_REPEATED, f"{UTC}, before a change of summer time")
-        return f"{'' if self.period == DAY else f'{day} '}{moment.time()}{fraction} {scale}"
 
 
 def with_plain_spaces(text: str) -> str:
@@ -185,15 +167,14 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     seconds, scale = _start_of_minute(day, hour * 60 + int(parts["minute"]), parts["zone"], zone)
     if period == DAY or (period and year is None):
         scale += NO_DATE if period == DAY else NO_YEAR
-    spelling = () if form is _PLAIN else (form, scale, *_spelling(text, parts))
     if parts["second"] is None:
-        return Timestamp(seconds * SECOND, 60 * SECOND, scale, period, spelling)
+        return Timestamp(seconds * SECOND, 60 * SECOND, scale, period)
     fraction = parts["fraction"] or ""
     resolution = 10 ** (9 - len(fraction))
     in_minute = int(parts["second"]) * SECOND + int(fraction or 0) * resolution
     if in_minute > 60 * SECOND:  # It would overlap the next minute. Exactly 60 is in order, and comes from rounding.
         scale += IN_LEAP_SECOND
-    return Timestamp(seconds * SECOND + in_minute, resolution, scale, period, spelling)
+    return Timestamp(seconds * SECOND + in_minute, resolution, scale, period)
 
 
 def _plain_date(text: str, zone: str | None) -> Timestamp | None:
@@ -217,15 +198,6 @@ def _plain_minute(minute: str, written_zone: str, zone: str | None) -> tuple[int
     except ValueError:  # The general parser reports an invalid day.
         return None
     return seconds * SECOND, scale
-
-
-def _spelling(text: str, parts: dict[str, Any]) -> tuple[object, ...]:
-    """Return all of a date but its day and time, and whether the hour or minute is out of range.
-
-    The year is included, because it may be a process id.
-    """
-    overflows = int(parts["hour"]) > (_NOON if parts["half"] else 23) or parts["minute"] > "59"
-    return _VALUES.sub("", text), parts["zone"], parts["comment"], parts.get("year"), overflows
 
 
 @lru_cache(maxsize=256)
@@ -281,16 +253,9 @@ def parse_unix_time(text: str) -> Timestamp | None:
 _NUMBER = lazy_pattern(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)
 _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadsheet"
 _LOCAL_DATE = lazy_pattern(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
-_USUAL_READINGS = {
-    "exponent": "is assumed not to be rounded",
-    "period": "is assumed to be before that midnight or New Year, and not to follow a pause",
-    "digits": "has digits below a nanosecond, whose rounding is assumed to hide no violation",
-}
-_BELOW_NANOSECOND = lazy_pattern(r"[.,]\d{9}0*[1-9]")
 _MONTHS = 12
 _ROUNDED_FROM = 10**11  # spreadsheets round larger numbers and write them with an exponent
 _MAX_DIGITS = 40
-_MAX_QUOTED = 100  # characters; the zone is at the end
 _MAX_SECONDS = SECOND * 10
 
 
@@ -336,13 +301,6 @@ class Seconds(str):
     __slots__ = ()
 
 
-class Rewritten(str):
-    """A timestamp that a reader has put in another layout. Notes quote it as it was `logged`."""
-
-    __slots__ = ("logged",)
-    logged: str
-
-
 class TimestampParser:
     """Parses the timestamps of one log, and remembers how each node writes them.
 
@@ -355,36 +313,27 @@ class TimestampParser:
     Attributes:
         spellings: for each node and each scale and period that it uses, the finest resolution. It is the finest because
             many loggers omit trailing zeros. Integers are not included.
-        first_wrap: the first date that was moved to a later day or year.
     """
 
     def __init__(self, point: str | None = None, defaults: TimeDefaults = NO_DEFAULTS) -> None:
         self.defaults = defaults
         self.spellings: dict[tuple[str | None, str, int], int] = {}
-        self.first_wrap = ""
-        self._first_leap = ""
-        self._first_step_back = ""
+        self._first_wrap = ""  # the first date that was moved to a later day or year
         self._point = point
         self._style: str | None = None
         self._is_unix_time = True
         self._last_dates: dict[int, int] = {}  # by period
-        self._last_wraps: dict[int, int] = {}  # how many periods were added to each of these
         self._year = defaults.year
         self._day_first: bool | None = None
         self._open_day = ""
         self._first_unread = ""
-        self._first_open: dict[str, str] = {}  # by the keys of `_USUAL_READINGS`
-        self._mixes_resolutions = False
-        self._has_seconds = False
-        self._examples: dict[object, tuple[str, Place, Timestamp]] = {}  # by spelling
-        self._finest_numbers: dict[str, tuple[int, str, Place]] = {}  # by node, with their resolution
 
     @property
     def are_whole(self) -> bool:
         """Whether the timestamps seen so far are integers."""
         return self._style == "integers"
 
-    def whole(self, value: Any, node: object = None, place: Place | None = None) -> int:
+    def whole(self, value: Any, node: object = None) -> int:
         """Return an integer unchanged if the log began with one, and any other timestamp in nanoseconds.
 
         Raises:
@@ -396,37 +345,12 @@ class TimestampParser:
             self._is_unix_time &= plain.time // SECOND in UNIX_SECONDS
             return self._counted(plain, node)
         parsed = self._parsed(value)
-        if isinstance(parsed, int):
-            return parsed
-        self._keep_example(parsed, value, place)
-        if place is not None and isinstance(value, float | Seconds):
-            finest = self._finest_numbers.get(str(node))
-            if finest is None or parsed.resolution < finest[0]:
-                self._finest_numbers[str(node)] = (parsed.resolution, str(value), place)
-        return self._counted(parsed, node)
-
-    def _keep_example(self, parsed: Timestamp, value: Any, place: Place | None) -> None:
-        if parsed.spelling and place is not None and parsed.spelling not in self._examples:
-            text = value.logged if isinstance(value, Rewritten) else str(value)
-            self._examples[parsed.spelling] = (text.strip(), place, parsed)
-
-    def readings(self) -> dict[object, str]:
-        """Return for each spelling a sentence that quotes its first timestamp and says what it was read as."""
-        readings = {
-            spelling: f"{shortened(text, _MAX_QUOTED)} ({place}) is read as {parsed.described()}."
-            for spelling, (text, place, parsed) in self._examples.items()
-        }
-        for resolution, text, place in self._finest_numbers.values():
-            if resolution > NANOSECONDS["us"]:
-                reading = f"is read with a resolution of {Decimal(resolution) / SECOND:f} seconds"
-                readings.setdefault(resolution, f"{text} ({place}) {reading}, since a number keeps no trailing zeros.")
-        return readings
+        return parsed if isinstance(parsed, int) else self._counted(parsed, node)
 
     def _counted(self, parsed: Timestamp, node: object) -> int:
         """Add the spelling of a timestamp to those of its node, and return its time."""
         spelling = (node if node is None else str(node), parsed.scale, parsed.period)
         earlier = self.spellings.get(spelling, parsed.resolution)
-        self._mixes_resolutions |= (earlier < SECOND) != (parsed.resolution < SECOND)
         self.spellings[spelling] = min(parsed.resolution, earlier)
         return parsed.time
 
@@ -437,7 +361,7 @@ class TimestampParser:
             TraceError: it is invalid or ambiguous.
         """
         try:
-            return self.whole(value, node, place)
+            return self.whole(value, node)
         except TimestampError as error:
             what, remedy = error.args
             raise TraceError(place, f"`{name}` holds {shortened(str(value))}, {what}", remedy) from None
@@ -448,7 +372,7 @@ class TimestampParser:
         A date whose order of day and month is open can still be compared with others of the same day.
         """
         try:
-            return self.whole(value, node, place)
+            return self.whole(value, node)
         except TimestampError as error:
             local = _LOCAL_DATE.fullmatch(str(value).strip())
             if local is not None and (self._style is None or (self._open_day and self._style == "dates")):
@@ -457,7 +381,6 @@ class TimestampParser:
                 if local[0].removesuffix(local[5]) == self._open_day and (found := self._time_of_day(time)):
                     self._must_be("dates", is_unix_time=False)
                     scale = f"{found.scale.removesuffix(NO_DATE)} on {self._open_day}"
-                    self._keep_example(found._replace(scale=scale), value, place)
                     return self._counted(found._replace(scale=scale, period=0), node)
             what, remedy = error.args
             self._first_unread = self._first_unread or (
@@ -474,27 +397,8 @@ class TimestampParser:
 
     def notes(self) -> tuple[str, ...]:
         """Return notes on the assumptions made."""
-        routine = []
-        if self._style == "seconds" and self._has_seconds and self.defaults.unit is None:
-            routine.append("Timestamps with a decimal point are read as seconds.")
-        if self._style == "dates" and self._mixes_resolutions:
-            routine.append("A node writes dates with and without a fraction, so a missing fraction is assumed to be 0.")
-        if self._style == "dates" and self.defaults.zone:
-            routine.append(
-                f"Dates whose zone is missing, unknown or ambiguous are assumed to be in {self.defaults.zone}."
-            )
-        notes = [self._first_unread] if self._first_unread else []
-        if self.first_wrap:
-            notes.append(f"Midnight or New Year is assumed to pass before the timestamp {self.first_wrap}.")
-        notes += [f"The timestamp {text} {_USUAL_READINGS[part]}." for part, text in self._first_open.items()]
-        if self._first_step_back:
-            notes.append(f"The timestamp {self._first_step_back}, which is closest to the one before it.")
-        if self._first_leap:
-            notes.append(
-                f"The timestamp {self._first_leap} is assumed to be later than the one before it, and not to precede "
-                "midnight or New Year."
-            )
-        return (*map(detail, routine), *map(about_times, notes))
+        wrap = self._first_wrap and f"Midnight or New Year is assumed to pass before the timestamp {self._first_wrap}."
+        return tuple(about_times(text) for text in (self._first_unread, wrap) if text)
 
     def _parsed(self, value: Any) -> Timestamp | int:
         text = str(value).strip()
@@ -503,8 +407,6 @@ class TimestampParser:
             return self._date(text)
         unit: TimeUnit | None = "s" if isinstance(value, Seconds) else self.defaults.unit
         if number[4] is not None:
-            if int(number[4]) > len(number[3] or ""):  # Its last digit is above the units.
-                self._first_open.setdefault("exponent", text)
             text = _without_exponent(text)
             return self._parsed(Seconds(text) if isinstance(value, Seconds) else text)
         if len(number[1]) > _MAX_DIGITS:
@@ -517,19 +419,13 @@ class TimestampParser:
                 self._must_be("integers", is_unix_time=unix_unit(whole) is not None)
             return whole
         size = NANOSECONDS[unit or unix_unit(whole) or "s"]
-        exact = Decimal(text.replace(",", ".")) * size
-        time = int(exact.to_integral_value())
-        if time != exact:
-            self._first_open.setdefault("digits", text)
+        time = int((Decimal(text.replace(",", ".")) * size).to_integral_value())
         if abs(time) > _MAX_SECONDS * SECOND:
             raise TimestampError(f"too large for the unit {unit or 's'}", "use one format for all timestamps")
         is_unix_time = time // SECOND in UNIX_SECONDS
         self._must_be("seconds", is_unix_time=is_unix_time)
-        self._has_seconds |= size == SECOND
         scale = UTC if is_unix_time else SECONDS
-        is_plain = self._style == "seconds" and (unit or not whole or (size == SECOND and number[2]))
-        spelling = () if is_plain else (number[2], size, scale)
-        return Timestamp(time, max(1, size // 10 ** len((number[3] or "")[:9])), scale, spelling=spelling)
+        return Timestamp(time, max(1, size // 10 ** len((number[3] or "")[:9])), scale)
 
     def _is_integer(self, number: re.Match[str]) -> bool:
         """Return whether a number is left as it is. pandas writes the integer 1500 as `1500.0`."""
@@ -548,11 +444,8 @@ class TimestampParser:
         self._style = self._style or written
 
     def _date(self, text: str) -> Timestamp:
-        order: tuple[object, ...] = ()
         if (local := _LOCAL_DATE.fullmatch(text)) is not None:
             text = self._with_day_first(local)
-            one, other = sorted((int(local[1]), int(local[3])))
-            order = (local[2], self._day_first, one < other <= _MONTHS)
         found = None
         with suppress(ValueError):
             found = parse_date(text, self.defaults.zone, self._year)
@@ -561,9 +454,7 @@ class TimestampParser:
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
         self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
-        if found.resolution == 1 and _BELOW_NANOSECOND.search(text):
-            self._first_open.setdefault("digits", text)
-        return found._replace(spelling=found.spelling + order) if order else found
+        return found
 
     def _unwrapped(self, found: Timestamp, text: str) -> Timestamp:
         """Move a date without a day or a year to the period in which it is closest to the previous such date."""
@@ -571,19 +462,11 @@ class TimestampParser:
         periods = (last - found.time + found.period // 2) // found.period
         if self._year is not None and found.period == YEAR:
             self._year += periods
-            if periods < 0:
-                self._first_step_back = self._first_step_back or f"{text} is assumed to be in {self._year}"
             found = parse_date(text, self.defaults.zone, self._year) or found
         else:
-            wraps = max(periods, 0)
-            found = found._replace(time=found.time + wraps * found.period)
-            if wraps < self._last_wraps.get(found.period, 0):
-                self._first_open.setdefault("period", text)
-            elif periods < 0:  # as likely a long pause as a step back
-                self._first_leap = self._first_leap or text
-            self._last_wraps[found.period] = wraps
+            found = found._replace(time=found.time + max(periods, 0) * found.period)
         if periods > 0:
-            self.first_wrap = self.first_wrap or text
+            self._first_wrap = self._first_wrap or text
         self._last_dates[found.period] = found.time
         return found
 

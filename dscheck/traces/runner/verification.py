@@ -42,7 +42,6 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.draft_mapping import NO_DRAFT
 from dscheck.traces.formats.service_logs.reading_summary import node_notes
 from dscheck.traces.formats.sources import STANDARD_INPUT
-from dscheck.traces.formats.time_bases import reading_notes
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.input_files import is_directory, is_same_file, trace_files
 from dscheck.traces.long_runs import progress_to
@@ -429,8 +428,6 @@ class _Verification:
             *untested_notes(trace, findings),
         )
         result = replace(_result(trace, file, findings), asked=required, notes=(*trace.notes, *notes))
-        if result.outcome is TraceOutcome.ACCEPTED or any(finding.data.get("by_timestamps") for finding in findings):
-            result = replace(result, notes=(*result.notes, *reading_notes(trace)))
         if is_uninterpreted(result) and trace.advice != NO_DRAFT:
             result = replace(result, advice=trace.advice)
         return replace(self._with_diagrams(result, trace), seconds=perf_counter() - start_time)

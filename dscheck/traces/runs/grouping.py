@@ -29,7 +29,6 @@ from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
 from dscheck.traces.input_files import (
-    assumed_order,
     group_rotations,
     missing_rotation,
     rotation_numbers,
@@ -49,7 +48,7 @@ from dscheck.wording import listed
 _MERGE_REQUESTED = "The files are one run, as requested."
 _MERGE_PRESUMED = "The inputs are assumed to be one run, because they are listed together."
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
-_MAX_SUFFIXES = 12  # in a note
+_MAX_FILES = 12  # in a note
 _MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
 
 
@@ -162,12 +161,11 @@ class Runs:
 
     def _join_rotations(self, parts: list[Part], log: Sequence[str]) -> list[Part]:
         oldest = parts[0].file
-        why = f"The {len(parts)} files from {oldest} to {parts[-1].file} are read as one rotated log."
+        files = listed((part.file for part in parts), _MAX_FILES)
+        why = f"The {len(parts)} files are read as one rotated log, oldest first: {files}."
         doubts = SkippedLines(oldest, permitted=skips_unmatched(self.reading))
         if (gap := missing_rotation(log)) is not None:
             why += f" Its file number {gap} is missing, so those lines are not checked."
-        if suffixes := assumed_order(log):
-            why += f" Their names are assumed to mean this order: {listed(suffixes, _MAX_SUFFIXES)}."
         try:
             trace = joined(parts, why, doubts, rotated=True)
         except TraceError as error:

@@ -5,7 +5,7 @@ have one, and concatenated otherwise; neither implies an order between nodes. Th
 agree.
 """
 
-from collections import ChainMap, Counter
+from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -46,7 +46,6 @@ from dscheck.traces.formats.time_bases import (
     has_plain_times,
     in_common_unit,
     joined_time_bases,
-    mixed_scale_notes,
     wrapping_nodes,
 )
 from dscheck.traces.input_files import is_same_file
@@ -128,7 +127,6 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "has_header": (any if rotated else all)(trace.has_header for trace in traces),
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
-        "time_readings": dict(ChainMap(*(dict(trace.time_readings) for trace in traces))),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
         "overlap": max("" if trace.edges.remarks else trace.overlap for trace in traces),
         "edges": joined_edges(traces, rotated=rotated),
@@ -160,7 +158,6 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     seen = Counter(node for trace in traces for node in nodes_in(trace.events))
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}
     wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
-    notes += () if rotated else mixed_scale_notes(several - wrapping, unread["time_bases"])
     if rotated:
         orders = {_order_of(trace) for trace in traces if trace.has_header or trace is traces[0]}
         header = replace(header, order=max(orders, key=ORDERS.index))

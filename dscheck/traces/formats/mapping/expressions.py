@@ -7,7 +7,6 @@ value that was logged without a type is a `Text`, and every other value has the 
 import json
 import re
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import field
 from functools import lru_cache, partial
 from typing import Any
@@ -110,7 +109,6 @@ class MappingLine:
         invalid_json: for a rule, a string that its path enters, and that only begins like JSON or a Python dict.
         times: for a rule, the zone and the year that `date` adds where it returns a number.
         incomplete_date: the first date that they leave open.
-        date_readings: how the first complete date of each spelling that is not plain was read.
         nodes: for a rule, `header.nodes`, by which `own` finds an entry of a list.
         lacks_node: for a rule, `own` was applied before the node was known.
         several: for a rule, the first value whose lines have different translations.
@@ -131,7 +129,6 @@ class MappingLine:
     invalid_json: str = field(default="", compare=False)
     times: TimeDefaults = field(default=NO_DEFAULTS, compare=False)
     incomplete_date: str = field(default="", compare=False)
-    date_readings: dict[object, str] = field(default_factory=dict, compare=False)
     nodes: tuple[str, ...] = field(default=(), compare=False)
     lacks_node: bool = field(default=False, compare=False)
     several: str = field(default="", compare=False)
@@ -288,9 +285,6 @@ def _date(line: MappingLine, value: Any, _: str) -> int:
     found = required_date(value, line.times.zone, line.times.year)
     if found.scale != UTC or found.period:
         line.incomplete_date = line.incomplete_date or value
-    elif found.spelling and found.spelling not in line.date_readings:
-        with suppress(OverflowError):  # An offset leads before the year 1.
-            line.date_readings[found.spelling] = f"{value!r} is read as {found.described()}"
     return found.time
 
 

@@ -111,8 +111,6 @@ def _altered_values(mapping: FieldMapping) -> Iterator[Assumption]:
         if line.incomplete_date:
             text = f"{where}: {shortened(line.incomplete_date)} is assumed to be in UTC, or in a fixed year."
             yield Assumption(AssumptionKind.CLOCKS, text, [Subject.TIMES])
-        for reading in line.date_readings.values():
-            yield Assumption(AssumptionKind.READING, f"{where}: {reading}.")
         yield from _caught_by_fallback(rule, mapping.file)
 
 

@@ -5,7 +5,7 @@
 """
 
 from collections.abc import Container, Iterable, Mapping
-from itertools import groupby, pairwise
+from itertools import groupby
 from typing import Any
 
 from dscheck.record import record
@@ -107,18 +107,6 @@ def in_real_time(operations: Iterable[tuple[Endpoint, Endpoint]]) -> tuple[list[
             begin.record["node"] = end.record["node"] = f"{begin.record.get('node')} ({of_node.index(thread) + 1})"
         thread += (begin, end)
     notes = []
-    returned = [
-        end.time > begin.time
-        for of_node in threads.values()
-        for thread in of_node
-        for begin, end in pairwise(thread)
-        if begin.record["kind"] == "invoke" and end.record["kind"] == "ok"
-    ]
-    if len(returned) > 1 and sum(returned) * 2 < len(returned):
-        notes.append(
-            f"{len(returned) - sum(returned):,} of {len(returned):,} operations end at the time at which they begin: "
-            "rounded timestamps do not show which operation came first."
-        )
     several = next((of_node[1][0] for of_node in threads.values() if len(of_node) > 1), None)
     if several is not None:
         notes.append(f"{several.place}: its process has another operation open, so they are treated as two threads.")

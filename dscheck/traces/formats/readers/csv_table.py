@@ -13,7 +13,7 @@ from itertools import islice, tee
 from typing import Any
 
 from dscheck.record import record
-from dscheck.traces.account import Cause, about_times, detail
+from dscheck.traces.account import Cause, about_times
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.fields import FIELDS
@@ -172,12 +172,9 @@ NAME = "csv"
 _Rows = Iterator[tuple[int, TextRecord]]
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
 _GROUPED = lazy_pattern(r"-?[1-9]\d{0,2}\.\d{3}", re.ASCII)  # the point may be a thousands separator
-_POINT_ZERO = lazy_pattern(r"-?\d+[.,]0", re.ASCII)
 
 _RULE = lazy_pattern(r"[:|,;\s]*+[-=][-=:+|,;\s]*+")  # the line that Markdown and SQL clients put below the header
 _COUNTER = lazy_pattern(r"(?<!\S)(?:term|h?lc|v[cv](?:\.\S+?)?)=(?:[\[{]|\d++(?!\S))")
-_QUOTED = lazy_pattern(r'"[^"]*+"')
-_SCALAR = r"(?:-?\d++(?:\.\d++)?|true|false|null)"
 _SUMMARY = lazy_pattern(r"#.*|(?:grand |sub)?totals?|sum|count|summe|gesamt", re.IGNORECASE)  # in place of a node
 
 _TRUE = ("WAHR", "VRAI", "VERDADERO", "VERDADEIRO", "VERO", "WAAR", "PRAWDA")  # localized spreadsheet Booleans
@@ -224,10 +221,12 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     notes: dict[str, str] = {}
     _skip_title(source, table, reader.skipped, notes)
     rows = _rows(source, table, reader.skipped, notes, reader.mapping)
-    if reader.mapping.is_partial:
-        rows = _with_shared_fields(rows, table, reader, notes)
+    for name, field in columns if reader.mapping.is_partial else ():
+        parts = (other for other in table.fields if other.startswith(f"{field}.") and other not in mapping.replaced)
+        if field in ("vc", "vv") and field not in mapping.replaced and any(parts):
+            rows = _with_entries(rows, table, name, field, reader.skipped)
     if borrows_unit and (bare := next((name for name, field in timed if field == "ts"), None)):
-        rows = _with_shown_units(rows, bare, units, notes)
+        rows = _with_shown_units(rows, bare, units)
     limit = csv.field_size_limit(MAX_LINE_BYTES)  # This setting is shared by the whole process.
     try:
         trace = reader.trace(rows, NAME, why)
@@ -282,40 +281,13 @@ def _unit_notes(columns: Sequence[tuple[str, str]], given: str | None) -> Iterat
         yield from (f"`{name}` is assumed to be in {units[0]}." for name, field in others if field != "ts")
 
 
-def _with_shown_units(rows: _Rows, column: str, units: list[str], notes: dict[str, str]) -> _Rows:
+def _with_shown_units(rows: _Rows, column: str, units: list[str]) -> _Rows:
     """Yield the rows, and add to `units` those that the numbers of a column show by their size or their fraction."""
     for line, row in rows:
         if number := _NUMBER.fullmatch(row.get(column, "")):
             unit = unix_unit(int(number[1])) or ("s" if (number[2] or "").strip("0") else units[0])
             units += [unit] if unit not in units else []
-            notes.setdefault("unit", f"`{column}` is assumed to be in {units[0]}, like its errors.")
         yield line, row
-
-
-def _with_shared_fields(rows: _Rows, table: Table, reader: MappedReader, notes: dict[str, str]) -> _Rows:
-    """Watch the rows if a synonym may supply a field, or if a column such as `vc.a` may contradict `vc`."""
-    replaced = reader.mapping.replaced
-    names = {field: name for name, field in zip(table.names, table.fields, strict=True) if field not in replaced}
-    for name in filter(SYNONYMS.__contains__, names):
-        if SYNONYMS[name] not in replaced:
-            rows = _with_synonym(rows, name, names.get(SYNONYMS[name]), notes)
-    for field in ("vc", "vv"):
-        if field in names and any(other.startswith(f"{field}.") for other in names):
-            rows = _with_entries(rows, table, names[field], field, reader.skipped)
-    return rows
-
-
-def _with_synonym(rows: _Rows, name: str, preferred: str | None, notes: dict[str, str]) -> _Rows:
-    """Yield the rows, and note the first in which a synonym supplies its field, for lack of the `preferred` column."""
-    for line, row in rows:
-        if name in row and preferred not in row and SYNONYMS[name] in text_fields({name: row[name]}):
-            notes[name] = detail(
-                f"Read `{name}` as `{SYNONYMS[name]}`{f' where `{preferred}` is empty' if preferred else ''}."
-            )
-        yield line, row
-        if name in notes:
-            break
-    yield from rows
 
 
 def _with_entries(rows: _Rows, table: Table, name: str, field: str, skipped: SkippedLines) -> _Rows:
@@ -392,7 +364,6 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
     above = line = table.line - 1 if table.above > table.line else table.above
     lines, copies = tee(text + "\n" for _, text in islice(source.lines(), above, None))
     reader = csv.reader(lines, delimiter=table.separator, skipinitialspace=True, strict=True)
-    unseen = _scalar_patterns(table.separator)
     while True:
         start = line + 1
         try:
@@ -409,17 +380,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
         if _RULE.fullmatch(written):
             skipped.add(start)
             continue
-        if line > start and "lines" not in notes:
-            notes["lines"] = f"{Place(source.name, start)} is one row of several lines, whose line ends count as equal."
-        if "spaces" not in notes and _has_padding(written, cells, table.separator):
-            notes["spaces"] = detail(f"Spaces around cells are removed, as at {Place(source.name, start)}.")
-        if unseen and ("" in unseen or '"' in written):
-            unseen = {quote: pattern for quote, pattern in unseen.items() if not pattern.match(written)}
-            if not unseen:
-                notes["quotes"] = 'Quotes around cells are removed, so "1" is assumed to equal 1.'
         cells = [cell.strip() for cell in cells]
-        if "truth" not in notes and (word := next(filter(_TRUTH.__contains__, cells), None)):
-            notes["truth"] = detail(f"Localized Booleans are translated, such as {word} to {_TRUTH[word]}.")
         is_header = _is_header(cells, table, titles, own, node)
         if is_header and _repeats(cells, table.names):
             notes.setdefault("again", f"{Place(source.name, start)} repeats the header; the run is assumed to go on.")
@@ -455,28 +416,12 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
             shown = f"{Place(source.name, start)}: {cell}"
             notes["stand-in"] = f"{shown} is assumed to be as recorded, although a spreadsheet may have written it."
         if table.separator != "," and "point" not in notes and (cell := next(filter(_GROUPED.fullmatch, cells), "")):
-            notes["point"] = _read_as_fraction(cell, Place(source.name, start))
-        if "zero" not in notes and (".0" in written or ",0" in written):
-            values = (cell for field, cell in zip(table.fields, cells, strict=False) if field not in _TIMES)
-            if cell := next(filter(_POINT_ZERO.fullmatch, values), ""):
-                notes["zero"] = detail(f"{Place(source.name, start)}: {cell} is read as {cell[:-2]}.")
+            notes["point"] = (
+                f"{Place(source.name, start)}: {cell} is read as a fraction, and not as {cell.replace('.', '')}."
+            )
         if "unnamed" not in notes and (numbers := [str(at + 1) for at in unnamed if cells[at]]):
             notes["unnamed"] = f"Columns without a name are not read, such as column {numbers[0]}."
         yield start, TextRecord(row)
-
-
-def _scalar_patterns(separator: str) -> dict[str, re.Pattern[str]]:
-    """Return the expressions for a row with a cell such as `1`, and with one such as `"1"`, by their quote."""
-    end = re.escape(separator)
-    earlier = rf'(?:(?:"[^"]*+"|[^"{end}])*+{end})*?'
-    return {quote: re.compile(rf"{earlier} *{quote}{_SCALAR}{quote} *[{end}\r\n]") for quote in ("", '"')}
-
-
-def _has_padding(written: str, cells: Sequence[str], separator: str) -> bool:
-    """Return whether a cell has spaces around its text. The parser has already removed those that lead unquoted."""
-    lead = f"{separator} "
-    is_led = written[0] == " " or (lead in written and lead in _QUOTED.sub('""', written))
-    return is_led or any(cell != cell.strip() for cell in cells)
 
 
 def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozenset[str], node: str) -> bool | None:
@@ -510,10 +455,6 @@ def _repeats(cells: Sequence[str], names: Sequence[str]) -> bool:
         or (cell.lower() == name.lower() and cell not in names and cell.partition(".")[2] == name.partition(".")[2])
         for cell, name in zip(cells, names, strict=True)
     )
-
-
-def _read_as_fraction(cell: str, place: Place) -> str:
-    return f"{place}: {cell} is read as a fraction; if it is {cell.replace('.', '')}, remove the separator."
 
 
 def _refuse_errors(row: Mapping[str, str], place: Place) -> None:

@@ -357,7 +357,7 @@ class _History:
         if (unit := self._options.times.unit) is not None and not self._times.spellings:  # all times are integers
             header = replace(header, unit=unit)
         trace = Trace(self._file, name, why, header, timing.events, notes, time_bases=timing.bases)
-        return with_facts(replace(trace, time_readings=self._times.readings()), *timing.facts)
+        return with_facts(trace, *timing.facts)
 
     def _timing(self, events: Sequence[Event]) -> Timing:
         """Interpret dates and fractions. Integers among them bypass the parser, so they have a scale of their own."""

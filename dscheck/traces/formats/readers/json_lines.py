@@ -324,7 +324,7 @@ class _NativeReader:
         bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
         trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))
         edges = FileEdges(numbered=self._builder.numbered_nodes)
-        trace = replace(trace, declared_nodes=declared.nodes, edges=edges, time_readings=self._builder.times.readings())
+        trace = replace(trace, declared_nodes=declared.nodes, edges=edges)
         trace = with_facts(trace, *timing.facts, *order_facts)
         if self._header is None and self._drafts_mapping:
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))

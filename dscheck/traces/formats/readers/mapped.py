@@ -221,7 +221,6 @@ class MappedReader:
         for path in self.mapping.source_paths:
             self._builder.unknown.pop(path, None)
         notes = (
-            *self._reading.notes(self._node_key),
             *builder.pairing.notes(),
             *timing.notes,
             *self._notes,
@@ -239,7 +238,6 @@ class MappedReader:
             is_guessed=self._has_chatter and self.mapping.is_partial,
             spellings=self._spellings.first,
             claims=() if self._claims.records_elections else tuple(claims[:1]),
-            time_readings=self._times.readings(),
             unread_time=self._unread_times.first_fall(),
             edges=self._edges(events),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,

@@ -162,7 +162,6 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             )
             edges = FileEdges(numbered=reader.builder.numbered_nodes, file_names=reader.file_names)
             trace = replace(trace, has_header=reader.header is not None, edges=edges, declared_nodes=declared)
-            trace = replace(trace, time_readings=reader.builder.times.readings())
             trace = with_facts(trace, *timing.facts, *order_facts)
             traces.append(reader.skipped.attach_to(with_unread_zeros(trace, reader.zeros)))
     if not traces:
@@ -241,7 +240,6 @@ class _Execution:
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self.header: TraceHeader | None = None
         self.zeros: dict[str, Place] = {}
-        self.unordered: dict[str, Place] = {}
         self.spellings = Spellings(mapping.sources)
         self._last: dict[str, int] = {}
         self._last_text = ""
@@ -291,10 +289,7 @@ class _Execution:
             record["other"] = kept
         own = clock.get(host) if isinstance(clock, dict) else None
         if type(own) is int and own > 0:
-            record["seq"] = own
-            if own < self._last.get(host, 0):
-                self.unordered.setdefault(host, place)
-            self._last[host] = own
+            record["seq"] = self._last[host] = own
         if (written := record.pop(RECORD, None)) is not None:
             whole = decoded(self._object(written, line), place)
             if isinstance(header_fields := whole.pop("format", None), dict):  # events have no field of this name
@@ -350,10 +345,4 @@ class _Execution:
         return events, facts
 
     def notes(self) -> tuple[str, ...]:
-        notes = list(self._value_notes)
-        if self.unordered:
-            (host, place), *_ = self.unordered.items()
-            notes.append(
-                f"The events of {host} are not in order in the file ({place}); they are ordered by its own clock entry."
-            )
-        return (*notes, *self.spellings.notes, *self.builder.pairing.notes(), *self.builder.unread())
+        return (*self._value_notes, *self.spellings.notes, *self.builder.pairing.notes(), *self.builder.unread())

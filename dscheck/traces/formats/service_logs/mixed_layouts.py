@@ -16,7 +16,7 @@ from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import without_delay, written_time
 from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line, split_prefix
 from dscheck.traces.formats.service_logs.system_logs import LINE
-from dscheck.traces.formats.timestamps import SECOND, Rewritten, TimeDefaults, Timestamp, parse_date, parse_unix_time
+from dscheck.traces.formats.timestamps import SECOND, TimeDefaults, Timestamp, parse_date, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 HELD_BACK = "Lock owner: "
@@ -125,9 +125,7 @@ def with_one_scale(entries: Iterator[Entry], given: TimeDefaults, notes: list[st
         elif text:
             with suppress(ValueError):  # An invalid date is reported when it is parsed.
                 if not (given.zone and given.year) and (converted := _like(model, text, given.zone)):
-                    rewritten = Rewritten(converted)
-                    rewritten.logged = text
-                    entry.native["ts"] = text = rewritten
+                    entry.native["ts"] = text = converted
                     notes += [] if note in notes else [note]
                 if _is_in_second_of(previous, text, given):
                     entry.native["ts"] = text = previous

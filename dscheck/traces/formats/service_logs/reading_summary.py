@@ -11,7 +11,7 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS
-from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, NESTED_FIELDS, aliases_in
+from dscheck.traces.formats.service_logs.log_fields import aliases_in
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER, NESTED_TIME, TIME
 from dscheck.wording import listed
 
@@ -34,7 +34,7 @@ def source_name(key: str) -> str:
 
 
 class ReadingSummary:
-    """Collects the keys from which the events of a log have their fields, and the keys that were not read."""
+    """Collects the keys from which the events of a log have their fields."""
 
     def __init__(self, mapping: FieldMapping) -> None:
         self._mapping = mapping
@@ -58,14 +58,6 @@ class ReadingSummary:
         return "; ".join(
             filter(None, (by_name, *renamed, f"the rest {by_mapping}" if sources and by_mapping else by_mapping))
         )
-
-    def notes(self, node_key: str) -> Iterator[Assumption]:
-        """Yield a note on the keys of events that give no field."""
-        read = {key for keys in self._sources(node_key).values() for key in keys}
-        read.update(self._mapping.source_keys, LEVEL_KEYS, NESTED_FIELDS)
-        keys = dict.fromkeys(key for logged, _ in self._examples.values() for key in logged)
-        if unread := [f"`{key}`" for key in keys if key not in read and not key.startswith("@")]:
-            yield Assumption(AssumptionKind.SCOPE, f"Only a spec or a rule reads {listed(unread, _MAX_LISTED)}.")
 
     def _sources(self, node_key: str) -> dict[str, list[str]]:
         """Return the keys of each field that no rule of the mapping gives."""

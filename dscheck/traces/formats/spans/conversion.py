@@ -16,7 +16,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Literal
 
-from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, detail
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import EventKind, FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import EventList
@@ -32,10 +32,10 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.spans.attributes import STATE_FIELDS, end_of
-from dscheck.traces.formats.spans.names import Moment, has_failed
+from dscheck.traces.formats.spans.attributes import STATE_FIELDS
+from dscheck.traces.formats.spans.names import Moment
 from dscheck.traces.formats.spans.record import Span, SpanDoubt
-from dscheck.traces.formats.spans.states import UNIX_TIME, SpanStates
+from dscheck.traces.formats.spans.states import SpanStates
 from dscheck.wording import counted
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")
@@ -298,7 +298,7 @@ def trace_of_spans(
         spans = [_with_mapped_attributes(span, mapping, paths, stem, competing) for span in spans]
         edges = FileEdges(file_names=((file, stem, True),) if FILE in paths else ())
     read = tuple(spans)
-    spans, repeated = _deduplicate(spans)
+    spans = _deduplicate(spans)
     states = SpanStates(spans)
     if states.fields and (renamed := _with_replicas_as_nodes(spans)) != spans:
         spans, states = renamed, SpanStates(renamed)
@@ -307,13 +307,16 @@ def trace_of_spans(
         invalid.doubt(0, problem, Cause.SETUP)
     builder = EventBuilder()
     events = EventList(options.unread)
-    messages, late, unanswered = _messages(spans)
+    messages = _messages(spans)
     ordered = sorted(_span_events(spans, messages, states.fields), key=lambda entry: entry[0])
     is_reordered = bool(states.fields) and _alternate_tied_steps(moment for _, moment, _ in ordered)
     for _, moment, place in ordered:
         events.append(builder.event(moment, place))
     header = replace(header_of(events.events(), "per-node", options), unit=unit)
-    notes: tuple[str, ...] = ("The events of each service are in the order of its own clock.", *states.notes())
+    notes: tuple[str, ...] = (
+        "The events of each service are in the order of its own clock, and then of the file.",
+        *states.notes(),
+    )
     if states.fields:
         nodes = ", ".join(sorted({span.node for span in spans}))
         notes = (
@@ -323,47 +326,16 @@ def trace_of_spans(
     elif services := ", ".join(sorted(_replicated(spans))):
         one = f"It is assumed that the replicas of each of these services are one process: {shortened(services, 200)}."
         notes = (*notes, f"{one} Set `service.instance.id` to tell them apart.")
-    if header.order == "total":
-        notes = (*notes, "The total order of spans is assumed to be that of the timestamps, not of the lines.")
     if is_reordered:
         notes = (*notes, "It is assumed that a node's acquires and releases of one timestamp alternate.")
-    if tie := _first_tie(ordered, has_steps=not options.unread):
-        order = "ends precede starts, parents enclose their children, and the file orders the rest"
-        notes = (*notes, f"Where spans of a node share a timestamp, as at {tie}, it is assumed that {order}.")
-    if repeated:
-        was = (
-            "1 span was delivered twice and counts"
-            if repeated == 1
-            else f"{repeated:,} spans were delivered twice and count"
-        )
-        notes = (*notes, detail(f"{was} once."))
     if unpaired := _unpaired(spans, messages):
         reason = "the sender is missing or of another kind, or the service already has it"
         notes = (*notes, _assumed(unpaired, f"received no message from a parent or link, since {reason}"))
-    if unheard := _unheard(spans, messages):
-        notes = (*notes, _assumed(unheard, "sent no message that was lost, although no span receives one"))
-    if unanswered:
-        notes = (
-            *notes,
-            _assumed(unanswered, "sent no reply, since the client has several servers or an end is missing"),
-        )
-    if unsure := _unsure_replies(spans, messages):
-        notes = (*notes, _assumed(unsure, "replied, although the client failed or is not the parent"))
-    if unstarted := [span for span in spans if not span.start and not 0 < (span.end or 0) <= UNIX_TIME]:
-        notes = (*notes, _assumed(unstarted, "began in 1970, since no start time is recorded"))
-    if disordered := list(filter(_is_disordered, spans)):
-        claim = "ran in the order of the timestamps, despite an end before the start or an event outside the span"
-        notes = (*notes, _assumed(disordered, claim))
     if not states.fields and (truncated := [span for span in spans if span.is_truncated]):
         notes = (*notes, _assumed(truncated, "lost no step among the events or attributes that the SDK dropped"))
     if twice := [span for span in spans if span.repeated]:
         claim = f"meant the last value of an attribute that has several, such as {shortened(twice[0].repeated[0])}"
         notes = (*notes, _assumed(twice, claim))
-    if late:
-        spans_last = "1 span of a server lasts" if len(late) == 1 else f"{len(late):,} spans of servers last"
-        them = "it" if len(late) == 1 else "them"
-        note = f"{spans_last} longer than the client waited for {them}, the first at {late[0].place}."
-        notes = (*notes, detail(note))
     notes = tuple(AboutSpans(AssumptionKind.READING, note, getattr(note, "subjects", EVERY_SUBJECT)) for note in notes)
     if maps_attributes(mapping):
         notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))
@@ -376,11 +348,6 @@ def trace_of_spans(
 def _assumed(spans: list[Span], claim: str) -> str:
     first = f"{shortened(spans[0].name)} at {spans[0].place}"
     return f"It is assumed that {counted(len(spans), 'span')}, the first {first}, {claim}."
-
-
-def _is_disordered(span: Span) -> bool:
-    end = end_of(span)
-    return end < span.start or any(time is not None and not span.start <= time <= end for time, _, _ in span.events)
 
 
 def in_nanoseconds(span: Span) -> Span:
@@ -449,8 +416,8 @@ def _with_replicas_as_nodes(spans: list[Span]) -> list[Span]:
     ]
 
 
-def _deduplicate(spans: list[Span]) -> tuple[list[Span], int]:
-    """Remove spans that were exported more than once, and return the rest and the number removed.
+def _deduplicate(spans: list[Span]) -> list[Span]:
+    """Remove spans that were exported more than once.
 
     Zipkin gives a client span and its server span the same id; the server span becomes a child of the client
     span. A span without an id gets a key of its own.
@@ -472,7 +439,7 @@ def _deduplicate(spans: list[Span]) -> tuple[list[Span], int]:
             copy = replace(copy, key=f"{span.key}#{number}")
         if (first := unique.setdefault(same, copy)).causes != copy.causes:
             unique[same] = replace(first, causes=tuple(dict.fromkeys((*first.causes, *copy.causes))))
-    return list(unique.values()), len(spans) - len(unique)
+    return list(unique.values())
 
 
 def _content(span: Span) -> tuple[object, ...]:
@@ -533,23 +500,6 @@ def _span_events(
             yield when, {"node": span.node, "action": name, "ts": time, "phase": "event", **known, **more}, span.place
 
 
-def _first_tie(ordered: Iterable[tuple[object, dict[str, Any], Place]], *, has_steps: bool) -> Place | None:
-    """Return where two spans of a node have a message, a lock or a role at one time, so that no clock orders them.
-
-    Args:
-        has_steps: any event may be a step of a spec, so every tie counts.
-    """
-    last: dict[str, tuple[int, Place]] = {}
-    for _, moment, place in ordered:
-        is_checked = has_steps or moment.get("msg") or not moment.keys().isdisjoint(("hold", "role", "term"))
-        if moment["ts"] is not None and is_checked:
-            time, other = last.get(moment["node"], (None, place))
-            if time == moment["ts"] and other is not place:  # Spans may share a line, but each has its own `Place`.
-                return place
-            last[moment["node"]] = moment["ts"], place
-    return None
-
-
 def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> bool:
     """Exchange the acquires and releases of a node that share a timestamp, if all of them then alternate.
 
@@ -573,9 +523,8 @@ def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> bool:
 _Messages = dict[tuple[str, str], list[tuple[EventKind, str | None, str | None]]]
 
 
-def _messages(spans: list[Span]) -> tuple[_Messages, list[Span], list[Span]]:
-    """Return the (kind, message, peer) entries of each span start and end, the servers that outlast their client,
-    and the other servers that send no response.
+def _messages(spans: list[Span]) -> _Messages:
+    """Return the (kind, message, peer) entries of each span start and end.
 
     If several spans of one service have the same sender, the earliest receives the message. A request to several
     servers has no response, because it is unknown which one the client waited for.
@@ -588,8 +537,6 @@ def _messages(spans: list[Span]) -> tuple[_Messages, list[Span], list[Span]]:
             if span.span_id and (sender := by_key.get(key)) is not None and _receives(sender, span):
                 receivers.setdefault(key, {}).setdefault(span.node, span)
     endpoints: _Messages = {}
-    late: list[Span] = []
-    unanswered: list[Span] = []
     for key, nodes in receivers.items():
         sender = by_key[key]
         name = sender.span_id if used[sender.span_id] == 1 else sender.key
@@ -599,13 +546,10 @@ def _messages(spans: list[Span]) -> tuple[_Messages, list[Span], list[Span]]:
             endpoints.setdefault((span.key, _arrival(span)), []).append(("recv", message, sender.node))
         if sender.kind == "client" and len(nodes) == 1 and sender.end is not None and span.end is not None:
             if span.end - span.start > sender.end - sender.start:
-                late.append(span)
                 continue
             endpoints.setdefault((span.key, "end"), []).append(("send", f"{name}/response", sender.node))
             endpoints.setdefault((key, "end"), []).append(("recv", f"{name}/response", span.node))
-        elif sender.kind == "client":
-            unanswered += nodes.values()
-    return endpoints, late, unanswered
+    return endpoints
 
 
 def _shared_id(spans: list[Span], messages: _Messages) -> Iterator[SpanDoubt]:
@@ -634,23 +578,6 @@ def _unpaired(spans: list[Span], messages: _Messages) -> list[Span]:
         if expected > sum(kind == "recv" and not str(name).endswith("/response") for kind, name, _ in endpoints):
             unpaired.append(span)
     return unpaired
-
-
-def _unheard(spans: list[Span], messages: _Messages) -> list[Span]:
-    """Return the clients and producers without a receiver, whose message is either lost or not traced."""
-    senders = (span for span in spans if span.kind in ("client", "producer") and _arrival(span) == "start")
-    return [span for span in senders if (span.key, "start") not in messages] if messages else []
-
-
-def _unsure_replies(spans: list[Span], messages: _Messages) -> list[Span]:
-    """Return the servers whose client may have given up, or may not have waited for the response."""
-    clients = {span.key: span for span in spans if span.kind == "client"}
-
-    def is_unsure(span: Span) -> bool:
-        callers = (clients[key] for key in span.causes if key in clients)
-        return any(has_failed(client) or client.span_id not in (span.parent, span.span_id) for client in callers)
-
-    return [span for span in spans if span.kind == "server" and (span.key, "end") in messages and is_unsure(span)]
 
 
 def _receives(sender: Span, span: Span) -> bool:

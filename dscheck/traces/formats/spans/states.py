@@ -260,9 +260,8 @@ class SpanStates:
         key = next((key for key, field in self._sources.items() if field == "lock" and key.endswith("id")), None)
         if key is not None and max(holders.values(), default=0) == 1:
             problem = f"No two nodes share a value of `{key}`, so it may identify an acquisition rather than a lock."
-            self.doubts.append(
-                SpanDoubt(Cause.AMBIGUOUS, problem, "Name the attribute in a mapping file: `lock = NAME`.")
-            )
+            remedy = "Name the attribute in a mapping file: `lock = NAME`."
+            self.doubts.append(SpanDoubt(Cause.AMBIGUOUS, problem, remedy, records[0].span.place))
 
     def _with_entries(
         self, sections: Sequence[Mention], entries: Sequence[Mention], parents: Mapping[str, str]
