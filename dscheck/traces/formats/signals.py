@@ -5,8 +5,11 @@ its sample. The prefilter derives its words from `SIGNALS`.
 """
 
 import re
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Mapping
+from functools import lru_cache
+from typing import Any
 
+from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
 
 # What stands between a name and its value: in JSON, logfmt, the maps of Ruby, Erlang and Elixir, and OTLP's attributes.
@@ -15,7 +18,8 @@ ROLE_WORDS = "leader|leading|master|primary|follower|following|candidate|looking
 # How enumerations are printed: <Mode.LEADER: 2>, raft::State::Leader, RAFT_STATE_LEADER
 ROLE_PREFIX = r"<?(?:\w++(?:\.|::)){0,8}(?:(?:raft|node|state|role)_?){0,3}"
 _LEADER_WORDS = ("leader", "leading", "master", "primary")
-LEADER_WORD = f"(?:{'|'.join(_LEADER_WORDS)})"
+_LEADER_WORD = f"(?:{'|'.join(_LEADER_WORDS)})"
+_MENTIONS_LEADER = lazy_pattern(_LEADER_WORD, re.IGNORECASE)
 # GELF puts an underscore before each name, and rsyslog writes a line end as `#012`.
 _FIELD_START = r"(?:(?<![^\W_])(?<!-)(?<!\w_)|(?<=\#012))"
 _LOSS_VERBS = ("dropped", "discarded", "suppressed", "lost", "missed")
@@ -51,7 +55,7 @@ _KIND = Signal(
 _LEADER = Signal(
     _LEADER_WORDS,
     rf"""{_FIELD_START}(?:
-        (?:role|state){ASSIGNED}\s?(?:state)?{LEADER_WORD}\b
+        (?:role|state){ASSIGNED}\s?(?:state)?{_LEADER_WORD}\b
         | (?:became|becomes|becoming|entering|promoted[ ]to)[ _](?:the[ ])?(?:leader|master|primary)\b
     )""",
     re.IGNORECASE | re.VERBOSE,
@@ -83,16 +87,16 @@ STEP_KEY = Signal(
     harmless="envvars=3",
 )
 # A claim to lead, in lower case. It is harmless if an event confirms it.
-CLAIM = Signal(
+_CLAIM = Signal(
     [*_LEADER_WORDS, "won"],
     rf"""(?<![\w.-])(?<!not[ ])(?:
         (?:(?:new|next|to|raft|current|node|my|self)[_.-]?)?(?:role|state|status|mode){ASSIGNED}
-          (?:some\()?{ROLE_PREFIX}{LEADER_WORD}(?:_?state|_?role)?\b
-        | (?:is[_-]?)?{LEADER_WORD}{ASSIGNED}true\b | is[_-]?{LEADER_WORD}{ASSIGNED}(?:1|yes)\b
-        | (?:{ROLE_WORDS})(?:[ ]to[ =]|[ ]?(?:-+>|=>)[ ]?){LEADER_WORD}\b
-        | from=(?:{ROLE_WORDS})[ ].{{0,200}}?\bto={LEADER_WORD}\b
-        | (?:became|becoming|elected(?:[ ]as)?|am(?:[ ]now)?)[ ](?:the[ ])?(?:new[ ])?{LEADER_WORD}\b(?![ ]\w*\d|:)
-        | (?:transition(?:ed|ing)[ ]to[ ]|become_){LEADER_WORD}\b
+          (?:some\()?{ROLE_PREFIX}{_LEADER_WORD}(?:_?state|_?role)?\b
+        | (?:is[_-]?)?{_LEADER_WORD}{ASSIGNED}true\b | is[_-]?{_LEADER_WORD}{ASSIGNED}(?:1|yes)\b
+        | (?:{ROLE_WORDS})(?:[ ]to[ =]|[ ]?(?:-+>|=>)[ ]?){_LEADER_WORD}\b
+        | from=(?:{ROLE_WORDS})[ ].{{0,200}}?\bto={_LEADER_WORD}\b
+        | (?:became|becoming|elected(?:[ ]as)?|am(?:[ ]now)?)[ ](?:the[ ])?(?:new[ ])?{_LEADER_WORD}\b(?![ ]\w*\d|:)
+        | (?:transition(?:ed|ing)[ ]to[ ]|become_){_LEADER_WORD}\b
         | won[ ](?:the[ ])?election | election[ ]won
     )""",
     re.VERBOSE,
@@ -132,7 +136,7 @@ SIGNALS = (
     _DETAIL,
     ACTION,
     STEP_KEY,
-    CLAIM,
+    _CLAIM,
     _LOST_LINES,
     _LOST_MESSAGES,
     REPETITION,
@@ -183,3 +187,24 @@ def reports_lost_lines(text: str) -> bool:
 def repeats_previous_line(text: str) -> bool:
     """Return whether a line is syslog's summary of copies of the one before it."""
     return bool((repetition := REPETITION.search(text)) and repetition[1])
+
+
+def leader_claim(text: str, native: Mapping[str, Any]) -> str:
+    """Return the words by which the text of a record announces a leader although its role does not, if any."""
+    if may_lead(role := str(native.get("role", ""))):
+        return ""
+    text = text.lower()
+    match = _CLAIM.search(text.replace(role.lower(), "?") if mentions_leader(role) else text)  # leader->follower
+    return match[0] if match else ""
+
+
+@lru_cache(maxsize=256)
+def mentions_leader(role: str) -> bool:
+    """Return whether the name of a role may denote a leader."""
+    return _MENTIONS_LEADER.search(role) is not None
+
+
+@lru_cache(maxsize=256)
+def may_lead(role: str) -> bool:
+    """Like `mentions_leader`, but false for a negation such as `non-leader`."""
+    return is_leader(role) is not False

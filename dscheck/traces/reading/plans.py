@@ -11,7 +11,6 @@ from collections.abc import Callable, Hashable, Iterator, Mapping
 from functools import partial
 from typing import Any, NamedTuple
 
-from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import (
     Mapped,
     aliases_in,
@@ -20,6 +19,7 @@ from dscheck.traces.formats.service_logs.log_fields import (
     native_record,
 )
 from dscheck.traces.formats.service_logs.log_lines import LOGGER, TEXT, TIME, LogRecord, TextRecord, parse_line
+from dscheck.traces.formats.signals import mentions_leader
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.thresholds import THRESHOLDS
 

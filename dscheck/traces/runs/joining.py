@@ -40,7 +40,6 @@ from dscheck.traces.formats.service_logs.draft_mapping import rule_length
 from dscheck.traces.formats.skipped_lines import SkippedLines, with_quiet_files_accepted
 from dscheck.traces.formats.spans.conversion import AboutSpans, in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spans.record import SpanDoubt
-from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import (
     depends_on_unit,
     has_plain_times,
@@ -49,6 +48,7 @@ from dscheck.traces.formats.time_bases import (
     wrapping_nodes,
 )
 from dscheck.traces.input_files import is_same_file
+from dscheck.traces.reading.guards import Spellings
 from dscheck.traces.runs.node_order import resolve_restarts
 from dscheck.traces.runs.order_evidence import UNORDERED, OrderNote, notes_on, worded
 from dscheck.traces.runs.rotations import (

@@ -7,7 +7,7 @@ import pytest
 
 import dscheck
 from dscheck.traces.events.event import Place
-from dscheck.traces.formats import spellings
+from dscheck.traces.reading import guards
 from tests.traces.formats.test_ambiguous_steps import ACQUIRE, JOBS, LEADER, OTHER, RELEASE, span
 
 CANDIDATE = {"role": "candidate"}
@@ -175,6 +175,6 @@ def test_time_that_equals_a_value_is_no_spelling_of_it(verify, text, mapping):
 
 def test_list_of_fractions_is_searched_once(monkeypatch):
     searched = []
-    monkeypatch.setattr(spellings, "_FRACTION", SimpleNamespace(findall=lambda text: searched.append(text) or []))
-    spellings.Spellings().record_problem({"v": "[0.5,1.5,2.5]"}, {"value": [0.5, 1.5, 2.5]}, Place("log", 1))
+    monkeypatch.setattr(guards, "_FRACTION", SimpleNamespace(findall=lambda text: searched.append(text) or []))
+    guards.Spellings().record_problem({"v": "[0.5,1.5,2.5]"}, {"value": [0.5, 1.5, 2.5]}, Place("log", 1))
     assert len(searched) == 1

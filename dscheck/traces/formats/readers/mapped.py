@@ -36,7 +36,6 @@ from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping
 from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.mapping.whole_operations import (
     Endpoint,
-    compared_parts,
     in_real_time,
     is_operation,
     split_operation,
@@ -44,21 +43,18 @@ from dscheck.traces.formats.mapping.whole_operations import (
 )
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
-from dscheck.traces.formats.service_logs.ambiguities import Ambiguities, depends_on_data, has_two_values
-from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, Entry, with_carried_nodes
+from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, with_carried_nodes
 from dscheck.traces.formats.service_logs.custom_fields import is_checked_event
 from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
-from dscheck.traces.formats.service_logs.leader_claims import Claim, LeaderClaims, leader_claim
 from dscheck.traces.formats.service_logs.log_fields import (
     EVENT_FIELDS,
+    Entry,
     add_mapped_context,
     is_role,
     layout_of,
     message_text,
     normalized,
     uninterpreted_text,
-    unread_kind,
-    without_lifted_objects,
 )
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, LogRecord, TextRecord
 from dscheck.traces.formats.service_logs.mixed_layouts import (
@@ -69,15 +65,16 @@ from dscheck.traces.formats.service_logs.mixed_layouts import (
     with_whole_dates,
 )
 from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
-from dscheck.traces.formats.service_logs.node_writers import NodeWriters
 from dscheck.traces.formats.service_logs.reading_summary import ReadingSummary, source_name
 from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events, whole_id
-from dscheck.traces.formats.service_logs.unread_times import UnreadTimes
-from dscheck.traces.formats.signals import has_event_detail, may_hold_event, records_step, resembles_event
+from dscheck.traces.formats.signals import resembles_event
 from dscheck.traces.formats.skipped_lines import OUTCOME, Outcome, SkippedLines
-from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser, parse_date, parse_unix_time
+from dscheck.traces.reading.guards import (
+    Guards,
+    Spellings,
+)
 from dscheck.traces.reading.plans import Plan
 
 Records = Iterable[tuple[int, dict[str, Any]]]
@@ -131,8 +128,8 @@ class MappedReader:
         has_result = "result" in named or self.mapping.maps_result
         self._value_is_result = bool(named) and not has_result
         self._may_lack_results = not (named or has_result or options.among_others)  # Only all records can tell.
-        has_spec = self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
-        self._ambiguities = Ambiguities(self.mapping, self._spellings, has_spec=has_spec)
+        self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
+        self._guards = Guards(self.mapping, self.skipped, self._spellings, is_service_log=has_chatter)
         self._reading = ReadingSummary(self.mapping)
         self._file = file
         self._groups = tuple(groups)
@@ -151,16 +148,10 @@ class MappedReader:
         self._node_key = "node"
         self._file_node = ""
         self._constants: dict[str, Any] = {}
-        self._claims = LeaderClaims()
-        self._pending_claims: list[Claim] = []  # These wait until the key of the node is known.
         self._role_count = 0
         self._maps_other = any(name.partition(".")[0] == "other" for name in self.mapping.names)
         self._event_count = 0  # of the records that hold an event or a whole operation
-        self._writers = NodeWriters(self._spellings)
-        node_sources = {rule.lines[0].path for rule in self.mapping.rules if rule.name == "node"}
-        self._shared_keys = [key for key in SHARED_KEYS if key in node_sources]
         self._read_keys = self.mapping.source_keys | {"result"}
-        self._unread_times = UnreadTimes()
         self._mentioned: set[str] = set()
         self._message_counts: Counter[tuple[str, str]] = Counter()
         self._skipped_times: list[Any] = []  # the first and the last
@@ -195,10 +186,7 @@ class MappedReader:
             self._report_no_events()
         for problem in mapping_doubts(self.mapping):
             self.skipped.doubt(0, problem, Cause.SETUP)
-        self._assign_claims()
-        claims = [(Place(self._file, line), problem) for line, problem in self._claims.unconfirmed()]
-        for claim in claims if self._claims.records_elections else ():
-            self.skipped.doubt_at(*claim)
+        claims = self._guards.settle_claims(self._node_key)
         if self.mapping.messages:
             self.skipped.assume(_PAIRED_IN_ORDER)
         order = "total" if self._is_sorted else options.order or "per-node"
@@ -224,7 +212,7 @@ class MappedReader:
             *builder.pairing.notes(),
             *timing.notes,
             *self._notes,
-            *self._writers.notes,
+            *self._guards.writers.notes,
             *self._spellings.notes,
             *clock_notes,
             *omitted_node_notes(declared.nodes, header.nodes),
@@ -237,8 +225,8 @@ class MappedReader:
             trace,
             is_guessed=self._has_chatter and self.mapping.is_partial,
             spellings=self._spellings.first,
-            claims=() if self._claims.records_elections else tuple(claims[:1]),
-            unread_time=self._unread_times.first_fall(),
+            claims=claims,
+            unread_time=self._guards.unread_times.first_fall(),
             edges=self._edges(events),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
         )
@@ -308,7 +296,6 @@ class MappedReader:
         uses_defaults = mapping.is_partial
         maps_context = uses_defaults and self._has_chatter and any(one.name in _CONTEXT_FIELDS for one in mapping.rules)
         mapped_keys = mapping.source_keys
-        translates_values = any(rule.table and rule.name in ("key", "value", "result") for rule in mapping.rules)
         file_node = self._file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
             outcome = logged.pop(OUTCOME) if isinstance(logged.get(OUTCOME), Outcome) else None
@@ -350,12 +337,7 @@ class MappedReader:
                 if mapping.carry and "node" in mapping.fields and "node" in native:
                     yield Entry(place, logged, {"node": native["node"], ONLY_NAMES: True})
                 continue
-            if not (plan and fields in plan.has_one_reading) or has_two_values(logged):
-                before = (self.skipped.doubt_count, self._spellings.comparisons)
-                self._check_readings(entry, translates_values=translates_values)
-                is_settled = before == (self.skipped.doubt_count, self._spellings.comparisons)
-                if plan and is_settled and not depends_on_data(logged, native):
-                    plan.has_one_reading.add(fields)
+            self._guards.check_readings(entry, plan, fields)
             if outcome and is_checked_event(native, has_spec=self.skipped.has_spec, is_mapped=bool(mapping.rules)):
                 outcome.events.append(native)
             yield entry
@@ -368,60 +350,32 @@ class MappedReader:
         translated["kind"] = self.mapping.kind_of(logged)
         return self._default_fields(translated)
 
-    def _check_readings(self, entry: Entry, *, translates_values: bool) -> None:
-        """Report an event that has a second reading, or a value that is not told apart from an earlier one."""
-        place, logged, native = entry
-        if self._has_chatter and (problem := self._ambiguities.problem(logged, native, place)):
-            self.skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
-        is_parsed = translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
-        for part in compared_parts(native) if is_parsed else ():
-            if problem := self._spellings.record_problem(logged, part, place):
-                self.skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
-                break
-
     def _is_event(self, entry: Entry, plan: Plan | None, fields: tuple[str, ...]) -> bool:
-        """Like `_screen`, and count a record that is no event. The lines of one plan have the same signals."""
+        """Like `_holds_event`, and count a record that is no event. The lines of one plan have the same signals."""
         place, _, native = entry
         self._role_count += "role" in native
         known = {} if plan is None or self._maps_other else plan.is_event
         if (is_event := known.get(fields)) is None:
-            before = (self.skipped.doubt_count, len(self._pending_claims))
-            is_event = self._screen(entry)
-            if before == (self.skipped.doubt_count, len(self._pending_claims)):
+            is_event = self._holds_event(entry)
+            if not self._guards.finds_signal(entry, self._role_count):
                 known[fields] = is_event
         if not is_event:
             self.skipped.add(place.line)
         return is_event
 
-    def _screen(self, entry: Entry) -> bool:
-        """Return whether a record of a service log is an event, and report one that only resembles an event."""
-        place, logged, native = entry
-        text, whole = message_text(logged), uninterpreted_text(logged, (FILE,))
-        if words := leader_claim(whole, native):
-            self._pending_claims.append(Claim(place.line, self._role_count, words, logged, native))
-        if "role" in native or "hold" in native or "kind" in native:
-            if self.mapping.is_partial:
-                other = {key: value for key, value in native.get("other", {}).items() if value is not None}
-                if records_step(rest := uninterpreted_text(other, self._read_keys), native):
-                    self.skipped.doubt(place.line, f"has a field that was not understood: {shortened(rest)}")
+    def _holds_event(self, entry: Entry) -> bool:
+        """Return whether a record of a service log is an event."""
+        _, logged, native = entry
+        if not EVENT_FIELDS.isdisjoint(native):
             return True
-        is_partial, is_event = self.mapping.is_partial, not EVENT_FIELDS.isdisjoint(native)
-        whole = without_lifted_objects(whole, logged) if is_event else whole
-        rest = whole if is_partial else text
-        has_detail = is_partial and not is_event and (has_event_detail(rest) or self.skipped.names_action(text))
-        if has_detail or ((is_partial or "role" in self.mapping.names) and resembles_event(rest)):
-            shown = text if may_hold_event(text) else rest
-            self.skipped.doubt(place.line, f"looks like an event but was not understood: {shortened(shown)}")
-        if is_partial and (kind := unread_kind(logged, native)):
-            self.skipped.doubt(place.line, f"may be an event, but its `kind` is {shortened(kind)}")
         # A JSON record that only has a node is an event without details, as in the native format.
         is_mapped_json = "node" in self.mapping.fields and not isinstance(logged, TextRecord)
         is_observation = self.skipped.has_spec and native.get("other", {}).get("observes") in (True, "true", "quiet")
         is_report = "node" in self.mapping.fields and native.get("other", {}).get(REPORTED_LEADER) is not None
         has_node = "node" in native or bool(self.mapping.carry)
-        is_sign_of_life = self.mapping.allows_crashes and not is_partial and has_node and "ts" in native
+        is_sign_of_life = self.mapping.allows_crashes and not self.mapping.is_partial and has_node and "ts" in native
         is_checked = is_observation or is_report or is_sign_of_life
-        return is_event or is_mapped_json or is_checked or ("node" in native and not text)
+        return is_mapped_json or is_checked or ("node" in native and not message_text(logged))
 
     def _without_foreign_numbers(self, entries: Iterator[Entry]) -> Iterator[Entry]:
         """Skip the records that only `seq` makes events, if the first event has none. Packets have numbers too."""
@@ -450,14 +404,11 @@ class MappedReader:
             by_order = self._carried_among_several
             entries = with_carried_nodes(list(entries), self.skipped, by_order, self._named)
         for entry in entries:
-            self._assign_claims()
             if entry.native.get("node") is not None:
                 if self._has_chatter:
-                    self._claims.add_event(entry.native)
                     self._reading.add(entry.logged, entry.native)
-                is_log = self._has_chatter or self.mapping.detect is not None
-                if is_log and ("role" in entry.native or "hold" in entry.native):
-                    self._check_writer(entry)
+                if self._has_chatter or self.mapping.detect is not None:
+                    self._guards.check_node(entry, self._node_key)
                 yield entry
                 continue
             self._first_without_node = self._first_without_node or entry.place
@@ -480,16 +431,6 @@ class MappedReader:
             return bool(fields - ignored)
         has_values = self.skipped.has_spec and native.keys() - {"node", "ts", "timestamp"}
         return bool(fields or has_values or "call" in native or resembles_event(uninterpreted_text(logged, (FILE,))))
-
-    def _check_writer(self, entry: Entry) -> None:
-        key = next((key for key in self._shared_keys if entry.logged.get(key) == entry.native["node"]), self._node_key)
-        if problem := self._writers.problem(entry.logged, entry.native, key, entry.place):
-            self.skipped.doubt(entry.place.line, problem, Cause.AMBIGUOUS)
-
-    def _assign_claims(self) -> None:
-        for claim in self._pending_claims:
-            self._claims.add_claim(claim, claim.native.get("node", claim.logged.get(self._node_key)))
-        self._pending_claims.clear()
 
     def _with_detected_nodes(self, entries: Iterator[Entry]) -> Iterator[Entry]:
         first = list(islice(entries, _NODE_SAMPLE))
@@ -543,7 +484,7 @@ class MappedReader:
             self._event_count += 1
             self._parse_times(native, place)
             if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_operation(native):
-                self._unread_times.add(logged, str(native["node"]), place)
+                self._guards.unread_times.add(logged, str(native["node"]), place)
             if is_operation(native):
                 self._may_lack_results &= "result" not in logged
                 if self._value_is_result:

@@ -44,8 +44,8 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE, TextRecord
 from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.spellings import Spellings
 from dscheck.traces.formats.time_bases import Timing, timing_of
+from dscheck.traces.reading.guards import Spellings
 
 NAME = "shiviz"
 _TIME = r"(?:(?<timestamp>\d{19}) )?"  # nanoseconds since 1970

@@ -1,25 +1,18 @@
 """Implements `carry = node` of mapping files, for systems that name the node in only some of their lines."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Iterator, Sequence
+from typing import Any
 
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.events.event import Naming, Place
-from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
+from dscheck.traces.formats.service_logs.log_fields import Entry
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE
+from dscheck.traces.formats.signals import mentions_leader
 from dscheck.traces.formats.skipped_lines import SkippedLines
 
 ONLY_NAMES = "@only_names"  # marks an entry that is no event, but names the node of later ones
 _DIGITS = re.compile(r"\d+")
-
-
-class Entry(NamedTuple):
-    """A record as it was logged, and its native fields."""
-
-    place: Place
-    logged: Mapping[str, Any]
-    native: dict[str, Any]
 
 
 def with_carried_nodes(

@@ -10,9 +10,10 @@ from collections import Counter
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import lru_cache, partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from dscheck.spelling import closest
+from dscheck.traces.events.event import Place
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS, KINDS, is_valid, typed
 from dscheck.traces.formats.mapping.log_pattern import add_entries
 from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
@@ -61,6 +62,14 @@ _INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*ALIASES.values(
 _DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")
 _YEAR_LAST = lazy_pattern(r" \d{4}\Z")  # ctime
 _DURATION = lazy_pattern(r"0?0:\d\d:[\d.]+")  # Python's timedelta and .NET's TimeSpan, or a time just after midnight
+
+
+class Entry(NamedTuple):
+    """A record as it was logged, and its native fields."""
+
+    place: Place
+    logged: Mapping[str, Any]
+    native: dict[str, Any]
 
 
 @lru_cache(maxsize=4096)

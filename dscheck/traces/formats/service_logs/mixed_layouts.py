@@ -11,9 +11,9 @@ from itertools import chain
 
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.formats import timestamps
-from dscheck.traces.formats.service_logs.carried_nodes import Entry
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import without_delay, written_time
+from dscheck.traces.formats.service_logs.log_fields import Entry
 from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line, split_prefix
 from dscheck.traces.formats.service_logs.system_logs import LINE
 from dscheck.traces.formats.timestamps import SECOND, TimeDefaults, Timestamp, parse_date, parse_unix_time

@@ -12,8 +12,7 @@ from dscheck.traces.formats.mapping.expressions import ABSENT
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.mapping_parser import parse_mapping
 from dscheck.traces.formats.mapping.named_mappings import mapping_names, named_mapping_text
-from dscheck.traces.formats.service_logs.leader_claims import leader_claim
-from dscheck.traces.formats.signals import ROLE_FIELD, STEP_KEY, resembles_event
+from dscheck.traces.formats.signals import ROLE_FIELD, STEP_KEY, leader_claim, resembles_event
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 LINE = "line"  # the group in which the pattern of a named mapping captures the whole line

@@ -6,8 +6,8 @@ from functools import lru_cache
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from dscheck.traces.formats.service_logs.leader_claims import leader_claim
 from dscheck.traces.formats.service_logs.log_fields import is_role
+from dscheck.traces.formats.signals import leader_claim
 from dscheck.traces.formats.spans.record import Span
 from dscheck.traces.lazy_pattern import lazy_pattern
 

@@ -7,8 +7,8 @@ from math import inf
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, names_group
-from dscheck.traces.formats.service_logs.leader_claims import mentions_leader
 from dscheck.traces.formats.service_logs.log_fields import is_role
+from dscheck.traces.formats.signals import mentions_leader
 from dscheck.traces.formats.spans.attributes import end_of, may_lead
 from dscheck.traces.formats.spans.names import (
     CHANGES_ROLE,

@@ -1,0 +1,735 @@
+"""The guards, which doubt a line if a check could miss what it records.
+
+| A line is unreadable if | Guard |
+|---|---|
+| a checked field has two values | `_Ambiguities` |
+| spellings and values do not correspond one to one | `Spellings` |
+| its node has concurrent writers | `_NodeWriters` |
+| its unread text matches a signal that no event confirms | `Guards.finds_signal`, `_LeaderClaims` |
+| it is damaged or split, or reports the loss of lines | `SkippedLines`, before there is a record |
+"""
+
+import re
+from bisect import bisect
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from decimal import Decimal
+from functools import lru_cache
+from itertools import product
+from typing import Any, NamedTuple
+
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Subject
+from dscheck.traces.errors import shortened
+from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place, Trace
+from dscheck.traces.events.packed_events import column_of
+from dscheck.traces.events.recorded_values import frozen, text_of
+from dscheck.traces.formats.fields import typed
+from dscheck.traces.formats.mapping.field_mapping import FieldMapping
+from dscheck.traces.formats.mapping.whole_operations import compared_parts
+from dscheck.traces.formats.numbering import OPERATION_KINDS
+from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, unescaped
+from dscheck.traces.formats.service_logs.log_fields import (
+    EVENT_FIELDS,
+    VECTOR_CLOCKS,
+    ZONE_KEYS,
+    Entry,
+    aliases_in,
+    is_interpreted,
+    is_role,
+    message_text,
+    normalized,
+    resembles_time,
+    uninterpreted_text,
+    unread_kind,
+    whole_number,
+    without_lifted_objects,
+)
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    FILE,
+    INVOCATION,
+    LOGGER,
+    PID,
+    SYSLOG_TAG,
+    TEXT,
+    LogRecord,
+    TextRecord,
+)
+from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS, SHARED_KEYS
+from dscheck.traces.formats.signals import (
+    has_event_detail,
+    leader_claim,
+    may_hold_event,
+    may_lead,
+    mentions_leader,
+    records_step,
+    resembles_event,
+)
+from dscheck.traces.formats.skipped_lines import SkippedLines
+from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.plans import Plan
+
+# Second readings
+_TERM_KEYS = frozenset({"term", "newterm", "currentterm", "raftterm"})
+_TERM_IN_TEXT = lazy_pattern(
+    r"""(?:term|epoch|ballot|generation|(?<![a-z])view)(?:[_. -]?(?:id|no|num|number))?["']?[ :=#(]{0,3}["']?\d+""",
+    re.IGNORECASE,
+)
+_TERM_WON = lazy_pattern(
+    r"\b(?:(?:elected|election|leader) (?:for|in|at|of)|(?:became|elected) leader[,:]?|won (?:the )?election[,:]?)"
+    r" \(?term[ :=]{1,3}(\d{1,18})\b",
+    re.IGNORECASE,
+)
+# Names whose reading depends on quotes or on the layout of the line.
+_FRAGILE_NAME = lazy_pattern(r"""[\\'")\]}]|[^ -~]|[,;]\w++=|[.,;:]\Z|\A(?:-?\d+[.,]0|True|False)\Z""")
+_REST_OF_WORD = lazy_pattern(r"[,;]\S++|[)\]}]\S*+")  # where a value is taken to end without a space
+_NUMBER = lazy_pattern(r"#?\d+(?!\S)")
+# What JavaScript prints for any object, and what loggers print for a value that they withhold.
+_PLACEHOLDER = lazy_pattern(r"\[(?:object Object|Object|Array|Circular|Redacted|REDACTED|FILTERED)\]")
+# A field that is almost a pair: `key = x`, `key=  x`, `key: x` or `put:key=x`. Quoted strings are passed over.
+_NEAR_PAIR = lazy_pattern(
+    r""""(?:[^"\\]++|\\.)*+"?|(?<![\w.-])(?=(([\w.]++)( ?=> ?| ?= ?|:) *+[^\s=]{1,200}+(?!=)))\w"""
+)
+_NAMES = ("node", "client", "key", "lock")
+_IDS = IDENTIFYING_KEYS | {"msgid", "messageid"}
+_IN_PROSE = ("peer", "action")  # Messages have these words before a colon.
+_SPELLINGS = {"msg": ["msg_id", "message_id", "msgId", "messageId"]}
+
+# Spellings
+_FRACTION = lazy_pattern(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?")
+_PAIR = r'(?<![\w.-])(?i:{})=("(?:[^"\\]++|\\.)*+"|\S*+(?: (?![\w.]++=)\S++)*+)'
+_VALUE = lazy_pattern(_PAIR.format("value|result"))
+_KEY = lazy_pattern(r'(?<![\w.-])(?i:key)=("?\w++"?)')
+_ANY_TEXT = "text"  # the noun of differences that are usually harmless, such as `None` and `nil`
+_NAME = "name"  # the noun of an entry in the other direction: for a text, the name that was read from it
+_TYPED_FIELDS = {"key": "`key`", "value": "`value`", "result": "`value`"}
+
+# Writers
+_WRITER_KEYS = (PID, "pid")
+
+# Claims to lead
+_TERM_IN_PROSE = lazy_pattern(r"\b(?:term|epoch) #?(\d{1,18})\b", re.IGNORECASE)
+_TERM_AS_FIELD = lazy_pattern(r"""(?<![\w.-])(?:term|epoch)["']? ?[=:] ?(\d{1,9})\b""", re.IGNORECASE)
+
+_Leadership = tuple[str | None, str | None, str | None]  # a node, a term and a group; None matches any
+
+# Unread times
+_DATA_KEYS = frozenset({"key", "value", "result", "node", FILE, CONTAINER})
+_TIME_OF_DAY = lazy_pattern(r"(?<![\d.])(\d\d?)[:.h](\d\d)[:.m](\d\d(?:[.,]\d{1,9})?)(?![\d.]*\.\d)")
+_UNIX_TIME = re.compile(r"(?<![\w.])([12]\d{9,18}(?:\.\d{1,9})?)(?![\w.-])")
+_DECIMAL = lazy_pattern(r"(\d{1,30}(?:\.\d{1,30})?)")
+_FIRST_WORD_DECIMAL = lazy_pattern(rf"\A(?:[A-Za-z]*+ ?[\[(] *+)?\+?{_DECIMAL.pattern}")  # [  12.345], INFO[0003]
+_TIME_KEY = lazy_pattern(
+    r"time(?!out)|clock|stamp|(?<!candi)date|tick(?!et)|elapsed|mono|nano|micro|milli|instant"
+    r"|(?:\A|_)(?:t|ts|at|when|now|[num]?s)\Z",
+    re.IGNORECASE,
+)
+
+
+class Guards:
+    """Applies the guards to the records of one file, in order, and reports their doubts to `skipped`.
+
+    Args:
+        is_service_log: most records are not events. Only then are their messages and spare fields examined.
+    """
+
+    def __init__(
+        self, mapping: FieldMapping, skipped: SkippedLines, spellings: "Spellings", *, is_service_log: bool
+    ) -> None:
+        self.spellings = spellings
+        self.writers = _NodeWriters(spellings)
+        self.unread_times = _UnreadTimes()
+        self._mapping = mapping
+        self._skipped = skipped
+        self._is_service_log = is_service_log
+        self._ambiguities = _Ambiguities(mapping, spellings, has_spec=skipped.has_spec)
+        self._claims = _LeaderClaims()
+        self._pending_claims: list[_Claim] = []  # These wait until the key of the node is known.
+        self._translates_values = any(rule.table and rule.name in _TYPED_FIELDS for rule in mapping.rules)
+        node_sources = {rule.lines[0].path for rule in mapping.rules if rule.name == "node"}
+        self._shared_keys = [key for key in SHARED_KEYS if key in node_sources]
+
+    def finds_signal(self, entry: Entry, role_count: int) -> bool:
+        """Search the unread parts of a record. `role_count` counts the records with a role up to this one."""
+        place, logged, native = entry
+        whole = uninterpreted_text(logged, (FILE,))
+        if words := leader_claim(whole, native):
+            self._pending_claims.append(_Claim(place, role_count, words, logged, native))
+        if problem := self._unread_signal(logged, native, whole):
+            self._skipped.doubt(place.line, problem)
+        return bool(words or problem)
+
+    def _unread_signal(self, logged: Mapping[str, Any], native: Mapping[str, Any], whole: str) -> str:
+        is_partial, text = self._mapping.is_partial, message_text(logged)
+        if "role" in native or "hold" in native or "kind" in native:
+            other = {key: value for key, value in native.get("other", {}).items() if value is not None}
+            rest = uninterpreted_text(other, self._mapping.source_keys | {"result"}) if is_partial else ""
+            return f"has a field that was not understood: {shortened(rest)}" if records_step(rest, native) else ""
+        is_event = not EVENT_FIELDS.isdisjoint(native)
+        whole = without_lifted_objects(whole, logged) if is_event else whole
+        rest = whole if is_partial else text
+        has_detail = is_partial and not is_event and (has_event_detail(rest) or self._skipped.names_action(text))
+        if has_detail or ((is_partial or "role" in self._mapping.names) and resembles_event(rest)):
+            return f"looks like an event but was not understood: {shortened(text if may_hold_event(text) else rest)}"
+        kind = is_partial and unread_kind(logged, native)
+        return f"may be an event, but its `kind` is {shortened(kind)}" if kind else ""
+
+    def check_readings(self, entry: Entry, plan: Plan | None, fields: Hashable) -> None:
+        """Doubt an event with a second reading, unless its plan has settled that for these native `fields`."""
+        place, logged, native = entry
+        if plan and fields in plan.has_one_reading and not _has_two_values(logged):
+            return
+        comparisons = self.spellings.comparisons
+        problem = self._ambiguities.problem(logged, native, place) if self._is_service_log else ""
+        is_parsed = self._translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
+        for part in compared_parts(native) if is_parsed else ():
+            problem = self.spellings.record_problem(logged, part, place) or problem
+        if problem:
+            self._skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
+        elif plan and comparisons == self.spellings.comparisons and not _depends_on_data(logged, native):
+            plan.has_one_reading.add(fields)
+
+    def check_node(self, entry: Entry, node_key: str) -> None:
+        """Examine an event of a log, once it has its node from the key `node_key` or from a rule."""
+        place, logged, native = entry
+        if self._is_service_log:
+            self._assign_claims(node_key)
+            self._claims.add_event(native)
+        if "role" in native or "hold" in native:
+            key = next((key for key in self._shared_keys if logged.get(key) == native["node"]), node_key)
+            if problem := self.writers.problem(logged, native, key, place):
+                self._skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
+
+    def settle_claims(self, node_key: str) -> tuple[tuple[Place, str], ...]:
+        """Doubt the unconfirmed claims to lead. Without roles or terms, return the value of `Trace.claims` instead."""
+        self._assign_claims(node_key)
+        claims = tuple(self._claims.unconfirmed())
+        if not self._claims.records_elections:
+            return claims[:1]
+        for claim in claims:
+            self._skipped.doubt_at(*claim)
+        return ()
+
+    def _assign_claims(self, node_key: str) -> None:
+        for claim in self._pending_claims:
+            self._claims.add_claim(claim, claim.native.get("node", claim.logged.get(node_key)))
+        self._pending_claims.clear()
+
+
+class Spellings:
+    """Finds different texts that are read as one value, by remembering the first text of each.
+
+    Reading may drop the words after a space, or the zeros at the end of a number. The table is compared again when
+    files are joined, so the division of a run into files makes no difference.
+
+    Attributes:
+        first: for a noun such as "`key`" and what was read, the text and its location.
+        comparisons: the number of texts that were added.
+        notes: an example of two values of operations that differ in a way which is assumed to be harmless.
+    """
+
+    def __init__(self, sources: Sequence[tuple[str, str]] = ()) -> None:
+        """Take pairs of a record's key and the native field that is read from it."""
+        renamed = ((key, _TYPED_FIELDS[field]) for key, field in sources if field in _TYPED_FIELDS)
+        self._sources = [*_TYPED_FIELDS.items(), *renamed]
+        keys = {key for key, noun in self._sources if noun == "`value`"} - _TYPED_FIELDS.keys()
+        self._mapped_value = re.compile(_PAIR.format("|".join(map(re.escape, sorted(keys))))) if keys else None
+        self._replaces_value = any(key in keys and field == "value" for key, field in sources)
+        self.first: dict[tuple[str, Hashable], tuple[str, Place]] = {}
+        self.comparisons = 0
+        self.notes: tuple[Assumption, ...] = ()
+
+    def problem(self, noun: str, read: Hashable, written: str, place: Place) -> str:
+        """Add a text. If another one was read in the same way, say so, as the predicate of a sentence."""
+        self.comparisons += 1
+        earlier, where = self.first.setdefault((noun, read), (written, place))
+        if earlier == written:
+            return ""
+        if noun == _NAME:
+            return f"has the name {shortened(str(read))}, which is read as {shortened(written)}, unlike at {where}"
+        if noun == _ANY_TEXT:
+            texts = f"{shortened(earlier)} ({where}) and {shortened(written)} ({place})"
+            note = Assumption(
+                AssumptionKind.READING, f"The values {texts} are assumed to be equal.", [Subject.OPERATIONS]
+            )
+            self.notes = self.notes or (note,)
+            return ""
+        return f"has the {noun} {shortened(written)}, which is not told apart from {shortened(earlier)} at {where}"
+
+    def record_problem(self, cells: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> str:
+        """Add the values of a record without types, in which `1.1` and `1.10` may be two versions."""
+        if "kind" in native or "f" in native:
+            whole = _VALUE.findall(str(cells[TEXT])) if TEXT in cells else [cells.get("value")]
+            if self._mapped_value and TEXT in cells and (self._replaces_value or not whole):
+                whole = self._mapped_value.findall(str(cells[TEXT])) or whole
+            if len(whole) == 1 and whole[0] is not None:
+                self.problem(_ANY_TEXT, frozen(native.get("value", native.get("result"))), str(whole[0]), place)
+            if not isinstance(native.get("key"), str) and (key := _KEY.search(str(cells.get(TEXT, "")))):
+                self.problem(_ANY_TEXT, ("key", frozen(native.get("key"))), key[1], place)
+        for field, noun in _TYPED_FIELDS.items():
+            if (value := native.get(field)) is None:
+                continue
+            if value.__class__ is int and (problem := self.problem(noun, value, str(value), place)):
+                return problem
+            for number, text in self._spelled(_fractions_in(value), cells, noun):
+                if problem := self.problem(noun, number, text, place):
+                    return problem
+        return ""
+
+    def _spelled(self, fractions: list[float], cells: Mapping[str, Any], noun: str) -> Iterator[tuple[float, str]]:
+        """Yield each fraction with its texts in the cells of its field, or else in any cell."""
+        if not fractions:
+            return
+        texts = _texts_by_number(cells[key] for key, of in self._sources if of == noun and key in cells)
+        if not texts.keys() >= set(fractions):
+            texts = _texts_by_number(cells.values()) | texts
+        yield from ((number, text) for number in fractions for text in texts.get(number, (str(number),)))
+
+    def problems_in(self, traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
+        """Add the texts of whole files, and yield the location and the problem of each that differs."""
+        for (noun, read), (written, place) in (item for trace in traces for item in trace.spellings.items()):
+            if problem := self.problem(noun, read, written, place):
+                yield place, problem
+        changed = {text for (noun, text), (name, _) in self.first.items() if noun == _NAME and name != text}
+        for trace in (trace for trace in traces if changed and not trace.is_guessed):  # These record no names.
+            for field in ("node", "lock", "key"):
+                for at, name in enumerate(column_of(trace.events, field)):
+                    if isinstance(name, str) and name in changed:
+                        changed.remove(name)
+                        place = trace.events[at].place
+                        yield place, self.problem(_NAME, name, name, place)
+
+
+def _fractions_in(value: Any) -> list[float]:
+    if isinstance(value, list | tuple | dict):
+        return [one for part in (value.values() if isinstance(value, dict) else value) for one in _fractions_in(part)]
+    return [value] if isinstance(value, float) else []
+
+
+def _texts_by_number(cells: Iterable[Any]) -> dict[float, list[str]]:
+    """Return the texts in some cells from which each fraction may have been read."""
+    texts: dict[float, list[str]] = {}
+    for text in dict.fromkeys(text for cell in cells for text in _FRACTION.findall(str(cell))):
+        texts.setdefault(float(text), []).append(text)
+    return texts
+
+
+class _Ambiguities:
+    """Finds the events that have a second reading, in which a violation could be hidden."""
+
+    def __init__(self, mapping: FieldMapping, spellings: Spellings, *, has_spec: bool) -> None:
+        self._step_fields = ("lc", *VECTOR_CLOCKS, *(["action"] if has_spec else []))
+        self._prefixes = (SPEC_VALUES if has_spec else ("vars.",)) if mapping.is_partial else ()
+        self._spellings = spellings
+        self._source_paths = mapping.source_paths
+        self._is_partial = mapping.is_partial
+        self._mapped_keys = mapping.source_keys | mapping.source_paths
+        self._value_keys = {"value", "result", *_paths_of(mapping, "value", "result")}
+        self._typed_keys = {*self._value_keys, "key", *_paths_of(mapping, "key")}
+        self._id_keys = _paths_of(mapping, *_NAMES, "msg", "op")
+        self._mapped_names = frozenset(_paths_of(mapping, *_NAMES))
+        self._kind_keys = _keys_of(mapping, "kind")
+        self._keys = {
+            field: _keys_of(mapping, field) if mapping.is_partial else _paths_of(mapping, field)
+            for field in (*self._step_fields, "msg", "peer", "key", "value", "result")
+        }
+        self._action_keys = _keys_of(mapping, "action")
+        of_results = (rule for rule in (*mapping.rules, *mapping.keep) if rule.kind in (None, "ok"))
+        self._maps_result = any({"value", "result"} & {rule.lines[0].path, *rule.paths} for rule in of_results)
+        self._reads_terms = mapping.is_partial and "term" not in mapping.fields
+        self._take_arguments: set[str] = set()  # the functions that are invoked with a value
+
+    def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> str:
+        """Describe the second reading of an event, as the predicate of a sentence; empty if it has none."""
+        if isinstance(logged, LogRecord):
+            for key, (one, other) in logged.conflicts.items():
+                is_time = self._is_partial and key == aliases_in(logged).get("timestamp")
+                if (
+                    self._is_read(key)
+                    or self._affects_value(key)
+                    or (self._is_partial and _qualifies(key, native))
+                    or (is_time and resembles_time(one) and resembles_time(other))
+                ):
+                    return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
+            for key, values in logged.overruled.items():
+                is_compared = not self._typed_keys.isdisjoint((key, key.lower()))
+                if is_compared and None not in values and self._is_read(key) and ("kind" in native or "f" in native):
+                    return f"gives `{key}` two values, {' and '.join(shortened(text_of(one)) for one in values)}"
+            if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
+                return "may be two events, because it gives their kind twice"
+            is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))
+            if is_step and any(key in logged.repeated for key in self._action_keys):
+                return "may be two events, because it gives their action twice"
+            if problem := self._cut_value(logged, native, place) or self._respelled_name(logged, place):
+                return problem
+            if logged.written and (problem := self._joined_escapes(logged, native, place)):
+                return problem
+        if "f" in native and (hidden := _PLACEHOLDER.search(str([*map(native.get, ("key", "value", "result"))]))):
+            return f"has {shortened(hidden[0])}, which may stand for any value"
+        if native.get("kind") == "invoke" and native.get("value", logged.get("value")) is not None:
+            self._take_arguments.add(str(native.get("f")))
+        if self._is_partial and (problem := self._second_result(logged, native)):
+            return problem
+        if TEXT in logged and (pair := self._near_pair(logged, native)):
+            return f"has a field that was not understood: {shortened(pair)}"
+        for key in ("Term", "TERM") if self._reads_terms else ():
+            if key in logged and whole_number(logged[key]) not in (None, native.get("term")):
+                return f"has the term {native.get('term')}, but `{key}` is {logged[key]}"
+        role = str(native.get("role", ""))
+        if self._reads_terms and mentions_leader(role) and (may_lead(role) or is_role(role)):
+            return _other_term(logged, native.get("term"))
+        return ""
+
+    def _is_read(self, key: str) -> bool:
+        return key in self._mapped_keys or (
+            self._is_partial and (is_interpreted(key) or normalized(key) in IDENTIFYING_KEYS)
+        )
+
+    def _affects_value(self, path: str) -> bool:
+        """Return whether a dotted path leads into an object that is read as a whole, or to one that a rule enters."""
+        wholes = self._source_paths | ({"key", "value", "result"} if self._is_partial else set())
+        return any(f".{whole}." in f".{path}" or whole.startswith(f"{path}.") for whole in wholes)
+
+    def _second_result(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
+        """Find a `value` that `result` has replaced, although the operation has no argument that it could repeat."""
+        if (value := logged.get("value")) is None or self._maps_result:
+            return ""
+        function = str(native.get("f"))
+        if "result" in logged and function not in self._take_arguments and "f" in native:
+            one, other = str(value), str(logged["result"])
+            if one != other and "value" in aliases_in(logged):
+                return f"has two results, {shortened(one)} in `value` and {shortened(other)} in `result`"
+        return ""
+
+    def _near_pair(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
+        """Find a field that an event lacks in the text outside its pairs."""
+        kind, text = native.get("kind"), str(logged[TEXT])
+        fields = self._step_fields
+        if kind in ("send", "recv", "invoke"):  # A completion has the key of its invocation.
+            fields += ("key",) if kind == "invoke" else ("peer", "msg")
+        if kind == "ok" and "value" not in native and str(native.get("f")) not in self._take_arguments:
+            fields += ("value", "result")
+        wanted = {key: field for field in fields if field not in native for key in self._keys[field] if key in text}
+        label = logged.label if isinstance(logged, LogRecord) else ""
+        if (label in wanted and wanted[label] not in _IN_PROSE) or label.startswith(self._prefixes):
+            return f"{label} {{...}}"
+        read = {name: len(value) for name, value in native.items() if isinstance(value, dict | list)}
+        if wanted or any(text.count(prefix) > read.get(prefix[:-1], 0) for prefix in self._prefixes):
+            for pair, key, sign in _NEAR_PAIR.findall(text):
+                field = wanted.get(key) or (key.startswith(self._prefixes) and "vars")
+                if field in VECTOR_CLOCKS and "[" not in pair and "{" not in pair:
+                    continue
+                # `_cut_value` compares the words after an empty value.
+                is_padded = sign == "= " and field not in ("value", "result")
+                if field and not (field in _IN_PROSE and sign == ":") and (key not in logged or is_padded):
+                    return str(pair)
+        return ""
+
+    def _cut_value(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> str:
+        """Find two unquoted values that are equal only if they end at the first space.
+
+        Prose often follows a name, so only a number counts as its continuation, as in `node=worker 2`.
+        """
+        keys = () if logged.following and isinstance(logged, TextRecord) else self._value_keys
+        whole = [(key, "") for key in keys if logged.get(key).__class__ is str and key not in logged.following]
+        for key, following in (*logged.following.items(), *whole):
+            is_name = following and (key in _NAMES or self._is_id(key, native))
+            if key in self._value_keys:
+                words = following
+            elif is_name and (number := (_NUMBER.match if key in _NAMES else _NUMBER.fullmatch)(following)):
+                words = number[0]
+            else:
+                continue
+            value = "null" if logged[key] is None else str(logged[key])
+            noun = f"`{key}`" if is_name else "`value`"
+            if (self._is_read(key) or key in native) and (
+                problem := self._spellings.problem(noun, value, f"{value} {words}".strip(), place)
+            ):
+                return f"{problem}: quotes are dropped, and an unquoted value ends at a space"
+        return ""
+
+    def _respelled_name(self, logged: LogRecord, place: Place) -> str:
+        """Find a name that is read in two ways, such as `a.` and `"a."`, or with and without its escapes."""
+        for key in _name_keys(tuple(logged), self._mapped_names, is_partial=self._is_partial):
+            if not isinstance(name := logged[key], str):
+                continue
+            written = logged.written.get(key, name)
+            if (rest := logged.following.get(key)) and _REST_OF_WORD.fullmatch(rest):
+                written += rest
+            if not _FRAGILE_NAME.search(written):
+                continue
+            read = typed("lock", name) if logged.is_untyped(key) else name
+            is_undecoded = key in logged.written and "\\" in read
+            for text in (written, unescaped(written)) if is_undecoded else (written,):
+                if problem := self._spellings.problem(_NAME, text, read, place):
+                    return problem
+        return ""
+
+    def _joined_escapes(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> str:
+        """Find two texts that are read as one, because only one of them has valid escapes of JSON."""
+        for key, written in logged.written.items():
+            if "\\" not in written or not isinstance(read := logged.get(key), str) or "\\" not in read:
+                continue
+            if (self._is_read(key) or read in native.values()) and (
+                problem := self._spellings.problem("escaped text", read, written.rstrip(".,;:"), place)
+            ):
+                return problem
+        return ""
+
+    def _is_id(self, key: str, native: Mapping[str, Any]) -> bool:
+        """Return whether a key names a node, lock, object, message or operation."""
+        is_native = key in ("msg", "op") and key in native
+        return key in self._id_keys or (self._is_partial and (is_native or normalized(key) in _IDS))
+
+
+def _has_two_values(logged: Mapping[str, Any]) -> bool:
+    """Return whether a line gives a key values that differ, if only in their types."""
+    return isinstance(logged, LogRecord) and bool(logged.conflicts or logged.overruled)
+
+
+def _depends_on_data(logged: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
+    """Return whether an event with one reading, and no spelling to compare, may have two with other digits."""
+    if not native.keys().isdisjoint(("f", "key", "value", "result")) or native.get("kind") in OPERATION_KINDS:
+        return True
+    if isinstance(logged, LogRecord) and any(logged.following.values()):
+        return True
+    # A leader's term is compared with the others in its line.
+    other_keys = (key for key in logged if key != "term" and normalized(key) in _TERM_KEYS)
+    return any(other_keys) or _TERM_WON.search(message_text(logged)) is not None
+
+
+def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:
+    return [path for rule in mapping.rules if rule.name in fields for path in rule.paths]
+
+
+def _keys_of(mapping: FieldMapping, *fields: str) -> list[str]:
+    """Return the keys that may give the fields. A rule for one kind leaves the usual keys to the other kinds."""
+    paths = _paths_of(mapping, *fields)
+    if paths and not (mapping.is_partial and mapping.replaced.isdisjoint(fields)):
+        return paths
+    return [*paths, *(key for field in fields for key in _SPELLINGS.get(field, [field]))]
+
+
+@lru_cache(maxsize=1024)
+def _name_keys(keys: tuple[str, ...], mapped: frozenset[str], *, is_partial: bool) -> list[str]:
+    """Return the keys that may name a node, a lock or an object."""
+    usual = {*_NAMES, *IDENTIFYING_KEYS} if is_partial else ()
+    return [key for key in keys if key in mapped or normalized(key) in usual]
+
+
+def _qualifies(key: str, native: Mapping[str, Any]) -> bool:
+    """Return whether a key that other logs use freely says which message, operation, election or zone is meant."""
+    if key in GROUP_SYNONYMS or key == REPORTED_LEADER:
+        return "role" in native or "term" in native
+    return normalized(key) in ZONE_KEYS or (key in ("peer", "op", "seq", "args") and key in native)
+
+
+def _other_term(logged: Mapping[str, Any], term: Any) -> str:
+    """Describe a term of a leader's record that is not the one that was read."""
+    if term is None:
+        mentions = (_TERM_IN_TEXT.search(f"{key}={value}") for key, value in logged.items())
+        mention = next(filter(None, mentions), None)
+        return f"has no field `term`, but says {shortened(mention[0])}" if mention else ""
+    for key, value in logged.items():
+        if key != "term" and normalized(key) in _TERM_KEYS and whole_number(value) not in (None, term):
+            return f"has the term {term}, but `{key}` is {value}"
+    won = _TERM_WON.search(message_text(logged))
+    return f"has the term {term}, but says {shortened(won[0])}" if won and int(won[1]) != term else ""
+
+
+class _NodeWriters:
+    """Finds nodes whose roles or locks come from several processes, since a node cannot conflict with itself.
+
+    Another process is assumed to be a restart, unless there are signs that the processes run together.
+
+    Attributes:
+        notes: an example of a node with several processes, if there is one.
+    """
+
+    def __init__(self, spellings: Spellings) -> None:
+        self._processes: dict[str, dict[tuple[Any, Any], None]] = {}  # for each node, in order of appearance
+        self._spellings = spellings
+        self.notes: tuple[Assumption, ...] = ()
+
+    def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], node_key: str, place: Place) -> str:
+        """Describe why the node of an event may be several, as the predicate of a sentence; empty if it is not.
+
+        Args:
+            node_key: the source of the node. One that the log names may well consist of several processes.
+        """
+        is_named = normalized(node_key) in IDENTIFYING_KEYS
+        if is_named and PID not in logged and not self._processes:
+            return ""
+        node = str(native["node"])
+        writer = {key: str(logged[key]) for key in _WRITER_KEYS if logged.get(key) is not None}
+        if tag := SYSLOG_TAG.match(str(logged.get(TEXT, ""))):
+            writer.setdefault("pid", tag[1] or tag[2])
+        pid = writer.get(PID) or (None if is_named else writer.get("pid"))
+        other = None if pid is None else self._concurrent_process(node, pid, logged.get(INVOCATION))
+        if other is None and pid is not None and not is_named and not logged.get(INVOCATION):
+            other = self._other_leader(node, pid, native, place)
+        if other is None:
+            if not self.notes and len(processes := self._processes.get(node, ())) > 1:
+                text = f"The processes {next(iter(processes))[0]} and {pid} of {node} are assumed to be one node."
+                self.notes = (Assumption(AssumptionKind.IDENTITY, text, [Subject.ROLES, Subject.LOCKS]),)
+            return ""
+        remedy = f'map `node = {CONTAINER} + "/" + {PID}`' if PID in writer else "log a `node` for each"
+        return (
+            f"is from process {pid}, but process {other} also writes as the node {node}; if they are different "
+            f"nodes, {remedy}"
+        )
+
+    def _concurrent_process(self, node: str, pid: str, invocation: Any) -> str | None:
+        """Return the previous process, if this one has appeared before or belongs to the same run of a systemd unit."""
+        process = (pid, invocation)
+        processes = self._processes.setdefault(node, {process: None})
+        last_pid, last_invocation = next(reversed(processes))
+        is_known = process in processes or (invocation and invocation == last_invocation)
+        processes[process] = None
+        return last_pid if pid != last_pid and is_known else None
+
+    def _other_leader(self, node: str, pid: str, native: Mapping[str, Any], place: Place) -> str | None:
+        """Return another process of the node that has led the same term."""
+        if "term" not in native or not mentions_leader(str(native.get("role", ""))):
+            return None
+        other = native.get("other", {})
+        election = (native["term"], native.get("group"), *map(other.get, GROUP_SYNONYMS))
+        first, _ = self._spellings.first.setdefault(("leading process", (node, *map(str, election))), (pid, place))
+        return None if first == pid else first
+
+
+class _Claim(NamedTuple):
+    """A record that announces a leader.
+
+    Attributes:
+        position: the number of records with a role up to this one.
+    """
+
+    place: Place
+    position: int
+    words: str
+    logged: Mapping[str, Any]
+    native: Mapping[str, Any]
+
+
+def _leadership(node: Any, native: Mapping[str, Any]) -> _Leadership:
+    other = native.get("other", {})
+    groups = [native.get("group"), *[other[name] for name in GROUP_SYNONYMS if name in other]]
+    group = next((str(name) for name in groups if name is not None), None)
+    term = native.get("term")
+    return None if node is None else str(node), None if term is None else str(term), group
+
+
+class _LeaderClaims:
+    """Finds lines that announce a leader in a form that is not read as a role, such as `msg="won election"`.
+
+    Such a line is harmless if the log also has an event for that node and term. Otherwise it may be a second leader.
+
+    Attributes:
+        records_elections: an event has a role or a term. Otherwise the claims matter only if another file has one.
+    """
+
+    def __init__(self) -> None:
+        self._claims: dict[tuple[_Leadership, int], tuple[Place, str]] = {}
+        self._possible_terms: dict[_Leadership, tuple[Place, str]] = {}  # claims with a term that was not read
+        self._lack_terms: set[str | None] = set()  # the nodes that lead without one
+        self._confirmed: set[tuple[str | None, ...]] = set()
+        self._groups: set[str | None] = set()
+        self._role_count = 0
+        # For each node and group, the positions of its roles among all roles, and whether each is a leader's.
+        self._roles: dict[str | None, dict[str | None, list[tuple[int, bool]]]] = {}
+        self.records_elections = False
+
+    def add_claim(self, claim: _Claim, node: Any) -> None:
+        """Remember the first claim for each node, term and group, and each one without a term."""
+        native = claim.native
+        if "term" not in native and (term := _TERM_IN_PROSE.search(message_text(claim.logged))):
+            native = {**native, "term": int(term[1])}
+        if "term" not in native and (term := _TERM_AS_FIELD.search(uninterpreted_text(claim.logged, (FILE,)))):
+            leadership = _leadership(node, {**native, "term": int(term[1])})
+            self._possible_terms.setdefault(leadership, (claim.place, claim.words))
+        position = 0 if "term" in native else claim.position
+        self._claims.setdefault((_leadership(node, native), position), (claim.place, claim.words))
+
+    def add_event(self, native: Mapping[str, Any]) -> None:
+        """Take note of an event that has a node."""
+        self.records_elections |= "role" in native or "term" in native
+        if "role" in native:
+            node, term, group = _leadership(native["node"], native)
+            leads = may_lead(str(native["role"]))
+            self._role_count += 1
+            self._roles.setdefault(node, {}).setdefault(group, []).append((self._role_count, leads))
+            self._groups.add(group)
+            if leads:
+                self._confirmed.update(product((node, None), (term, None), (group, None)))
+                self._lack_terms.update((node, None) if term is None else ())
+
+    def unconfirmed(self) -> Iterator[tuple[Place, str]]:
+        """Yield the location and the problem of each claim without a matching event."""
+        reported = set()
+        with_terms = {(key, 0): claim for key, claim in self._possible_terms.items() if key[0] not in self._lack_terms}
+        for key, (place, words) in (with_terms | self._claims).items():
+            if place not in reported and not self._is_confirmed(*key):
+                reported.add(place)
+                yield place, f"says {shortened(words)}, but no event gives that node and term a leader's role"
+
+    def _is_confirmed(self, leadership: _Leadership, position: int) -> bool:
+        """A claim without a term needs a leader's role directly before or after it, among the roles of its node."""
+        node, term, group = leadership
+        group = group if group in self._groups else None
+        if (node, term, group) not in self._confirmed:
+            return False
+        if node is None or term is not None:
+            return True
+        for roles in self._roles[node].values() if group is None else [self._roles[node][group]]:
+            after = bisect(roles, (position, True))
+            if any(leads for _, leads in roles[max(0, after - 1) : after + 1]):
+                return True
+        return False
+
+
+class _UnreadTimes:
+    """Finds what looks like a time, in any layout and under any key, in operations without a timestamp.
+
+    They are checked in the order of their lines, and only their times would reveal that logs were concatenated.
+    """
+
+    def __init__(self) -> None:
+        self._last: dict[tuple[str, str | None], Decimal] = {}  # by key and node; None for any node
+        self._falls: dict[str, str] = {}
+        self._clocks: dict[str, bool] = {}  # whether each key behaves like a clock, once that is known
+
+    def add(self, logged: Mapping[str, Any], node: str, place: Place) -> None:
+        """Compare the times in a record with those of earlier ones."""
+        for key, match in _times_in(logged):
+            time = Decimal(0)
+            for digits in match.groups():
+                time = 60 * time + Decimal(digits.replace(",", "."))
+            own_last = self._last.get((key, node), time)
+            if time < own_last and ":" not in match[0]:
+                self._clocks[key] = False  # a duration or an id
+            elif time > own_last or ":" in match[0] or match.re is _UNIX_TIME:
+                self._clocks.setdefault(key, True)
+            if time < self._last.get((key, None), time) and key not in self._falls:
+                source = "" if key in (LOGGER, TEXT) else f" in `{key}`"
+                self._falls[key] = f"{shortened(match[0])}{source} ({place})"
+            self._last[key, node] = self._last[key, None] = time
+
+    def first_fall(self) -> str:
+        """Describe the first time that is earlier than the one before it; return an empty string if there is none."""
+        return next((fall for key, fall in self._falls.items() if self._clocks.get(key)), "")
+
+
+def _times_in(logged: Mapping[str, Any]) -> Iterator[tuple[str, re.Match[str]]]:
+    for key, value in logged.items():
+        if key in _DATA_KEYS or value is None:
+            continue
+        text = str(value)
+        if key in (LOGGER, TEXT):
+            text = text.partition("=")[0]  # the pairs have keys of their own
+        match = _TIME_OF_DAY.search(text) or _UNIX_TIME.search(text)
+        if match is None and key in (LOGGER, TEXT):
+            match = _FIRST_WORD_DECIMAL.match(text)
+        elif match is None and _TIME_KEY.search(key):
+            match = _DECIMAL.search(text)
+        if match is not None:
+            yield key, match
