@@ -288,6 +288,9 @@ def _in_unit(trace: Trace, unit: TimeUnit, timestamps_agree: bool) -> Trace:
     exact = {node for node, base in bases.items() if base == TimeBase(factor) and header.unit != "s"}
     if timestamps_agree:
         bases |= dict.fromkeys(exact, TimeBase())
+    elif exact and factor > 1:
+        note = f"Each timestamp of {trace.name} stands for a whole {header.unit}, as other files have finer ones."
+        trace = replace(trace, notes=(*trace.notes, about_times(note)))
     events = packed(trace.events)
     events.numbers("time")[marks_of(events, "time")] *= factor
     if marks_of(events, "time_error").any():

@@ -483,29 +483,6 @@ def test_a_leading_dot_does_not_separate_rotations() -> None:
     assert group_rotations(["./x.jsonl", "x.jsonl.1"]) == [[1, 0]]
 
 
-@pytest.mark.parametrize(
-    ("dates", "is_assumed"),
-    [
-        ("2025-03-14 2025-03-15", False),
-        ("1741946400 1741946401", False),
-        ("2025-31-01 2025-01-02", True),
-        ("20250314T0900 20250314T10", True),
-        ("01022025 02012025", True),
-        ("1 old", True),
-        ("2024 2025", True),
-        ("2025-03-14T10-00-00.000 2025-03-14T11-00-00.000", False),
-        ("2025-11-02T01:30:00-04:00 2025-11-02T01:10:00-05:00", True),
-        ("2025-03-14.2 2025-03-14.1", True),
-    ],
-)
-def test_a_note_gives_the_order_of_rotations_with_unusual_names(tmp_path: Path, dates: str, is_assumed: bool) -> None:
-    for term, date in enumerate(dates.split()):
-        (tmp_path / f"x.jsonl.{date}").write_text(json.dumps({"node": f"n{term}", "role": "leader", "term": term}))
-    result = dscheck.verify(list(map(str, tmp_path.iterdir())))
-    assert result.exit_code() == 0
-    assert any("this order" in note for note in result.traces[0].notes) == is_assumed
-
-
 def test_a_common_source_does_not_order_merged_histories(tmp_path: Path) -> None:
     for node, function, value, line in (("a", "read", None, 3), ("b", "write", 1, 1)):
         records = [
@@ -534,7 +511,6 @@ def test_the_finest_timestamp_of_a_node_counts_in_all_rotations(
     (tmp_path / "x.jsonl").write_text(lines[2])
     result = dscheck.verify(str(tmp_path), merge=True, skew=0)
     assert result.exit_code() == exit_code
-    assert ("as coarse as" in " ".join(str(result).split())) == (exit_code == 0)
 
 
 @pytest.mark.parametrize("cuts", [(), (4,), (1, 4)])

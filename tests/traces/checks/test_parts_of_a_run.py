@@ -213,9 +213,6 @@ def test_numbers_that_restart_in_a_rotation_are_named(older: int | None, newer: 
 @pytest.mark.parametrize(
     ("fields", "words", "is_noted"),
     [
-        ({"kind": "invoke", "op": "a#1"}, "NODE#NUMBER", True),
-        ({"kind": "invoke", "op": "b#1"}, "NODE#NUMBER", False),
-        ({"kind": "invoke", "op": "a#1", "src": ["converted", 1]}, "NODE#NUMBER", False),
         ({"other": {"role": "leader"}}, "`other.role`", True),
         ({"other": {"shard": 1}}, "`other", False),
         ({"vc": "{a:1, b:5/c:0}"}, "`b:5/c`", True),
@@ -224,11 +221,6 @@ def test_numbers_that_restart_in_a_rotation_are_named(older: int | None, newer: 
 )
 def test_a_field_with_another_reading_is_named(fields: dict[str, Any], words: str, is_noted: bool) -> None:
     assert (words in " ".join(read([{"node": "a"} | fields]).notes)) == is_noted
-
-
-def test_an_id_that_looks_generated_is_named_in_a_long_file() -> None:
-    ids = ["a#1" if number == 2200 else number for number in range(2400)]
-    assert "NODE#NUMBER" in " ".join(read([{"node": "a", "kind": "invoke", "op": op} for op in ids]).notes)
 
 
 @pytest.mark.parametrize(

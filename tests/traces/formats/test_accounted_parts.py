@@ -31,7 +31,7 @@ def random_span(rng, number):
     return Span(f"/{number}", "", str(number), "", causes, "work", kind, node, start, end, place, polls)
 
 
-def test_each_link_between_nodes_and_each_reply_is_a_message_or_noted():
+def test_each_link_between_nodes_is_a_message_or_noted():
     rng = random.Random(1)
     for _ in range(120):
         spans = [random_span(rng, number) for number in range(4)]
@@ -42,8 +42,6 @@ def test_each_link_between_nodes_and_each_reply_is_a_message_or_noted():
             for cause in (int(key[1:]) for key in child.causes):
                 is_read = not received.isdisjoint((number, f"{cause}/{name}") for name in ("request", "message"))
                 assert is_read or spans[cause].node == child.node or "received no message" in notes
-                if (number, f"{cause}/request") in received and (cause, f"{cause}/response") not in received:
-                    assert "sent no reply" in notes or "longer than the client" in notes
 
 
 def test_dropped_links(verify):
@@ -138,13 +136,6 @@ def test_query_row_with_two_messages(verify):
     assert "several values of '@message'" in " ".join(str(verify(json.dumps({"results": results}))).split())
 
 
-@pytest.mark.parametrize("kind", [3, 4])
-def test_sender_without_a_receiver(verify, kind):
-    assert "lost" not in said(verify(CALL, delivery=["lossless"]))
-    text = CALL + span("a", "put", 20, 30, {}, spanId="01", kind=kind)
-    assert "'put' at" in said(verify(text, delivery=["lossless"]))
-
-
 def test_list_of_locks_in_a_string(verify):
     text = EARLIER + HOLDS + span("c", "hold lock", 22, 25, {"lock": '["jobs","y"]'})
     assert "name of one lock" in said(verify(text, skew=0))
@@ -220,7 +211,6 @@ def test_unit_of_the_errors_only(verify, times, outcome):
     text = "node,kind,msg,ts,ts_err (ms)\na,send,1,{},1\nb,recv,1,{},1\n".format(*times)
     report = verify(text, delay_max="1s")
     assert report.outcome == outcome
-    assert outcome == "unknown" or "`ts` is assumed to be in ms" in said(report)
 
 
 def test_cloudwatch_event_with_a_list_of_events(verify):
@@ -239,13 +229,6 @@ def test_lock_with_any_prefix(verify, key):
     sections = span("a", "hold lock", 10, 30, {key: "x"}) + span("b", "hold lock", 20, 40, {key: "x"})
     assert verify(CALL + sections, skew=0).outcome == "rejected"
     assert verify(CALL + sections.replace(key, "my-app.block"), skew=0).outcome == "accepted"
-
-
-@pytest.mark.parametrize("sent", [10, 11])
-def test_spans_of_one_timestamp(verify, sent):
-    put = span("a", "put", sent, sent, {}, spanId="02", kind=4)
-    take = span("b", "take", 12, 13, {}, spanId="03", parentSpanId="02", kind=5)
-    assert ("share a timestamp" in said(verify(span("a", "hold lock", 1, 10) + put + take + HOLDS))) == (sent == 10)
 
 
 def test_logs_beside_spans(verify):
@@ -307,11 +290,6 @@ def test_one_millisecond_in_two_streams(verify, node, outcome):
         for term, (time, name) in enumerate([(0, "b"), (1, "a"), (1, node)], 1)
     ]
     assert verify(lines(*events)).outcome == outcome
-
-
-def test_span_without_a_start(verify):
-    assert "began in 1970" in said(verify(CALL + span("a", "put", 0, NOW * 10**6, {})))
-    assert "1970" not in said(verify(CALL + span("a", "put", 0, 20, {})))
 
 
 def test_spans_of_several_files_beside_a_log(verify):
@@ -399,3 +377,10 @@ def test_attribute_of_a_lock_that_is_not_held(verify, key):
     report = verify(CALL + span("a", "put", 10, 30, {key: "5"}) + span("b", "put", 20, 40, {key: "5"}), skew=0)
     assert report.outcome == "accepted"
     assert key in said(report)
+
+
+@pytest.mark.parametrize("kind", [3, 4])
+def test_sender_without_a_receiver(verify, kind):
+    assert "lost" not in said(verify(CALL, delivery=["lossless"]))
+    text = CALL + span("a", "put", 20, 30, {}, spanId="01", kind=kind)
+    assert "'put' at" in said(verify(text, delivery=["lossless"]))

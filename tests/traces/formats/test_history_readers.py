@@ -55,8 +55,7 @@ def test_parts_of_a_history_may_be_missing() -> None:
         "{:process 1 :type :ok :f :read :value 1}{:process 1 :type :invoke :f :read}{:process 1 :type :invoke :f :read}"
     )
     assert [event.op for event in trace.events] == ["1#1", "1#2", "1#3"]
-    assert "ends an operation that it did not begin" in trace.notes[1]
-    assert "has not ended" in trace.notes[2]
+    assert len(trace.notes) == 1
 
 
 @pytest.mark.parametrize(

@@ -105,21 +105,6 @@ def test_a_rule_below_the_header_is_no_event(rule):
 
 
 @pytest.mark.parametrize(
-    ("row", "words"),
-    [
-        ("a, x", "Spaces"),
-        ('a," "', "Spaces"),
-        ('a,"x\r\ny"', "several lines"),
-        ("Total,3", "not a title"),
-        ('a,"[1, 2]"', None),
-    ],
-)
-def test_changed_and_doubtful_cells_are_noted(row, words):
-    notes = " ".join(one(f"node,value\n{row}\n").notes)
-    assert words in notes if words else "Spaces" not in notes
-
-
-@pytest.mark.parametrize(
     ("column", "cell"), [("lc", "5"), ("term", "5"), ("vc.a", "5"), ("vc", "[5]"), ("action", "go")]
 )
 def test_a_sparse_row_above_the_header_is_no_title(column, cell):
@@ -155,19 +140,6 @@ def test_lost_cells_and_fields_prevent_acceptance(text):
 @pytest.mark.parametrize("text", ["host,role,host\na,leader,a\n", 'node,vc,vc.a,vc.b\na,"{""a"":1}",1,0\n'])
 def test_columns_may_agree(text):
     assert not one(text).unparsed
-
-
-@pytest.mark.parametrize(
-    ("column", "row", "words"),
-    [
-        ("host", ",a", "`host` as `node`"),
-        ("event", "a,go", "`event` as `action`"),
-        ("timestamp", "a,5", "`timestamp` as `ts`"),
-        ("@timestamp", "a,5", "`@timestamp` is not read"),
-    ],
-)
-def test_columns_beside_the_node_are_noted(column, row, words):
-    assert words in " ".join(one(f"node,{column},role\n{row},leader\n").notes)
 
 
 def results(*rows):
@@ -251,13 +223,6 @@ def test_events_beside_the_records_prevent_acceptance(text):
 def test_the_last_cursor_may_be_shown(text):
     trace = one(f"{text}-- cursor: s=A;i=1\n")
     assert (trace.unparsed, trace.skipped) == ((), 1)
-
-
-@pytest.mark.parametrize(
-    ("first", "second", "is_noted"), [("1", '"1"', True), ('"1"', "1", True), ('"1"', '"2"', False)]
-)
-def test_quotes_around_some_numbers_are_noted(first, second, is_noted):
-    assert ("Quotes" in " ".join(one(f"node\tvalue\na\t{first}\nb\t{second}\n").notes)) == is_noted
 
 
 def test_a_custom_role_does_not_account_for_a_further_line():

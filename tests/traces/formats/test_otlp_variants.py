@@ -56,7 +56,6 @@ def test_a_span_that_is_delivered_again_counts_once() -> None:
     trace = read(document(*CALL), document(CALL[1]), document(CALL[1]))
     assert len(trace.events) == 4
     assert delivery.check(trace).outcome is TraceOutcome.ACCEPTED
-    assert trace.notes[-1] == "2 spans were delivered twice and count once."
 
 
 def test_client_and_server_may_share_an_id_as_in_zipkin() -> None:

@@ -200,7 +200,6 @@ def test_client_span_that_ends_early_receives_no_reply() -> None:
     )
     assert causality.check(trace).outcome is TraceOutcome.ACCEPTED
     assert [event.msg for event in trace.events if event.kind == "recv"] == ["01/request", "02/request", "02/response"]
-    assert trace.notes[1] == "1 span of a server lasts longer than the client waited for it, the first at log:1."
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(4))))

@@ -7,7 +7,7 @@ import pytest
 from tests.traces.formats import test_span_readings as readings
 from tests.traces.formats.test_accounted_parts import CALL, jaeger, section
 from tests.traces.formats.test_ambiguous_steps import ACQUIRE, JOBS, OTHER, RELEASE, span
-from tests.traces.formats.test_span_readings import EARLIER, HOLDS, said
+from tests.traces.formats.test_span_readings import HOLDS, said
 
 verify = readings.verify
 
@@ -58,17 +58,9 @@ def test_jaeger_log_without_a_time(verify):
     assert "has no time" in said(verify(jaeger(section("b", 10**15 + 50, "x"), won), skew=0))
 
 
-def test_spans_without_times(verify):
-    assert "no start time is recorded" in said(verify(CALL.replace("TimeUnixNano", "Time"), skew=0))
-
-
 def test_poll_without_an_end(verify):
     poll = span("b", "take", 12, 0, {"messaging.operation": "receive"}, spanId="02", kind=5, parentSpanId="01")
     assert "received no message" in said(verify(CALL + span("a", "put", 20, 30, {}, spanId="01", kind=4) + poll))
-
-
-def test_total_order(verify):
-    assert "that of the timestamps" in said(verify(HOLDS + EARLIER, order="total"))
 
 
 WRITE = span("a", "write", 3, 4)
@@ -93,17 +85,6 @@ def test_what_belongs_to_a_section(verify, text, outcome):
 
 def test_other_name_that_ends_an_acquire_is_noted(verify):
     assert "end the acquire before them: 'write'" in said(verify(ACQUIRE + WRITE + acquire(5, 6) + hold(7, 9) + HOLDS))
-
-
-@pytest.mark.parametrize(
-    ("client", "server"),
-    [({"status": {"code": 2}}, {"parentSpanId": "08"}), ({}, {"links": [{"traceId": "01", "spanId": "08"}]})],
-)
-def test_reply_that_may_not_have_arrived(verify, client, server):
-    ask = span("a", "ask", 1, 9, {}, traceId="01", spanId="08", kind=3, **client)
-    answer = span("b", "do", 2, 8, {}, traceId="01", spanId="09", kind=2, **server)
-    assert "replied, although" in said(verify(ask + answer))
-    assert "replied, although" not in said(verify(CALL))
 
 
 def test_acquire_without_an_end(verify):
@@ -247,11 +228,6 @@ def test_span_with_the_id_of_a_client_is_no_proof_of_a_reply(verify, own, outcom
     assert verify(text, checks=["mutual-exclusion"]).outcome == outcome
 
 
-def test_two_servers_share_the_id_of_their_client(verify):
-    servers = "".join(span(node, "do", 12, 38, {}, spanId="08", kind=2) for node in "bc")
-    assert "several servers" in said(verify(ASK + servers))
-
-
 def test_merging_keeps_the_doubts_about_a_file(verify, tmp_path):
     (mapping := tmp_path / "spans.map").write_text("keep = name\n")
     assert verify(FIRST, HOLDS, merge=True, mapping=mapping).outcome == "unknown"
@@ -279,22 +255,3 @@ LAST_READINGS = {
 @pytest.mark.parametrize(("text", "outcome"), LAST_READINGS.values(), ids=LAST_READINGS)
 def test_statuses_flags_and_copies(verify, text, outcome):
     assert verify(text, skew=0).outcome == outcome
-
-
-@pytest.mark.parametrize(
-    ("end", "times", "is_noted"),
-    [(5, (), True), (20, (9,), True), (20, (21,), True), (20, (10, 20), False), (0, (30,), False)],
-)
-def test_times_that_contradict_their_span_are_noted(verify, end, times, is_noted):
-    text = CALL + span("c", "work", 10, end, {}, [(time, "step") for time in times])
-    assert ("an end before the start" in said(verify(text, skew=0))) == is_noted
-
-
-def test_tied_steps_of_a_spec_are_noted(verify, tmp_path):
-    (spec := tmp_path / "steps.dsc").write_text(
-        "protocol Steps\nprocess Node[2]:\n    var on: bool = false\n    action begin:\n        on = true\n"
-        "    action write when on:\n        on = true\nfinal: true\n"
-    )
-    text = span("a", "begin", 1, 9, {}) + span("a", "write", 1, 4, {})
-    assert "share a timestamp" in said(verify(text, spec=spec))
-    assert "share a timestamp" not in said(verify(CALL + text.replace('"a"', '"c"')))

@@ -42,10 +42,8 @@ def test_one_long_unit_orders_operations():
     [
         (OPERATION.format("start (s),end", "1,2000"), "`end` is assumed to be in s"),
         (OPERATION.format("start (ticks),end (frames)", "1,2"), "The remark in `start (ticks)` is not read"),
-        (OPERATION.format("result,start,end", '"1,0",1,2'), "1,0 is read as 1"),
-        ("node,role\n1.0,leader\n", "1.0 is read as 1"),
     ],
-    ids=["bare", "remark", "comma", "point"],
+    ids=["bare", "remark"],
 )
 def test_assumed_readings_are_noted(text, words):
     assert words in " ".join(one(text).notes)

@@ -11,7 +11,7 @@ from dataclasses import replace
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, Place, Trace
-from dscheck.traces.formats.header_fields import may_be_a_path
+from dscheck.traces.formats.header_fields import KINDS, may_be_a_path
 from dscheck.traces.formats.line_order import has_falling_times
 from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.mapping.log_pattern import compiled
@@ -51,6 +51,8 @@ def with_unused_settings(
         if other := next((rule for rule in others if rule.paths or rule.value({}, "") != 0), None):
             place = Place(mapping.file, other.line)
             doubts.append(Doubt(Cause.SETUP, f"{place}: `ts_err` {reading}.", "Use it in all of them.", place))
+        elif "ts_err" not in mapping.fields and mapping.is_partial:
+            notes.append(f"The `ts_err` of other kinds of event {reading}.")
     delimiter = options.delimiter or mapping.delimiter
     if delimiter and source and trace.format in _LOGS and trace.skipped and _may_contain(source, delimiter):
         problem = f"`delimiter` does not split {source.name}, which is no ShiViz log."
@@ -73,6 +75,8 @@ def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterat
             yield subject, f"on {trace.name}"
         elif name == "time_unit" and mapping.unit not in (None, mapping.times.unit) and trace.format in _LOGS:
             yield subject, "on integers, which have the unit of `header.unit`"
+        elif name == "time_unit" and mapping.times.unit != trace.header.unit and (plain := _plain_duration(mapping)):
+            yield subject, f"on `header.{plain}`, which is in {trace.header.unit}"
         elif name == "carry" and "node" not in mapping.fields:
             yield subject, "without a rule for `node`"
     for rule in mapping.rules:
@@ -87,6 +91,12 @@ def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterat
     for rule in (*mapping.keep, *mapping.header_rules):
         if rule.kind is not None:
             yield f"`{rule.kind}.` ({Place(mapping.file, rule.line)})", f"on `{rule.name}`"
+
+
+def _plain_duration(mapping: FieldMapping) -> str:
+    """Return the first header field that is a duration without a unit, other than 0, or an empty string."""
+    values = ((rule.name, rule.value({}, "")) for rule in mapping.header_rules if KINDS.get(rule.name) == "count")
+    return next((name for name, value in values if isinstance(value, int) and value), "")
 
 
 def _may_contain(source: Source, delimiter: str) -> bool:

@@ -331,6 +331,8 @@ def trace_of_spans(
     if unpaired := _unpaired(spans, messages):
         reason = "the sender is missing or of another kind, or the service already has it"
         notes = (*notes, _assumed(unpaired, f"received no message from a parent or link, since {reason}"))
+    if unheard := _unheard(spans, messages):
+        notes = (*notes, _assumed(unheard, "sent no message that was lost, although no span receives one"))
     if not states.fields and (truncated := [span for span in spans if span.is_truncated]):
         notes = (*notes, _assumed(truncated, "lost no step among the events or attributes that the SDK dropped"))
     if twice := [span for span in spans if span.repeated]:
@@ -578,6 +580,12 @@ def _unpaired(spans: list[Span], messages: _Messages) -> list[Span]:
         if expected > sum(kind == "recv" and not str(name).endswith("/response") for kind, name, _ in endpoints):
             unpaired.append(span)
     return unpaired
+
+
+def _unheard(spans: list[Span], messages: _Messages) -> list[Span]:
+    """Return the clients and producers without a receiver, whose message is either lost or not traced."""
+    senders = (span for span in spans if span.kind in ("client", "producer") and _arrival(span) == "start")
+    return [span for span in senders if (span.key, "start") not in messages] if messages else []
 
 
 def _receives(sender: Span, span: Span) -> bool:

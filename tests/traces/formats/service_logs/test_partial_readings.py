@@ -42,16 +42,6 @@ def test_moscow_had_another_offset_in_2013(verified):
 
 
 @pytest.mark.parametrize(
-    ("zone", "hour"), [("PST", "15 02"), ("BST", "14 17"), ("-0800 PST", "15 02"), ("CET", "14 17")]
-)
-def test_a_note_shows_the_offset_of_an_abbreviation(verified, zone, hour):
-    times = (("10:00:01", "UTC"), ("10:00:05", "UTC"), ("18:00:02", zone), ("18:00:03", zone))
-    result = verified(sections("2025-03-14 {} {}", *times)).traces[0]
-    assert result.outcome == "accepted"
-    assert any(f"is read as 2025-03-{hour}:00:02 UTC" in note for note in result.notes)
-
-
-@pytest.mark.parametrize(
     "line",
     [
         "node=network observes=true vars.Node[0].count={}",

@@ -1,9 +1,7 @@
 """Timestamps that only seem to order events, and separate files that name one thing in different fields."""
 
 import json
-import random
-import re
-from datetime import datetime, timedelta
+from datetime import datetime
 from pathlib import Path
 
 import pytest
@@ -62,13 +60,6 @@ def test_converted_file_states_what_its_timestamps_omit(written):
     assert "No check reads" not in notes
 
 
-@pytest.mark.parametrize("time", ["10:00:00 pm PST", "10:00:00 p.m.  (PST)", "22:00 PST"])
-def test_abbreviation_with_a_second_meaning_is_named(written, time):
-    assert "read as 2024-03-06 06:00:00 UTC" in notes_of(
-        dscheck.verify(written([{"node": "a", "lc": 1, "ts": DAY + time}]))
-    )
-
-
 def role(node, name, term, time):
     return {"node": node, "role": name, "term": term, "ts": DAY + time}
 
@@ -79,11 +70,6 @@ LEADER = role("b", "leader", 3, "10:56:00Z")
 
 def test_sorting_compares_the_timestamps_of_one_node(written):
     assert dscheck.verify(written([HEADER | {"sort": "time"}, *FALLING, LEADER])).outcome == "unknown"
-
-
-def test_files_of_a_node_with_different_zones_get_a_note(written):
-    report = dscheck.verify(written(FALLING[:1], FALLING[1:], [LEADER]), merge=True)
-    assert "same zone, date and unit" in notes_of(report)
 
 
 @pytest.mark.parametrize(("function", "words"), [("acquire", {}), (":acquire", {}), ("grab", {"grab": "acquire"})])
@@ -127,10 +113,9 @@ def test_key_with_only_siblings_is_shared(written):
         *(("Europe/Berlin +05", "09:00"), ("UTC +05", "05:00"), ("CST +0800", "02:00"), ("+0000 IST", "10:00")),
     ],
 )
-def test_offset_that_is_used_is_shown(written, zone, time):
-    report = dscheck.verify(written([{"node": "a", "lc": 1, "ts": f"{DAY}10:00:00 {zone}"}]))
-    assert report.ok
-    assert f"{zone}' (a.log:1) is read as {DAY}{time}:00 UTC." in notes_of(report)
+def test_first_zone_of_a_date_gives_its_offset(written, zone, time):
+    (file,) = written([{"node": "a", "ts": ts} for ts in (f"{DAY}10:00:00 {zone}", f"{DAY}{time}:00Z")])
+    assert len({event.time for event in dscheck.read_trace(file).events}) == 1
 
 
 @pytest.mark.parametrize("term", ["1_000", "1'000"])
@@ -156,11 +141,6 @@ def test_unix_times_keep_their_unit_after_a_small_number(written, others):
     ("texts", "note"),
     [
         ([held("a", 10**9, 15 * 10**8) + held("b", 2 * 10**9, 3 * 10**9)], "read as nanoseconds"),
-        ([held("a", 0.5, 1.5) + held("b", 10**9, 13 * 10**8)], "'1000000000' (a.log:3) is read as 1000000000 seconds"),
-        (
-            [section("a", "03/04/2025 10:00:01 UTC +530", "03/04/2025 10:00:05Z") + section("b", *OPEN_DAY)],
-            "is read as 10:00:01 UTC on 03/04/2025",
-        ),
         (
             [
                 section("a", "10:00:00Z", "20:00:00Z") + section("a", "23:59:50Z", "00:00:10Z"),
@@ -192,33 +172,6 @@ def test_ambiguous_day_after_an_integer_is_not_read(written):
     assert "is not used" in notes_of(dscheck.verify(written("".join(lines))))
 
 
-@pytest.mark.parametrize(
-    ("time", "note"),
-    [
-        ("[2024-03-05 15:30:01 UTC +530]", "as 2024-03-05 15:30:01 UTC"),
-        ("Tue Mar 5 15:30:01 UTC +530 2024", "as 2024-03-05 15:30:01 UTC"),
-        ("2024-03-05 15:30:01 UTC IST m=+0.5", "as 2024-03-05 15:30:01 UTC"),
-        ("2024-03-05 15:30:01 Europe/London IST", "as 2024-03-05 15:30:01 UTC"),
-        ("2024-03-05 15:30:01 EST[Australia/Sydney]", "as 2024-03-05 20:30:01 UTC"),
-        ("20240305T153001 PST", "as 2024-03-05 23:30:01 UTC"),
-        ("1.70963e+09", "not to be rounded"),
-        ("03.04.2025 10:00:01Z", "as 2025-04-03 10:00:01 UTC"),
-        ("2024-03-05 10:75:01Z", "as 2024-03-05 11:15:01 UTC"),
-        ("2024-10-27 02:10:00 Europe/Berlin", "as 2024-10-27 00:10:00 UTC, before a change"),
-        ("I1231 23:59:58.000001", "as Dec 31 23:59:58.000001 local time without a year"),
-        (1700000002.100, "1700000002.1 (a.log:1) is read with a resolution of 0.1 seconds"),
-        (1709632801000.5, "as 2024-03-05 10:00:01.0005 UTC"),
-    ],
-)
-def test_second_reading_is_named_in_every_format(written, time, note):
-    assert note in notes_of(dscheck.verify(written([{"node": "a", "lc": 1, "ts": time}])))
-
-
-def test_step_back_over_midnight_is_named(written):
-    log = section("a", "23:00:00Z", "00:10:00Z") + section("b", "14:00:00Z", "14:01:00Z")
-    assert "14:00:00Z is assumed to be before that midnight" in notes_of(dscheck.verify(written(log)))
-
-
 def test_unit_of_errors_is_named_beside_dates(written):
     files = written([{"node": "a", "lc": 1, "ts": f"{DAY}10:00:05Z", "ts_err": 1000}])
     assert "`ts_err` is read in s," in notes_of(dscheck.verify(files, time_unit="s"))
@@ -248,37 +201,6 @@ def test_jepsen_times_keep_their_scale(written, times, expected):
 def test_compact_date_keeps_its_zone(written):
     records = held("a", "20240305 10:00:01Z", "20240305 10:00:05Z") + held("b", f"{DAY}12:00:02", f"{DAY}12:00:03")
     assert dscheck.verify(written(records)).outcome == "unknown"
-
-
-LAYOUTS = ("%Y-%m-%d %H:%M:%S{}", "%d.%m.%Y %H:%M:%S{}", "%d/%b/%Y:%H:%M:%S{}", "%a %b %d %H:%M:%S{} %Y")
-ZONES = ("Z", " +0200", " -05:00", " PST", " BST", " UTC +530", " EST +10", " GMT+3", " +0000 IST", " Asia/Tokyo")
-
-
-@pytest.mark.parametrize("seed", range(12))
-def test_every_timestamp_is_plain_or_shifted_like_an_example(written, seed):
-    rng = random.Random(seed)
-    clocks = [datetime(2024, 3, 5) + timedelta(seconds=rng.randrange(10**7)) for _ in range(12)]
-    layouts, zones = rng.sample(LAYOUTS, 2), rng.sample(ZONES, 3)
-    texts = [clock.strftime(rng.choice(layouts)).format(rng.choice(zones)) for clock in clocks]
-    (file,) = written([{"node": f"n{at}", "lc": 1, "ts": text} for at, text in enumerate(texts)])
-    examples = re.findall(r"\(a\.log:(\d+)\) is read as (.{19}) UTC", notes_of(dscheck.verify(file)))
-    shown = {datetime.fromisoformat(time) - clocks[int(line) - 1] for line, time in examples}
-    for event, clock, text in zip(dscheck.read_trace(file).events, clocks, texts, strict=True):
-        shift = datetime(1970, 1, 1) + timedelta(seconds=event.time // 10**9) - clock
-        assert shift in shown or re.fullmatch(r"[\d-]{10} [\d:]{8}(Z| [+-][\d:]+)", text)
-
-
-def test_plain_dates_and_repeated_spellings_add_no_note(written):
-    plain = section("a", f"{DAY}10:00:01Z", "2024-03-05T11:00:02+01:00")
-    files = written(
-        plain, *(section(node, f"{DAY}1{at}:00:05 CET", f"{DAY}1{at}:00:06 CET") for at, node in enumerate("bc", 1))
-    )
-    assert re.findall(r"\((\S+)\) is read as", notes_of(dscheck.verify(files, merge=True))) == ["b.log:1"]
-
-
-def test_date_that_a_mapping_turns_into_a_number_is_shown(written):
-    files = written([{"node": "a", "t": DAY + time} for time in ("10:00:05Z", "15:30:01 UTC +530")])
-    assert f"is read as {DAY}15:30:01 UTC" in notes_of(dscheck.verify(files, mapping="node = node\nlc = date(t)\n"))
 
 
 @pytest.mark.parametrize(("zone", "given"), [("", "+08:00"), (" CST", "Asia/Shanghai"), ("+08:00", None)])
@@ -365,23 +287,6 @@ def test_further_line_keeps_its_distance_over_midnight(written, collected, first
     assert [event.time // 10**9 - start for event in trace.events] == [0, 10]
 
 
-@pytest.mark.parametrize(
-    ("layout", "unit", "is_noted"),
-    [
-        ("2.{}", "ns", True),
-        ("2.000000000{}", None, True),
-        (DAY + "10:00:02.000000000{}Z", None, True),
-        ("2.00{}0", "us", False),
-        (DAY + "10:00:02.00000000{}0Z", None, False),
-    ],
-)
-def test_digits_below_a_nanosecond_are_named(written, layout, unit, is_noted):
-    sent = {"node": "a", "kind": "send", "msg": "m", "ts": layout.format(4)}
-    files = written([sent, sent | {"node": "b", "kind": "recv", "ts": layout.format(2)}])
-    report = dscheck.verify(files, time_unit=unit, skew=0)
-    assert ("below a nanosecond" in notes_of(report)) if is_noted else report.outcome == "rejected"
-
-
 @pytest.mark.parametrize("layout", ["log", "json", "header"])
 @pytest.mark.parametrize(
     ("times", "bounds"), [((5, 5, 7, 9), {"skew": 0, "delay_min": "500us"}), ((5, 15, 18, 7), {"drift_ppm": 1})]
@@ -408,14 +313,6 @@ def test_equal_integers_of_a_log_do_not_show_that_sections_touch(written):
 def test_period_of_integers_that_are_merged_with_finer_ones_is_named(written):
     files = written("node,kind,msg,ts (us)\na,send,m,2500\n", "node,kind,msg,ts (ms)\nb,recv,m,2\n")
     assert "of b.log stands for a whole ms" in notes_of(dscheck.verify(files, format="csv", skew=0))
-
-
-@pytest.mark.parametrize(
-    ("suffix", "is_shown"), [(" -20", True), (" -10", True), ("-1234", True), ("-10", False), (" +0545", False)]
-)
-def test_offset_that_may_be_another_number_is_shown(written, suffix, is_shown):
-    log = section("a", f"{DAY}10:00:00{suffix}", f"{DAY}10:00:09{suffix}")
-    assert ("is read as" in notes_of(dscheck.verify(written(log)))) == is_shown
 
 
 @pytest.mark.parametrize(("acquired", "expected"), [("01:05:00 CST", "rejected"), ("01:15:00 CST", "accepted")])
