@@ -24,8 +24,7 @@ from dscheck.traces.input_files import (
 )
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner.verification import verify as verify_traces
-from dscheck.traces.runs.grouping import Runs, raised
-from dscheck.traces.runs.repeated_inputs import with_repeat_doubts
+from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
 from dscheck.traces.trace_inputs import TraceLike, trace_sources
 from dscheck.traces.verdict import TraceReport
 

@@ -35,8 +35,7 @@ from dscheck.traces.formats.time_bases import header_with_time_bases
 from dscheck.traces.formats.writers import WRITERS, itf, json_lines, shiviz
 from dscheck.traces.input_files import skipped_files_notes, trace_files
 from dscheck.traces.runner.verification import unreadable
-from dscheck.traces.runs.grouping import Runs, raised
-from dscheck.traces.runs.repeated_inputs import with_repeat_doubts
+from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
 
 _SUFFIXES = {".jsonl": json_lines.NAME, ".itf.json": itf.NAME}
 

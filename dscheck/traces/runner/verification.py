@@ -59,17 +59,23 @@ from dscheck.traces.runner.validation import (
     unknown_key_notes,
     unread_argument_notes,
 )
-from dscheck.traces.runs.grouping import Runs, raised, with_empty_rotations
+from dscheck.traces.runs.grouping import (
+    Runs,
+    files_of,
+    name_of,
+    raised,
+    repeated_files,
+    with_empty_rotations,
+    with_repeat_doubts,
+)
 from dscheck.traces.runs.joining import Part
-from dscheck.traces.runs.outlines import outline_of
-from dscheck.traces.runs.repeated_inputs import repeated_files, with_repeat_doubts
-from dscheck.traces.runs.traces_in_memory import files_of, name_of
 from dscheck.traces.runs.trial_merge import (
     Log,
     SeparateRun,
     combinations,
     confirmed_results,
     is_accepted,
+    outline_of,
     revised_results,
     sources_of,
 )

@@ -5,19 +5,25 @@ continue in the next file. Different logs are one run if no node appears in two 
 node or one refers to another, by a message or by an entry of a vector clock. `--merge` and `--separate` override these
 rules. Where a list stands for the logs of one run, as in assertions, only a file with several executions separates
 them.
+
+A trace that the API has read is never split or read again. If it is all of one file, it takes the place of that file
+among rotations. Any other is a finished run, which no rotation continues.
 """
 
+import os
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
+from io import BufferedIOBase, BufferedReader
 from itertools import chain, groupby, pairwise
 from pathlib import Path
 from typing import Any
 
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
 from dscheck.traces.formats.mapping.mapped_headers import with_located_mapping
@@ -25,24 +31,16 @@ from dscheck.traces.formats.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.skipped_lines import SkippedLines
-from dscheck.traces.formats.sources import open_source
+from dscheck.traces.formats.sources import GZIP, STANDARD_INPUT, open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
 from dscheck.traces.input_files import (
+    absolute_name,
     group_rotations,
     missing_rotation,
     rotation_numbers,
 )
 from dscheck.traces.runs.joining import Part, joined
-from dscheck.traces.runs.repeated_inputs import without_repeated_names
-from dscheck.traces.runs.traces_in_memory import (
-    Log,
-    files_of,
-    is_one_file,
-    name_of,
-    with_reading_limits,
-    with_reading_note,
-)
 from dscheck.wording import listed
 
 _MERGE_REQUESTED = "The files are one run, as requested."
@@ -50,6 +48,17 @@ _MERGE_PRESUMED = "The inputs are assumed to be one run, because they are listed
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MAX_FILES = 12  # in a note
 _MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
+_READ_EARLIER = (
+    "Traces in memory are compared as they were read. The names of their nodes and clock entries, their order, their "
+    "skipped lines and the links between their spans are assumed not to depend on the other inputs. Pass the files "
+    "themselves to check that."
+)
+_READ_ALL_ROTATIONS = "Read all rotations in one call, or pass merge=False if they are separate runs."
+_REPEATED = "{} is part of several inputs. If they are merged, their events are assumed to be different ones."
+
+Log = list[str | Trace]  # rotations, oldest first, or one other source
+_BLOCK = 1 << 20
+_REMEDY = "List only one of them, or pass --separate."
 
 
 class Runs:
@@ -93,7 +102,7 @@ class Runs:
         """
         held: list[Part] = []
         file_of_node: dict[str, str] = {}
-        sources = without_repeated_names(list(sources)) if self._merge or self._is_presumed else list(sources)
+        sources = _without_repeated_names(list(sources)) if self._merge or self._is_presumed else list(sources)
         shared = _files_of_executions(sources)
         apart = f"{min(shared.values())} holds several executions" if shared and self._merge is None else ""
         self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
@@ -146,7 +155,7 @@ class Runs:
         """Group the sources by log, oldest file first."""
         if self._merge is False:
             return [[source] for source in sources]
-        return with_reading_limits(_by_log(sources), self.reading)
+        return _with_reading_limits(_by_log(sources), self.reading)
 
     def _join_continuations(self, groups: list[list[Part]], log: Sequence[str]) -> list[Part]:
         """Join each group of a log's executions. If that ties files together, all count as those of the oldest file."""
@@ -182,7 +191,7 @@ class Runs:
 
     def _together(self, held: list[Part], why: str, unclear: TraceError | None) -> Iterator[Part]:
         first = held[0].file
-        held[:] = [Part(part.file, with_reading_note(part.trace)) for part in held]
+        held[:] = [Part(part.file, _with_reading_note(part.trace)) for part in held]
         try:
             if unclear is not None:
                 raise unclear
@@ -222,9 +231,9 @@ def with_empty_rotations(sources: Sequence[str | Trace], files: Sequence[str]) -
 
 def _by_log(sources: Sequence[str | Trace]) -> list[Log]:
     """Return the rotations of each log, oldest first, and each other source alone, in the order of the arguments."""
-    files = [at for at, source in enumerate(sources) if is_one_file(source)]
+    files = [at for at, source in enumerate(sources) if _is_one_file(source)]
     groups = [[files[at] for at in group] for group in group_rotations([name_of(sources[at]) for at in files])]
-    groups += [[at] for at, source in enumerate(sources) if not is_one_file(source)]
+    groups += [[at] for at, source in enumerate(sources) if not _is_one_file(source)]
     return [[sources[at] for at in group] for group in sorted(groups, key=min)]
 
 
@@ -366,3 +375,135 @@ def _sent(events: Sequence[Event], messages: Container[str | None]) -> Iterator[
     """Yield the send events of the given messages."""
     chosen = packed(events).messages_among(messages) & kinds_of(events, ("send",))
     yield from (events[int(at)] for at in chosen.nonzero()[0])
+
+
+def name_of(source: str | Trace) -> str:
+    """Return the path of a file, or the name of a trace."""
+    return source if isinstance(source, str) else source.name
+
+
+def files_of(*sources: str | Trace) -> list[str]:
+    """Return the files that some sources name, or were read from."""
+    return [file for source in sources for file in _files_of(source)]
+
+
+def _files_of(source: str | Trace) -> Sequence[str]:
+    return (source,) if isinstance(source, str) else source.files or (source.execution_of or source.name,)
+
+
+def _is_one_file(source: str | Trace) -> bool:
+    """Return whether a source is a file, or a trace that was read from all of one file and nothing else."""
+    return isinstance(source, str) or not (source.files or source.execution_of or source.format == "recorded")
+
+
+def _with_reading_note(trace: Trace) -> Trace:
+    """If the API has read a trace, add the note that it was read without the other inputs."""
+    return replace(trace, notes=tuple(dict.fromkeys((*trace.notes, _READ_EARLIER)))) if _read_with(trace) else trace
+
+
+def _with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[Log]:
+    """Add a note to each trace that was read without the other inputs, and a doubt if it lacks one of its rotations."""
+    sources = [source for log in logs for source in log]
+    calls: dict[frozenset[str], list[str | Trace]] = {}
+    for source in sources:
+        calls.setdefault(_read_with(source), []).append(source)
+    if len(sources) < 2 or not any(calls):
+        return logs
+    is_regrouped = options.presumes_one_run or len(logs) < len(sources) or len(calls) > 1
+    given = {absolute_name(file): file for file in files_of(*sources)}
+    whole = (source for source in sources if isinstance(source, str) or not source.execution_of)
+    uses = Counter(map(absolute_name, files_of(*whole)))
+    copies = Counter(absolute_name(source.name) for source in sources if isinstance(source, Trace))
+    names = sorted(set(given).union(*calls))
+    rotations = [{names[at] for at in group} for group in group_rotations(names)]
+    # A file that is passed in another way may have changed since the call, as from empty to filled.
+    returned = {call: set(map(absolute_name, files_of(*traces))) for call, traces in calls.items()}
+    log_of = {name: log for log in rotations for name in log}
+
+    def limited(source: str | Trace, log: Log) -> str | Trace:
+        if isinstance(source, str) or not source.edges.read_with:
+            return source
+        own = {absolute_name(file) for file in files_of(*log)}
+        seen = own if _is_one_file(source) else own | returned[source.edges.read_with]
+        trace = _with_reading_note(source) if is_regrouped else source
+        repeated = [file for file in files_of(source) if uses[absolute_name(file)] > (not source.execution_of)]
+        if source.execution_of and copies[absolute_name(source.name)] > 1:
+            repeated += files_of(source)
+        if repeated:
+            trace = replace(trace, notes=tuple(dict.fromkeys((*trace.notes, _REPEATED.format(repeated[0])))))
+        if unseen := {name for file in own for name in log_of[file] if name in given and name not in seen}:
+            rotation = given[min(unseen)]
+            problem = f"The trace {trace.name} cannot be joined with {rotation}, another rotation of its log."
+            return _with_grouping_doubt(trace, rotation, problem, _READ_ALL_ROTATIONS)
+        return trace
+
+    return [[limited(source, log) for source in log] for log in logs]
+
+
+def _read_with(source: str | Trace) -> frozenset[str]:
+    return frozenset() if isinstance(source, str) else source.edges.read_with
+
+
+def _without_repeated_names(sources: Sequence[str | Trace]) -> list[str | Trace]:
+    """Keep the first of the files that have the same path. `./-` is not standard input."""
+    kept: dict[object, str | Trace] = {}
+    for position, source in enumerate(sources):
+        kept.setdefault(Path(source) if isinstance(source, str) and source != STANDARD_INPUT else position, source)
+    return list(kept.values())
+
+
+def with_repeat_doubts(trace: Trace) -> Trace:
+    """Prevent the acceptance of a run if two of its files are one file, or one is the other's `.gz` copy."""
+    for copy, first in repeated_files(trace.files).items():
+        trace = _with_grouping_doubt(
+            trace, copy, f"{copy} repeats {first}, so the run holds their events twice.", _REMEDY
+        )
+    return trace
+
+
+def _with_grouping_doubt(trace: Trace, file: str, problem: str, remedy: str) -> Trace:
+    """Add a doubt about which files belong to a trace. No draft mapping can remove it."""
+    doubt = Doubt(Cause.GROUPING, problem, remedy, Place(file, 0))
+    return replace(trace, unparsed=tuple(dict.fromkeys((*trace.unparsed, doubt))), advice="")
+
+
+def repeated_files(files: Sequence[str]) -> dict[str, str]:
+    """Map each further name of a file, and its `.gz` copy under any name, to its first name."""
+    first: dict[object, str] = {}
+    repeats = {file: name for file in files if (name := first.setdefault(_identity(file), file)) != file}
+    for file in files:
+        with suppress(ValueError):  # The name of a trace in memory may be no path.
+            for name in (file, os.path.realpath(file)):
+                plain = name.removesuffix(".gz")
+                original, copy = first.get(_identity(plain)), first.get(_identity(f"{plain}.gz"))
+                is_new_pair = copy != original and copy not in repeats
+                if original and copy and is_new_pair and _is_compressed_copy(f"{plain}.gz", plain):
+                    repeats[copy] = original
+    return repeats
+
+
+def _is_compressed_copy(compressed: str, plain: str) -> bool:
+    """Whether a gzip file holds the content of another file. As in reading, the first bytes tell what is compressed."""
+    import gzip
+    import zlib
+
+    def content(file: BufferedReader) -> BufferedIOBase:
+        return gzip.GzipFile(fileobj=file) if file.peek().startswith(GZIP) else file
+
+    with suppress(OSError, EOFError, zlib.error):  # Reading reports them.
+        if Path(plain).is_file() and Path(compressed).is_file():  # A pipe can be read only once.
+            with Path(plain).open("rb") as first, Path(compressed).open("rb") as second:
+                one, other = content(first), content(second)
+                while (block := one.read(_BLOCK)) == other.read(_BLOCK):
+                    if not block:
+                        return True
+    return False
+
+
+def _identity(file: str) -> object:
+    """Return a value that is equal for all names of one file."""
+    with suppress(OSError, ValueError):  # A trace in memory may have no file.
+        status = os.fstat(0) if file == STANDARD_INPUT else Path(file).stat()
+        if status.st_ino:  # Some file systems give every file the number 0.
+            return status.st_dev, status.st_ino
+    return file

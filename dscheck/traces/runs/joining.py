@@ -49,8 +49,7 @@ from dscheck.traces.formats.time_bases import (
 )
 from dscheck.traces.input_files import is_same_file
 from dscheck.traces.reading.guards import Spellings
-from dscheck.traces.runs.node_order import resolve_restarts
-from dscheck.traces.runs.order_evidence import UNORDERED, OrderNote, notes_on, worded
+from dscheck.traces.runs.node_order import UNORDERED, OrderNote, notes_on, resolve_restarts, worded
 from dscheck.traces.runs.rotations import (
     boundary_problems,
     carry_problems,

@@ -5,26 +5,84 @@ they recorded, so that a later join with other logs starts afresh. Vector clocks
 are dropped in favour of the messages.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import islice, pairwise, product
+from math import inf
+from operator import itemgetter
+from typing import Any
 
+from dscheck.record import record
+from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import Fact, FileEdges
+from dscheck.traces.events.event import Fact, FileEdges, Place
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import PackedEvents, kinds_of, times_of
+from dscheck.traces.events.packed_events import ABSENT, PackedEvents, kinds_of, times_of
 from dscheck.traces.formats.numbering import lacking_seq
-from dscheck.traces.runs.order_choice import chosen_order, has_duplicates, runs
-from dscheck.traces.runs.order_evidence import (
-    BY_CLOCKS,
-    BY_TIME,
-    INTERRUPTED,
-    RESTART,
-    UNFORCED,
-    UNORDERED,
-    Evidence,
-    audit,
-)
 
 _MAX_STEP = 1 << 32  # between two new numbers, so that their sum cannot overflow
+_MAX_LAYOUTS = 16
+_SPARE_STEPS = 20_000  # of a search, besides two for each event
+_Layout = tuple[list[Numbers], Numbers]  # the events of each log, and their merge by timestamp
+_State = tuple[tuple[int, ...], int, int]  # the events taken from each log, the last recorded number, and its distance
+_AGAINST_LINES = "The order of {nodes} follows `seq` rather than the lines or rotations, as at {place}."
+_AGAINST_TIMES = "The order of {nodes} goes against the timestamps, as at {place}."
+_RESTART = "`seq` of {nodes} starts again, as at {place}, so a restart is assumed."
+_UNNUMBERED = "Some events of {nodes} have no `seq`, as at {place}. They are assumed to continue the count."
+_UNCOUNTED = "Some events of {nodes} have no `seq`, and the number at {place} does not count them."
+_INTERRUPTED = "An operation of {nodes} is open at the end of a file, so a restart is assumed."
+_BY_TIME = "Events of {nodes} span several files, and are ordered by timestamp, or else by file."
+_BY_CLOCKS = "Events of {nodes} span several files, and are ordered by their vector clocks, assuming no restart."
+_UNFORCED = "Neither `seq` nor a timestamp orders the files of {nodes} at {place}, so another order is possible."
+UNORDERED = "The files of {nodes} cannot be ordered by timestamp."  # makes an acceptance unknown
+_NOTES = (
+    _AGAINST_LINES,
+    _AGAINST_TIMES,
+    _RESTART,
+    _UNNUMBERED,
+    _UNCOUNTED,
+    _INTERRUPTED,
+    _UNFORCED,
+    _BY_TIME,
+    _BY_CLOCKS,
+)
+_MAX_SEQ = (1 << 62) - 1  # The difference of larger numbers could overflow.
+
+Remarks = Mapping[str, Mapping[str, Place]]  # for each node, the sentences that apply to it, each with an example
+
+
+@record
+class _Evidence:
+    """The events of one node as they were read: log by log, each from its oldest line.
+
+    Attributes:
+        seq: the recorded or default number of each event.
+        is_recorded: the events that record theirs.
+        file: a number for the file of each event, ascending.
+        log: likewise for its log. Rotations are one log, unless they are to be sorted by time.
+        times: the timestamps.
+        timed: the events that have one which can be compared with those of other files.
+    """
+
+    seq: Numbers
+    is_recorded: Marks
+    file: Numbers
+    log: Numbers
+    times: Numbers
+    timed: Marks
+
+    def counts(self, order: Numbers) -> tuple[Numbers, Numbers, Numbers, Numbers]:
+        """Return the ranks of the recorded numbers, those numbers, and how far both are from the previous ones."""
+        ranks = np.flatnonzero(self.is_recorded[order])
+        numbers = self.seq[order[ranks]].clip(-_MAX_SEQ, _MAX_SEQ)
+        return ranks, numbers, np.diff(numbers, prepend=0), np.diff(ranks, prepend=-1)
+
+    def falls_between_files(self, order: Numbers) -> bool:
+        """Return whether the timestamps decrease across a point at which the file changes."""
+        order = order[self.timed[order]]
+        times = self.times[order]
+        latest, earliest = np.maximum.accumulate(times), np.minimum.accumulate(times[::-1])[::-1]
+        return bool((latest[:-1] > earliest[1:])[np.diff(self.file[order]) != 0].any())
 
 
 def resolve_restarts(
@@ -59,33 +117,33 @@ def resolve_restarts(
     part = np.repeat(np.arange(len(sizes)), sizes)
     numbered, as_read, remarks = {}, {}, {}
     clocks_restart = False
-    for of_node in runs(np.argsort(node, kind="stable"), node):
+    for of_node in _stretches(np.argsort(node, kind="stable"), node):
         if (name := names[node[of_node[0]]]) not in nodes:
             continue
-        in_parts = runs(of_node, part)
+        in_parts = _stretches(of_node, part)
         entries = np.concatenate([np.unique(clocks[positions]) for positions in in_parts])
         read = [_as_read(name, positions, seq, edges[part[positions[0]]]) for positions in in_parts]
         own, numbers, is_recorded, begins_file, begins_log = map(np.concatenate, zip(*read, strict=True))
-        counts_on = not gaps and is_recorded.all() and not has_duplicates(numbers) and entries.min() > 0
-        clocks_restart |= has_duplicates(entries[entries == 1 if counts_on else entries > 0])
+        counts_on = not gaps and is_recorded.all() and not _has_duplicates(numbers) and entries.min() > 0
+        clocks_restart |= _has_duplicates(entries[entries == 1 if counts_on else entries > 0])
         begins_log &= by_time or not rotated
         has_time = timed[own] & (name not in wrapping)
-        evidence = Evidence(numbers, is_recorded, begins_file.cumsum(), begins_log.cumsum(), times[own], has_time)
+        evidence = _Evidence(numbers, is_recorded, begins_file.cumsum(), begins_log.cumsum(), times[own], has_time)
         must_pair = not (by_time or rotated) and of_operation[own].any()
         inside = _inside_operations(of_operation[own], invokes[own], part[own]) if must_pair else None
-        order, is_in_conflict = chosen_order(evidence, inside, gaps=gaps)
-        found = dict(audit(evidence, order))
-        if UNFORCED in found and not (is_recorded.any() or must_pair) and _are_ordered_by(clocks[own], evidence):
-            order, found = np.argsort(clocks[own]), {BY_CLOCKS: 0}
-        if is_in_conflict or (must_pair and BY_TIME in found and evidence.falls_between_files(order)):
+        order, is_in_conflict = _chosen_order(evidence, inside, gaps=gaps)
+        found = dict(_audit(evidence, order))
+        if _UNFORCED in found and not (is_recorded.any() or must_pair) and _are_ordered_by(clocks[own], evidence):
+            order, found = np.argsort(clocks[own]), {_BY_CLOCKS: 0}
+        if is_in_conflict or (must_pair and _BY_TIME in found and evidence.falls_between_files(order)):
             found[UNORDERED] = 0
         calls = own[of_operation[own]]
         lacks_id = invokes[calls] & (events.codes("op")[calls] <= 0)
         is_rotated = (np.diff(evidence.file[of_operation[own]]) != 0) & (rotated | (np.diff(part[calls]) == 0))
         if (lacks_id[:-1] & lacks_id[1:] & is_rotated).any():
-            found[INTERRUPTED] = 0
+            found[_INTERRUPTED] = 0
         remarks[name] = {sentence: events[int(own[at])].place for sentence, at in found.items()}
-        if gaps and RESTART in found:  # The entries that would repeat may be missing.
+        if gaps and _RESTART in found:  # The entries that would repeat may be missing.
             in_order = clocks[own[order]]
             clocks_restart |= bool((np.maximum.accumulate(in_order)[in_order == 1] > 1).any())
         if is_renumbered := not is_recorded.all() or (np.diff(numbers[order]) <= 0).any():
@@ -99,11 +157,11 @@ def resolve_restarts(
     return FileEdges(numbered=numbered, as_read=as_read, remarks=remarks, facts=facts)
 
 
-def _are_ordered_by(entries: Numbers, evidence: Evidence) -> bool:
+def _are_ordered_by(entries: Numbers, evidence: _Evidence) -> bool:
     """Return whether a node's own entries in its vector clocks order all its events, and no source disagrees."""
-    if entries.min() < 1 or has_duplicates(entries):
+    if entries.min() < 1 or _has_duplicates(entries):
         return False
-    return dict(audit(evidence, np.argsort(entries))).keys() <= {BY_TIME, UNFORCED}
+    return dict(_audit(evidence, np.argsort(entries))).keys() <= {_BY_TIME, _UNFORCED}
 
 
 def _as_read(name: str, own: Numbers, seq: Numbers, edges: FileEdges) -> tuple[Numbers, Numbers, Marks, Marks, Marks]:
@@ -126,7 +184,7 @@ def _inside_operations(of_operation: Marks, invokes: Marks, part: Numbers) -> Ma
     return inside
 
 
-def _steps(evidence: Evidence, order: Numbers, *, shows_skips: bool) -> Numbers:
+def _steps(evidence: _Evidence, order: Numbers, *, shows_skips: bool) -> Numbers:
     """Return how far each event advances the count, so that skipped and repeated numbers stay visible."""
     steps = np.ones(len(order), np.int64)
     if shows_skips:
@@ -134,3 +192,237 @@ def _steps(evidence: Evidence, order: Numbers, *, shows_skips: bool) -> Numbers:
         steps[ranks] += (np.where(rises > 0, rises, numbers) - distances).clip(0, _MAX_STEP)
     steps[1:][(np.diff(evidence.seq[order]) == 0) & (np.diff(evidence.file[order]) == 0)] = 0
     return steps
+
+
+@record
+class _Counting:
+    """How a node may have numbered its events.
+
+    Attributes:
+        restarts: it may start again from 1.
+        counts_all: events without `seq` advance the count too.
+        gaps: events may be missing.
+    """
+
+    restarts: bool
+    counts_all: bool
+    gaps: bool
+
+    def allows(self, number: Any, rise: Any, distance: Any) -> Any:
+        """Return whether a number may come `distance` events after one that is `rise` lower. Arrays work too."""
+        continues = (rise >= (distance if self.counts_all else 1)) & ((rise <= distance) | self.gaps)
+        return continues | (self.restarts & (number <= distance))
+
+    def fits(self, evidence: _Evidence, order: Numbers) -> bool:
+        """Return whether all recorded numbers are possible in an order."""
+        return bool(self.allows(*evidence.counts(order)[1:]).all())
+
+
+def _chosen_order(evidence: _Evidence, inside: Marks | None, *, gaps: bool) -> tuple[Numbers, bool]:
+    """Return the events in order, and whether the sources conflict so that no acceptance may rest on it.
+
+    If all events record `seq` and it shows no restart, that is the order. Otherwise the logs are merged by timestamp,
+    or else by file. If the numbers do not count up along that order, a depth-first search finds the nearest in which
+    they do.
+
+    Args:
+        evidence: what the files record.
+        inside: if each file pairs its own operations, the events that no other file may immediately precede.
+        gaps: events may be missing.
+    """
+    repeats = _has_duplicates(evidence.seq[evidence.is_recorded])
+    if evidence.is_recorded.all() and not repeats:
+        return np.arange(len(evidence.seq)) if gaps and _restarts_once(evidence) else np.argsort(evidence.seq), False
+    is_short = not gaps and _lacks_events(evidence)
+    if is_short and not repeats:
+        return _chosen_order(evidence, inside, gaps=True)[0], False
+    readings = [_readings(evidence, lines) for lines in _stretches(np.arange(len(evidence.seq)), evidence.file)]
+    by_oddness: dict[int, list[_Layout]] = {}
+    for files in islice(product(*readings), _MAX_LAYOUTS):
+        logs = _stretches(np.concatenate([lines for _, lines in files]), evidence.log)
+        by_oddness.setdefault(sum(oddness for oddness, _ in files), []).append((logs, _merged(evidence, logs, inside)))
+    logs, plain = by_oddness[min(by_oddness)][0]
+    if is_short:
+        return plain, False
+    countings = [_Counting(restarts, counts_all, gaps) for counts_all in (True, False) for restarts in (repeats, True)]
+    if not repeats:  # Even with `gaps`, events without a number first fill those that are skipped.
+        countings.insert(0, _Counting(restarts=False, counts_all=True, gaps=False))
+    for oddness, counting in product(sorted(by_oddness), dict.fromkeys(countings)):
+        layouts = by_oddness[oddness]
+        fitting = [merged for _, merged in layouts if counting.fits(evidence, merged)]
+        if fitting or (gaps and repeats):  # With `gaps`, any number may be the first after a restart.
+            return (fitting or [layouts[0][1]])[0], False
+        for chains, merged in layouts:
+            if len(order := _search(evidence, chains, merged, counting)[0]):
+                return order, _splits_files(evidence, order, merged) and (counting.restarts or inside is not None)
+    untimed = replace(evidence, timed=np.zeros_like(evidence.timed))
+    order, gave_up = _search(untimed, logs, np.concatenate(logs), _Counting(repeats, counts_all=False, gaps=gaps))
+    if len(order) and not repeats and (evidence.counts(plain)[2][1:] < 0).any():
+        return order, True  # Numbers that do not repeat outweigh timestamps.
+    return plain, gave_up or (len(order) > 0 and not _splits_files(evidence, order, plain))
+
+
+def _restarts_once(evidence: _Evidence) -> bool:
+    """Return whether a log's rotations and timestamps agree that 1 comes later, and `seq` falls nowhere else."""
+    falls = np.flatnonzero(np.diff(evidence.seq) < 0) + 1
+    if evidence.seq[falls].tolist() != [1] or np.ptp(evidence.log) or not evidence.timed.all():
+        return False
+    times = evidence.times
+    return bool(np.diff(evidence.file)[falls[0] - 1] and times[0] < times[-1] and (times[:-1] <= times[1:]).all())
+
+
+def _lacks_events(evidence: _Evidence) -> bool:
+    """Return whether, in any order, the events are too few to count up from 1 to each recorded number."""
+    numbers, counts = np.unique(evidence.seq[evidence.is_recorded & (evidence.seq > 0)], return_counts=True)
+    needed = np.maximum.accumulate(counts[::-1])[::-1] * np.diff(numbers, prepend=0).astype(float)
+    return bool(needed.sum() > len(evidence.seq))
+
+
+def _splits_files(evidence: _Evidence, order: Numbers, plain: Numbers) -> bool:
+    """Return whether an order changes files more often than the timestamps do."""
+    return bool(np.count_nonzero(np.diff(evidence.file[order])) > np.count_nonzero(np.diff(evidence.file[plain])))
+
+
+def _readings(evidence: _Evidence, lines: Numbers) -> list[tuple[int, Numbers]]:
+    """Return the orders that the events of one file may have, each after a measure of its oddness, the least first."""
+    seq = evidence.seq
+    if (seq[lines[1:]] > seq[lines[:-1]]).all():
+        return [(0, lines)]
+
+    def time_steps(order: Numbers) -> Numbers:
+        return np.diff(evidence.times[order[evidence.timed[order]]])
+
+    def oddness(order: Numbers) -> int:
+        """Weigh a fall that is no restart above a skipped number, and that above a clock that is set back."""
+        rises = np.diff(seq[order])
+        falls = (rises <= 0) & (seq[order[1:]] != 1)
+        return int(4 * falls.sum() + 2 * (rises > 1).sum() + (time_steps(order) < 0).any())
+
+    forwards = [lines] if _has_duplicates(seq[lines]) else [lines, lines[np.argsort(seq[lines])]]
+    is_newest_first = time_steps(lines).any() and (time_steps(lines) <= 0).all()
+    readings = sorted(((oddness(order), order) for order in forwards), key=itemgetter(0))
+    return [(-1, lines[::-1]), *readings] if is_newest_first else readings
+
+
+def _merged(evidence: _Evidence, logs: Sequence[Numbers], inside: Marks | None) -> Numbers:
+    """Merge logs by timestamp, or else in their order. They are left whole if operations would overlap."""
+    whole = np.concatenate(logs)
+    if len(logs) == 1 or (inside is not None and not evidence.timed.all()):
+        return whole
+    keys: list[Numbers] = []
+    for log in logs:  # An event without a timestamp stays with the one before it.
+        has_time = evidence.timed[log] if inside is None else ~inside[log]
+        known = evidence.times[log[evidence.timed[log]]]
+        first = known[0] if len(known) else keys[-1][-1] if keys else ABSENT
+        keys.append(np.maximum.accumulate(np.where(has_time, evidence.times[log], first)))
+    order = whole[np.argsort(np.concatenate(keys), kind="stable")]
+    return whole if inside is not None and evidence.falls_between_files(order) else order
+
+
+def _search(
+    evidence: _Evidence, logs: Sequence[Numbers], preferred: Numbers, counting: _Counting
+) -> tuple[Numbers, bool]:
+    """Find the merge of some logs that fits the timestamps and the count, with a preference for staying in a log.
+
+    Args:
+        preferred: the order in which to try the events of other logs.
+
+    Returns:
+        The order, which is empty if none was found, and whether the search ran out of steps.
+    """
+    if len(logs) == 1:
+        return preferred[: len(preferred) * counting.fits(evidence, preferred)], False
+    rank, log_of = np.argsort(preferred).tolist(), evidence.log.tolist()
+    seq, is_recorded, timed = evidence.seq.tolist(), evidence.is_recorded.tolist(), evidence.timed.tolist()
+    chains, due = [log.tolist() for log in logs], [_due_times(evidence, log) for log in logs]
+    following = dict(pairwise([0, *sorted(evidence.seq[evidence.is_recorded].tolist())]))
+
+    def moves(taken: tuple[int, ...], last: int, distance: int) -> Iterator[tuple[int, _State]]:
+        now = min(times[count] for times, count in zip(due, taken, strict=True))
+        expected = None if counting.restarts else following.get(last)
+        for log, count in enumerate(taken):
+            if count == len(chains[log]) or (timed[event := chains[log][count]] and due[log][count] > now):
+                continue
+            after = (*taken[:log], count + 1, *taken[log + 1 :])
+            if not is_recorded[event]:
+                if expected is None or not counting.counts_all or last + distance < expected:
+                    yield event, (after, last, distance + 1)
+            elif expected in (None, seq[event]) and counting.allows(seq[event], seq[event] - last, distance):
+                yield event, (after, seq[event], 1)
+
+    order: list[int] = []
+    path: list[_State] = [((0,) * len(logs), 0, 1)]
+    dead_ends: set[_State] = set()
+    for _ in range(2 * len(seq) + _SPARE_STEPS):
+        if not path or len(order) == len(seq):
+            return np.array(order, np.int64), False
+        if options := {event: state for event, state in moves(*path[-1]) if state not in dead_ends}:
+            staying = [event for event in options if order and log_of[event] == log_of[order[-1]]]
+            order.append(min(staying or options, key=rank.__getitem__))
+            path.append(options[order[-1]])
+        else:
+            dead_ends.add(path.pop())
+            del order[-1:]
+    return preferred[:0], True
+
+
+def _due_times(evidence: _Evidence, log: Numbers) -> list[float]:
+    """Return the next timestamp from each event of a log on, and from its end. A clock set back counts as stopped."""
+    timed = evidence.timed[log]
+    latest = [*np.maximum.accumulate(evidence.times[log[timed]]).tolist(), inf]
+    return [latest[before] for before in (0, *timed.cumsum().tolist())]
+
+
+def _stretches(positions: Numbers, column: Numbers) -> list[Numbers]:
+    """Split positions wherever their value in a column changes."""
+    return np.split(positions, np.flatnonzero(np.diff(column[positions])) + 1)
+
+
+def _has_duplicates(values: Numbers) -> bool:
+    """Return whether a value occurs twice."""
+    return bool((np.diff(np.sort(values)) == 0).any())
+
+
+class OrderNote(Assumption):
+    """A note on the remarks about rotations. A later join audits their order again, and replaces it."""
+
+    __slots__ = ()
+
+
+def _audit(evidence: _Evidence, order: Numbers) -> Iterator[tuple[str, int]]:
+    """Yield a sentence and an event for each source that an order goes against, and for a choice that none forces.
+
+    It looks at each pair of neighbours: an order agrees with a source if all its neighbours do, and is the only one
+    that the sources allow if a source orders each pair.
+    """
+    ranks, numbers, rises, distances = evidence.counts(order)
+    restarts = ranks[(rises < distances) & ((rises <= 0) | (numbers <= distances))]
+    restarts = restarts[restarts > 0]
+    uncounted = ranks[(rises > 0) & (rises < distances) & (numbers > distances)]
+    by_log, timed = order[np.argsort(evidence.log[order], kind="stable")], order[evidence.timed[order]]
+    earlier, later = order[:-1], order[1:]
+    is_numbered = evidence.is_recorded[earlier] & evidence.is_recorded[later] & (not len(restarts))
+    needs_times = (evidence.log[earlier] != evidence.log[later]) & ~is_numbered
+    is_later = evidence.timed[earlier] & evidence.timed[later] & (evidence.times[earlier] < evidence.times[later])
+    found = {
+        _AGAINST_LINES: by_log[1:][by_log[1:] < by_log[:-1]],
+        _AGAINST_TIMES: timed[1:][evidence.times[timed[1:]] < evidence.times[timed[:-1]]],
+        _RESTART: order[restarts],
+        _UNNUMBERED: np.flatnonzero(~evidence.is_recorded & (len(ranks) > 0 and not len(uncounted))),
+        _UNCOUNTED: order[uncounted],
+        _BY_TIME: later[needs_times],
+        _UNFORCED: later[needs_times & ~is_later],
+    }
+    yield from ((sentence, int(events[0])) for sentence, events in found.items() if len(events))
+
+
+def notes_on(remarks: Remarks) -> tuple[str, ...]:
+    """Return the notes of a result."""
+    return tuple(OrderNote(AssumptionKind.ORDER, text) for sentence in _NOTES if (text := worded(sentence, remarks)))
+
+
+def worded(sentence: str, remarks: Remarks) -> str:
+    """Return a sentence about all the nodes to which it applies, or an empty string if there are none."""
+    names = sorted(name for name, of_node in remarks.items() if sentence in of_node)
+    shown = ", ".join(names[:3]) + (", …" if len(names) > 3 else "")
+    return sentence.format(nodes=shown, place=remarks[names[0]][sentence]) if names else ""
