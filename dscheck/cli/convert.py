@@ -30,10 +30,10 @@ from dscheck.traces.formats.header_fields import (
     with_specs,
 )
 from dscheck.traces.formats.readers import read_traces
-from dscheck.traces.formats.service_logs.reading_summary import node_notes
 from dscheck.traces.formats.time_bases import header_with_time_bases
 from dscheck.traces.formats.writers import WRITERS, itf, json_lines, shiviz
 from dscheck.traces.input_files import skipped_files_notes, trace_files
+from dscheck.traces.reading.summary import node_notes
 from dscheck.traces.runner.verification import unreadable
 from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
 

@@ -33,8 +33,8 @@ from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.formats.fields import KINDS
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.readers.json_lines import FORMAT, header_in, with_unread_zeros, zeros_in
-from dscheck.traces.formats.signals import mentions_leader
 from dscheck.traces.formats.writers import json_lines
+from dscheck.traces.reading.signals import mentions_leader
 
 NodeId = str | int
 ExceptionTypes = type[BaseException] | tuple[type[BaseException], ...]

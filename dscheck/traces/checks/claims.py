@@ -42,7 +42,7 @@ from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.events.role_names import ARROW
 from dscheck.traces.exclusion.sections import Section, acquires_and_releases, leases_by_lock, lock_uses
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.formats.service_logs.log_fields import is_role
+from dscheck.traces.reading.detection.log_fields import is_role
 from dscheck.traces.real_time.lease_overlap import events_beyond_lease, released_sections
 
 CLAIMED_NAMES = ("role", "hold", "term", "lock", REPORTED_LEADER)

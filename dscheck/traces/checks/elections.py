@@ -18,9 +18,9 @@ from dscheck.traces.events.event import (
 )
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.events.role_names import ARROW, is_idle_role, is_leader, is_member_role
-from dscheck.traces.formats.mapping.expressions import as_text
-from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.formats.tagged_values import encode
+from dscheck.traces.reading.detection.log_fields import is_role
+from dscheck.traces.reading.mapping.expressions import as_text
 
 _NOBODY = frozenset({"none", "None", "null", "nil", "false", "False"})
 

@@ -15,8 +15,8 @@ from dscheck.traces.events.packed_events import PackedEvents, at_nodes, marks_of
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.formats.numbering import in_new_order, lacking_seq
+from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
 
 MISSING_TIMESTAMP = "the events cannot be sorted by time, because this one has no `ts`"
 

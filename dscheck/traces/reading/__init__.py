@@ -1,1 +1,1 @@
-"""The fast path of the log readers: a prefilter for irrelevant lines, and a plan for each shape of the others."""
+"""Decides what the records of a log mean: mappings, detection, the guards, and the fast path in front of them."""

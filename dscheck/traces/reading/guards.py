@@ -23,11 +23,21 @@ from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place, 
 from dscheck.traces.events.packed_events import column_of
 from dscheck.traces.events.recorded_values import frozen, text_of
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.mapping.whole_operations import compared_parts
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, unescaped
-from dscheck.traces.formats.service_logs.log_fields import (
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    FILE,
+    INVOCATION,
+    LOGGER,
+    PID,
+    SYSLOG_TAG,
+    TEXT,
+    LogRecord,
+    TextRecord,
+)
+from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.detection.log_fields import (
     EVENT_FIELDS,
     VECTOR_CLOCKS,
     ZONE_KEYS,
@@ -43,19 +53,11 @@ from dscheck.traces.formats.service_logs.log_fields import (
     whole_number,
     without_lifted_objects,
 )
-from dscheck.traces.formats.service_logs.log_lines import (
-    CONTAINER,
-    FILE,
-    INVOCATION,
-    LOGGER,
-    PID,
-    SYSLOG_TAG,
-    TEXT,
-    LogRecord,
-    TextRecord,
-)
-from dscheck.traces.formats.service_logs.node_detection import IDENTIFYING_KEYS, SHARED_KEYS
-from dscheck.traces.formats.signals import (
+from dscheck.traces.reading.detection.node_keys import IDENTIFYING_KEYS, SHARED_KEYS
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
+from dscheck.traces.reading.mapping.whole_operations import compared_parts
+from dscheck.traces.reading.plans import Plan
+from dscheck.traces.reading.signals import (
     has_event_detail,
     leader_claim,
     may_hold_event,
@@ -64,9 +66,7 @@ from dscheck.traces.formats.signals import (
     records_step,
     resembles_event,
 )
-from dscheck.traces.formats.skipped_lines import SkippedLines
-from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.plans import Plan
+from dscheck.traces.reading.skipped_lines import SkippedLines
 
 # Second readings
 _TERM_KEYS = frozenset({"term", "newterm", "currentterm", "raftterm"})

@@ -11,16 +11,16 @@ from collections.abc import Callable, Hashable, Iterator, Mapping
 from functools import partial
 from typing import Any, NamedTuple
 
-from dscheck.traces.formats.service_logs.log_fields import (
+from dscheck.traces.formats.service_logs.log_lines import LOGGER, TEXT, TIME, LogRecord, TextRecord, parse_line
+from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.detection.log_fields import (
     Mapped,
     aliases_in,
     conversion_of,
     has_fixed_aliases,
     native_record,
 )
-from dscheck.traces.formats.service_logs.log_lines import LOGGER, TEXT, TIME, LogRecord, TextRecord, parse_line
-from dscheck.traces.formats.signals import mentions_leader
-from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.signals import mentions_leader
 from dscheck.traces.reading.thresholds import THRESHOLDS
 
 _DATA = lazy_pattern(

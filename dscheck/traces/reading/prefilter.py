@@ -13,7 +13,6 @@ from string import ascii_letters, digits
 from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE, text_in_plain_envelope
-from dscheck.traces.formats.service_logs.log_fields import message_text, resembles_time
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     TextRecord,
@@ -21,11 +20,12 @@ from dscheck.traces.formats.service_logs.log_lines import (
     parse_line,
     split_prefix,
 )
-from dscheck.traces.formats.signals import repeats_previous_line
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.detection.log_fields import message_text, resembles_time
 from dscheck.traces.reading.relevance import Relevance
+from dscheck.traces.reading.signals import repeats_previous_line
+from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.reading.thresholds import THRESHOLDS
 from dscheck.traces.reading.word_queries import WordIndex
 

@@ -5,11 +5,8 @@ from typing import NamedTuple
 
 from dscheck.traces.events.event import REPORTED_LEADER, Place
 from dscheck.traces.formats.header_fields import FORMAT_FAMILY, REQUIREMENTS
-from dscheck.traces.formats.mapping.expressions import pattern_and_value
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.mapping.rules import Rule
-from dscheck.traces.formats.service_logs.draft_mapping import RELEVANT_WORDS
-from dscheck.traces.formats.service_logs.log_fields import (
+from dscheck.traces.formats.service_logs.log_lines import FILE, TRACEBACK_START
+from dscheck.traces.reading.detection.log_fields import (
     ALIASES,
     DOTTED_FIELDS,
     EVENT_FIELDS,
@@ -17,8 +14,11 @@ from dscheck.traces.formats.service_logs.log_fields import (
     TERM_ONLY_WITH_ROLE,
     TEXT_KEYS,
 )
-from dscheck.traces.formats.service_logs.log_lines import FILE, TRACEBACK_START
-from dscheck.traces.formats.signals import SIGNALS
+from dscheck.traces.reading.draft import RELEVANT_WORDS
+from dscheck.traces.reading.mapping.expressions import pattern_and_value
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
+from dscheck.traces.reading.mapping.rules import Rule
+from dscheck.traces.reading.signals import SIGNALS
 from dscheck.traces.reading.word_queries import (
     EVERY_LINE,
     NO_LINE,

@@ -11,10 +11,10 @@ from dscheck.record import record
 from dscheck.traces.formats.readers import choose, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_fields import LEVEL_KEYS, TEXT_KEYS, is_time_key
 from dscheck.traces.formats.service_logs.log_lines import TEXT, LogRecord
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import open_source
+from dscheck.traces.reading.detection.log_fields import LEVEL_KEYS, TEXT_KEYS, is_time_key
+from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.rules.reading import LOG_FORMATS, log_lines, messages_of, record_of
 
 _WORD = re.compile(r"(?:(?<![\w}])-)?[\w/@](?:[\w./:@%?&+-]*[\w/])?")

@@ -29,19 +29,10 @@ from dscheck.traces.formats.fields import EventBuilder, is_valid
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.json_text import objects_in_array, starts_array_of_objects
 from dscheck.traces.formats.line_order import in_order_of_time
-from dscheck.traces.formats.mapping.log_pattern import compiled, matched_groups
-from dscheck.traces.formats.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.formats.readers import choose, read_source, service_log, text_log
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import LoggedLine, unwrapped_lines
-from dscheck.traces.formats.service_logs.log_fields import (
-    TEXT_KEYS,
-    lift_nested_fields,
-    native_record,
-    normalized,
-    prefer_date_to_duration,
-)
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     FILE,
@@ -55,21 +46,30 @@ from dscheck.traces.formats.service_logs.log_lines import (
     parse_line,
     split_prefix,
 )
-from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, NODE_KEYS
-from dscheck.traces.formats.service_logs.system_logs import recognized_mappings
-from dscheck.traces.formats.signals import SIGNALS, repeats_previous_line
-from dscheck.traces.formats.skipped_lines import (
-    SkippedLines,
-    is_truncated,
-    with_doubts_of_source,
-)
 from dscheck.traces.formats.sources import Source, open_source, plain_text
 from dscheck.traces.formats.time_bases import timing_of
 from dscheck.traces.formats.timestamps import DATE_PATTERN, UTC, TimestampParser, TimeUnit, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.detection.log_fields import (
+    TEXT_KEYS,
+    lift_nested_fields,
+    native_record,
+    normalized,
+    prefer_date_to_duration,
+)
+from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS
+from dscheck.traces.reading.detection.system_logs import recognized_mappings
+from dscheck.traces.reading.mapping.log_pattern import compiled, matched_groups
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.prefilter import Prefilter
 from dscheck.traces.reading.relevance import Relevance
+from dscheck.traces.reading.signals import SIGNALS, repeats_previous_line
+from dscheck.traces.reading.skipped_lines import (
+    SkippedLines,
+    is_truncated,
+    with_doubts_of_source,
+)
 from dscheck.traces.reading.word_queries import NO_LINE, Word, all_of, any_of, pattern_query, phrase_query
 
 LOG_FORMATS = (service_log.NAME, service_log.JSON, text_log.NAME, journald.NAME, cloudwatch.NAME)

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from dscheck.traces.account import Cause
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.formats.service_logs.draft_mapping import ADVICE, NO_DRAFT, rule_length, with_node_from_file
+from dscheck.traces.reading.draft import ADVICE, NO_DRAFT, rule_length, with_node_from_file
 from dscheck.traces.verdict import TraceReport, TraceResult
 
 _MAX_DRAFTS = 2  # Each trial repeats the verification.

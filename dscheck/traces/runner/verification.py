@@ -36,16 +36,16 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
-from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.draft_mapping import NO_DRAFT
-from dscheck.traces.formats.service_logs.reading_summary import node_notes
 from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.input_files import is_directory, is_same_file, trace_files
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.reading.draft import NO_DRAFT
+from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
+from dscheck.traces.reading.summary import node_notes
 from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.draft_trial import is_uninterpreted, with_tried_drafts
 from dscheck.traces.runner.limits import VerificationLimits

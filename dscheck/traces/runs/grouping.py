@@ -26,11 +26,8 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
-from dscheck.traces.formats.mapping.mapped_headers import with_located_mapping
-from dscheck.traces.formats.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import GZIP, STANDARD_INPUT, open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
@@ -40,6 +37,9 @@ from dscheck.traces.input_files import (
     missing_rotation,
     rotation_numbers,
 )
+from dscheck.traces.reading.mapping.mapped_headers import with_located_mapping
+from dscheck.traces.reading.mapping.mapping_parser import skips_unmatched
+from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.runs.joining import Part, joined
 from dscheck.wording import listed
 

@@ -32,12 +32,8 @@ from dscheck.traces.formats.header_fields import (
     with_specs,
 )
 from dscheck.traces.formats.line_order import against_reversed, has_falling_times, with_oldest_first
-from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
-from dscheck.traces.formats.mapping.mapping_notes import notes_of_run
 from dscheck.traces.formats.numbering import in_new_order
 from dscheck.traces.formats.reading import NO_OPTIONS
-from dscheck.traces.formats.service_logs.draft_mapping import rule_length
-from dscheck.traces.formats.skipped_lines import SkippedLines, with_quiet_files_accepted
 from dscheck.traces.formats.spans.conversion import AboutSpans, in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spans.record import SpanDoubt
 from dscheck.traces.formats.time_bases import (
@@ -48,7 +44,11 @@ from dscheck.traces.formats.time_bases import (
     wrapping_nodes,
 )
 from dscheck.traces.input_files import is_same_file
+from dscheck.traces.reading.draft import rule_length
 from dscheck.traces.reading.guards import Spellings
+from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
+from dscheck.traces.reading.mapping.mapping_notes import notes_of_run
+from dscheck.traces.reading.skipped_lines import SkippedLines, with_quiet_files_accepted
 from dscheck.traces.runs.node_order import UNORDERED, OrderNote, notes_on, resolve_restarts, worded
 from dscheck.traces.runs.rotations import (
     boundary_problems,

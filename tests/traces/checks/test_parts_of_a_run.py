@@ -16,10 +16,10 @@ from dscheck.traces.formats.header_fields import KINDS
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import NO_OPTIONS
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_bases import time_bases_of
 from dscheck.traces.formats.writers import shiviz
+from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.runs.joining import Part, joined
 
 HEADER = {"format": "dscheck-trace/1"}

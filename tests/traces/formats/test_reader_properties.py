@@ -15,12 +15,12 @@ from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.recorded_values import Map, Tuple
 from dscheck.traces.formats.edn import values
 from dscheck.traces.formats.fields import KINDS
-from dscheck.traces.formats.mapping.mapping_parser import parse_mapping
 from dscheck.traces.formats.readers import READERS, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source, source_of
 from dscheck.traces.formats.tagged_values import decode, encode
 from dscheck.traces.formats.writers import WRITERS
+from dscheck.traces.reading.mapping.mapping_parser import parse_mapping
 from tests.support.log_samples import SAMPLES
 
 pytestmark = pytest.mark.second_tier

@@ -18,8 +18,6 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Ca
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, object_or_none, repeated_keys
-from dscheck.traces.formats.mapping.expressions import ABSENT
-from dscheck.traces.formats.service_logs.custom_fields import pass_over
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
@@ -30,13 +28,15 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     named_node,
     runtime_time,
 )
-from dscheck.traces.formats.service_logs.log_fields import uninterpreted_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, additions_to, fields_beside_line
-from dscheck.traces.formats.signals import has_event_detail, may_hold_event, resembles_event
-from dscheck.traces.formats.skipped_lines import SkippedLines, outcome_of
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source, plain_text
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser, parse_unix_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.custom_fields import pass_over
+from dscheck.traces.reading.detection.log_fields import uninterpreted_text
+from dscheck.traces.reading.mapping.expressions import ABSENT
+from dscheck.traces.reading.signals import has_event_detail, may_hold_event, resembles_event
+from dscheck.traces.reading.skipped_lines import SkippedLines, outcome_of
 
 NAME = "cloudwatch"
 # The fields of an event, and of Logs Insights.

@@ -14,7 +14,6 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Ca
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Fact, Place
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.service_logs.custom_fields import field_of_key, pass_over
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
@@ -24,9 +23,10 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     named_node,
 )
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, INVOCATION, PID, TIME
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.custom_fields import field_of_key, pass_over
+from dscheck.traces.reading.skipped_lines import SkippedLines
 
 NAME = "journald"
 KEYS = re.compile(r"_*[A-Z][A-Z0-9_]*")  # the names of journal fields

@@ -14,10 +14,6 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.formats.exports import cloudwatch, journald
 from dscheck.traces.formats.json_text import starts_array_of_objects
-from dscheck.traces.formats.mapping.log_pattern import compiled
-from dscheck.traces.formats.mapping.mapped_headers import with_mapped_header
-from dscheck.traces.formats.mapping.mapping_parser import mapping_of, with_mapped_settings
-from dscheck.traces.formats.mapping.unused_settings import with_unused_settings
 from dscheck.traces.formats.readers import (
     csv_table,
     itf,
@@ -29,11 +25,15 @@ from dscheck.traces.formats.readers import (
 )
 from dscheck.traces.formats.reading import NO_OPTIONS, Reader, ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import LineReader
-from dscheck.traces.formats.service_logs.system_logs import covers, recognized_mappings
-from dscheck.traces.formats.skipped_lines import with_doubts_of_source
 from dscheck.traces.formats.sources import Source, open_source, source_of
 from dscheck.traces.formats.spans import jaeger, otlp
 from dscheck.traces.formats.spans.conversion import maps_attributes
+from dscheck.traces.reading.detection.system_logs import covers, recognized_mappings
+from dscheck.traces.reading.mapping.log_pattern import compiled
+from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
+from dscheck.traces.reading.mapping.unused_settings import with_unused_settings
+from dscheck.traces.reading.skipped_lines import with_doubts_of_source
 
 _COMPLETE_EXPORT = Assumption(AssumptionKind.COMPLETENESS, "The export is assumed to omit and to repeat no record.")
 

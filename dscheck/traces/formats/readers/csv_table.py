@@ -17,20 +17,20 @@ from dscheck.traces.account import Cause, about_times
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.mapping.log_pattern import SYNONYMS, text_fields
-from dscheck.traces.formats.mapping.mapping_parser import mapping_of
-from dscheck.traces.formats.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.log_fields import is_role
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
-from dscheck.traces.formats.signals import STEP_KEY, resembles_event
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source
 from dscheck.traces.formats.time_bases import UNIT_OF_TIME
 from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.detection.log_fields import is_role
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
+from dscheck.traces.reading.mapping.log_pattern import SYNONYMS, text_fields
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of
+from dscheck.traces.reading.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
+from dscheck.traces.reading.signals import STEP_KEY, resembles_event
+from dscheck.traces.reading.skipped_lines import SkippedLines
 
 _SEPARATORS = (",", "\t", ";", "|")
 _FOR_EXCEL = lazy_pattern(r'"?sep=(.)"?[,;\t]*', re.IGNORECASE)

@@ -31,13 +31,13 @@ from dscheck.traces.formats.independent_keys import with_independent_keys
 from dscheck.traces.formats.json_text import STRICT_RECORD_DECODER, JsonCursor
 from dscheck.traces.formats.numbering import Pairing, numbered
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.native.scanner import Column, Dialect
+from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.wording import listed
 
 EDN = "jepsen-edn"

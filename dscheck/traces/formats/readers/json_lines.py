@@ -58,18 +58,18 @@ from dscheck.traces.formats.json_text import (
     starts_array_of_objects,
 )
 from dscheck.traces.formats.line_order import in_order_of_time
-from dscheck.traces.formats.mapping.mapping_parser import mapping_of, with_mapped_settings
-from dscheck.traces.formats.mapping.unused_settings import with_unused_settings
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, no_event
-from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
-from dscheck.traces.formats.service_logs.log_fields import is_from_logger, message_text
 from dscheck.traces.formats.service_logs.log_lines import StackTraces
-from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.tagged_values import decode, has_tags, may_have_tags
 from dscheck.traces.formats.time_bases import timing_of, with_declared_time_bases
 from dscheck.traces.native.scanner import Column, Dialect
+from dscheck.traces.reading.detection.log_fields import is_from_logger, message_text
+from dscheck.traces.reading.draft import RecordSample, mapping_advice
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
+from dscheck.traces.reading.mapping.unused_settings import with_unused_settings
+from dscheck.traces.reading.skipped_lines import SkippedLines, is_truncated
 
 NAME = "native"
 FORMAT = "dscheck-trace/1"

@@ -30,23 +30,14 @@ from dscheck.traces.formats.line_order import (
     in_order_of_time,
     newest_first,
 )
-from dscheck.traces.formats.mapping.counted_messages import with_recounted_messages
-from dscheck.traces.formats.mapping.expressions import as_text
-from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
-from dscheck.traces.formats.mapping.mapping_parser import mapping_of
-from dscheck.traces.formats.mapping.whole_operations import (
-    Endpoint,
-    in_real_time,
-    is_operation,
-    split_operation,
-    value_of_completion,
-)
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
-from dscheck.traces.formats.service_logs.carried_nodes import ONLY_NAMES, with_carried_nodes
-from dscheck.traces.formats.service_logs.custom_fields import is_checked_event
-from dscheck.traces.formats.service_logs.draft_mapping import RecordSample, mapping_advice
-from dscheck.traces.formats.service_logs.log_fields import (
+from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, LogRecord, TextRecord
+from dscheck.traces.formats.time_bases import Timing, timing_of
+from dscheck.traces.formats.timestamps import TimestampParser, parse_date, parse_unix_time
+from dscheck.traces.reading.carried_nodes import ONLY_NAMES, with_carried_nodes
+from dscheck.traces.reading.custom_fields import is_checked_event
+from dscheck.traces.reading.detection.log_fields import (
     EVENT_FIELDS,
     Entry,
     add_mapped_context,
@@ -56,26 +47,35 @@ from dscheck.traces.formats.service_logs.log_fields import (
     normalized,
     uninterpreted_text,
 )
-from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, LogRecord, TextRecord
-from dscheck.traces.formats.service_logs.mixed_layouts import (
+from dscheck.traces.reading.detection.node_keys import HOST_KEYS, SHARED_KEYS, node_key
+from dscheck.traces.reading.detection.system_logs import LINE, is_overlooked, joins_two_events, whole_id
+from dscheck.traces.reading.draft import RecordSample, mapping_advice
+from dscheck.traces.reading.guards import (
+    Guards,
+    Spellings,
+)
+from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
+from dscheck.traces.reading.mapping.expressions import as_text
+from dscheck.traces.reading.mapping.mapping_notes import mapping_doubts, mapping_notes
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of
+from dscheck.traces.reading.mapping.whole_operations import (
+    Endpoint,
+    in_real_time,
+    is_operation,
+    split_operation,
+    value_of_completion,
+)
+from dscheck.traces.reading.mixed_layouts import (
     HELD_BACK,
     with_held_back_lines,
     with_one_scale,
     with_own_times,
     with_whole_dates,
 )
-from dscheck.traces.formats.service_logs.node_detection import HOST_KEYS, SHARED_KEYS, node_key
-from dscheck.traces.formats.service_logs.reading_summary import ReadingSummary, source_name
-from dscheck.traces.formats.service_logs.system_logs import LINE, is_overlooked, joins_two_events, whole_id
-from dscheck.traces.formats.signals import resembles_event
-from dscheck.traces.formats.skipped_lines import OUTCOME, Outcome, SkippedLines
-from dscheck.traces.formats.time_bases import Timing, timing_of
-from dscheck.traces.formats.timestamps import TimestampParser, parse_date, parse_unix_time
-from dscheck.traces.reading.guards import (
-    Guards,
-    Spellings,
-)
 from dscheck.traces.reading.plans import Plan
+from dscheck.traces.reading.signals import resembles_event
+from dscheck.traces.reading.skipped_lines import OUTCOME, Outcome, SkippedLines
+from dscheck.traces.reading.summary import ReadingSummary, source_name
 
 Records = Iterable[tuple[int, dict[str, Any]]]
 DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]

@@ -12,12 +12,9 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.exports.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.header_fields import FORMAT_FAMILY
 from dscheck.traces.formats.json_text import object_or_none, objects_in_array, starts_array_of_objects
-from dscheck.traces.formats.mapping.expressions import ABSENT
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
 from dscheck.traces.formats.readers.json_lines import decoded, states_requirements, watch_for_header
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.custom_fields import CustomFields, is_checked_event
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import (
     NO_MESSAGE,
@@ -27,7 +24,18 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     plain_lines,
     unwrapped_lines,
 )
-from dscheck.traces.formats.service_logs.log_fields import (
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    LogRecord,
+    StackTraces,
+    TextRecord,
+    parse_line,
+    split_prefix,
+)
+from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.tagged_values import decoded_if_valid, may_have_tags
+from dscheck.traces.reading.custom_fields import CustomFields, is_checked_event
+from dscheck.traces.reading.detection.log_fields import (
     EVENT_FIELDS,
     VECTOR_CLOCKS,
     add_known_spellings,
@@ -39,21 +47,13 @@ from dscheck.traces.formats.service_logs.log_fields import (
     other_spellings,
     prefer_date_to_duration,
 )
-from dscheck.traces.formats.service_logs.log_lines import (
-    CONTAINER,
-    LogRecord,
-    StackTraces,
-    TextRecord,
-    parse_line,
-    split_prefix,
-)
-from dscheck.traces.formats.signals import ASSIGNED, STEP_KEY, has_event_detail, may_hold_event, resembles_event
-from dscheck.traces.formats.skipped_lines import SkippedLines, is_truncated
-from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.tagged_values import decoded_if_valid, may_have_tags
+from dscheck.traces.reading.mapping.expressions import ABSENT
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.prefilter import Prefilter
 from dscheck.traces.reading.relevance import relevance_under
+from dscheck.traces.reading.signals import ASSIGNED, STEP_KEY, has_event_detail, may_hold_event, resembles_event
+from dscheck.traces.reading.skipped_lines import SkippedLines, is_truncated
 
 NAME = "log"
 JSON = "ndjson"

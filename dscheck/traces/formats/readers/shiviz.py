@@ -26,10 +26,6 @@ from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import FORMAT_FAMILY, omitted_node_notes
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
 from dscheck.traces.formats.line_order import in_order_of_time
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.mapping.log_pattern import compiled, text_fields
-from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
-from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.readers.json_lines import (
     FORMAT,
     RECORD,
@@ -42,10 +38,14 @@ from dscheck.traces.formats.readers.json_lines import (
 )
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE, TextRecord
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.reading.guards import Spellings
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
+from dscheck.traces.reading.mapping.log_pattern import compiled, text_fields
+from dscheck.traces.reading.mapping.mapping_notes import mapping_doubts, mapping_notes
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of
+from dscheck.traces.reading.skipped_lines import SkippedLines
 
 NAME = "shiviz"
 _TIME = r"(?:(?<timestamp>\d{19}) )?"  # nanoseconds since 1970

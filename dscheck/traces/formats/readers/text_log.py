@@ -8,11 +8,8 @@ from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.exports.journald import IS_OMITTED, OMITTED
-from dscheck.traces.formats.mapping.log_pattern import SYNONYMS, compiled, matched_groups, text_fields
-from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.custom_fields import CONTRADICTED, CustomFields, field_of_key
 from dscheck.traces.formats.service_logs.log_envelopes import (
     NO_MESSAGE,
     FurtherLine,
@@ -24,7 +21,6 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     system_lines,
     without_delay,
 )
-from dscheck.traces.formats.service_logs.log_fields import EVENT_FIELDS
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     TIME,
@@ -33,9 +29,13 @@ from dscheck.traces.formats.service_logs.log_lines import (
     leading_time,
     split_prefix,
 )
-from dscheck.traces.formats.service_logs.system_logs import has_role
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
+from dscheck.traces.reading.custom_fields import CONTRADICTED, CustomFields, field_of_key
+from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS
+from dscheck.traces.reading.detection.system_logs import has_role
+from dscheck.traces.reading.mapping.log_pattern import SYNONYMS, compiled, matched_groups, text_fields
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of
+from dscheck.traces.reading.skipped_lines import SkippedLines
 
 NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time

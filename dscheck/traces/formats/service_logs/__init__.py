@@ -1,1 +1,1 @@
-"""Interpretation of service logs without a mapping file, and detection of the guesses that this involves."""
+"""The syntax of service logs: envelopes, preambles and `key=value` pairs."""

@@ -17,10 +17,10 @@ from dscheck.traces.events.recorded_values import Unserializable, exact_number, 
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, may_have_open_quote, pairs_in
-from dscheck.traces.formats.signals import may_hold_event, resembles_event
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.timestamps import DATE_PATTERN, with_plain_spaces
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.signals import may_hold_event, resembles_event
 
 FILE = "@file"
 CONTAINER = "@container"

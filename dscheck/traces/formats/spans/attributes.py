@@ -13,10 +13,10 @@ from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, RESIGNED
 from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.service_logs.log_fields import is_role, is_term
-from dscheck.traces.formats.signals import mentions_leader
 from dscheck.traces.formats.spans.record import Span, SpanDoubt
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.detection.log_fields import is_role, is_term
+from dscheck.traces.reading.signals import mentions_leader
 
 STATE_FIELDS = frozenset({"lock", "hold", "role", "term", "group"})
 

@@ -24,18 +24,18 @@ from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.json_text import conflicting_keys
-from dscheck.traces.formats.mapping.expressions import ABSENT
-from dscheck.traces.formats.mapping.field_mapping import FieldMapping
-from dscheck.traces.formats.mapping.mapping_notes import mapping_doubts, mapping_notes
-from dscheck.traces.formats.mapping.mapping_parser import mapping_of
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.spans.attributes import STATE_FIELDS
 from dscheck.traces.formats.spans.names import Moment
 from dscheck.traces.formats.spans.record import Span, SpanDoubt
 from dscheck.traces.formats.spans.states import SpanStates
+from dscheck.traces.reading.mapping.expressions import ABSENT
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
+from dscheck.traces.reading.mapping.mapping_notes import mapping_doubts, mapping_notes
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of
+from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.wording import counted
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")

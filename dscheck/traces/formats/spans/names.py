@@ -6,10 +6,10 @@ from functools import lru_cache
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from dscheck.traces.formats.service_logs.log_fields import is_role
-from dscheck.traces.formats.signals import leader_claim
 from dscheck.traces.formats.spans.record import Span
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.detection.log_fields import is_role
+from dscheck.traces.reading.signals import leader_claim
 
 _WORD = lazy_pattern(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
 ACQUIRES = frozenset({"acquire", "acquired", "obtain", "obtained", "trylock", "try", "locked", "granted"})

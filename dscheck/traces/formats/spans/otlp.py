@@ -11,10 +11,10 @@ from typing import Any
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.skipped_lines import SkippedLines
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.spans.conversion import doubt_other_spans, span_lines, spans_of, trace_of_spans
 from dscheck.traces.formats.spans.record import Span
+from dscheck.traces.reading.skipped_lines import SkippedLines
 
 NAME = "otlp"
 _FIRST = re.compile(

@@ -7,8 +7,6 @@ from math import inf
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, names_group
-from dscheck.traces.formats.service_logs.log_fields import is_role
-from dscheck.traces.formats.signals import mentions_leader
 from dscheck.traces.formats.spans.attributes import end_of, may_lead
 from dscheck.traces.formats.spans.names import (
     CHANGES_ROLE,
@@ -19,6 +17,8 @@ from dscheck.traces.formats.spans.names import (
     time_of,
 )
 from dscheck.traces.formats.spans.record import Span, SpanDoubt
+from dscheck.traces.reading.detection.log_fields import is_role
+from dscheck.traces.reading.signals import mentions_leader
 
 TimedRole = tuple[int, Mention]  # a record with a role, and the time at which it sets it
 

@@ -1,0 +1,1 @@
+"""Recognizes the fields, the node and the system of a log that comes without a mapping file."""

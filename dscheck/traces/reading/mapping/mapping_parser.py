@@ -1,0 +1,166 @@
+"""Parses mapping files, and selects the mapping that the reading options name."""
+
+import re
+from dataclasses import replace
+from textwrap import dedent
+from typing import Any
+
+from dscheck.spelling import hint
+from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.events.event import Place
+from dscheck.traces.formats.fields import FIELDS, KINDS
+from dscheck.traces.formats.header_fields import (
+    HEADER_NAMES,
+    constant,
+    is_header_field,
+    may_be_a_path,
+    setting,
+)
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.timestamps import (
+    NO_DEFAULTS,
+    TimeDefaults,
+)
+from dscheck.traces.reading.mapping.expressions import (
+    MappingLine,
+    expression,
+    first_key,
+    pattern_and_value,
+    translation,
+)
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
+from dscheck.traces.reading.mapping.named_mappings import mapping_names, named_mapping_text
+from dscheck.traces.reading.mapping.rules import OBJECT_FIELDS, Rule
+from dscheck.traces.reading.mapping.whole_operations import FIELDS_OF_OPERATIONS
+
+UNREVIEWED = "# unreviewed draft"
+
+_SETTINGS = {
+    "format": ("log", "ndjson", "text", "shiviz", "csv"),
+    "pattern": (),
+    "delimiter": (),
+    "unmatched": ("skip", "refuse"),
+    "sort": ("time",),
+    "messages": ("in-order",),
+    "detect": (),
+    "carry": ("node",),
+    "mentions": (),
+    "time_zone": (),
+    "year": (),
+    "time_unit": (),
+}
+_TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit"}
+_LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
+_NAME = re.compile(r"[\w-]+")
+
+
+def mapping_of(options: ReadOptions) -> FieldMapping:
+    """Parse the mapping file in the options, which may give the name of a shipped one, or return an empty mapping."""
+    if options.mapping is not None and _NAME.fullmatch(options.mapping):
+        if options.mapping not in mapping_names():
+            known = hint(options.mapping, mapping_names(), f"the named mappings are {', '.join(mapping_names())}")
+            raise TraceError(Place(options.mapping_file, 0), f"no mapping is called `{options.mapping}`", known)
+        return parse_mapping(named_mapping_text(options.mapping), f"the mapping `{options.mapping}`")
+    text = options.mapping
+    own = parse_mapping(text, options.mapping_file, options.times) if text is not None else FieldMapping()
+    if options.system is None:
+        return own
+    named = mapping_of(ReadOptions(mapping=options.system))
+    added = {name: getattr(own, name) for name in ("unmatched", "sort", "messages", "times")}
+    file = own.file if own.header_rules else named.file  # their paths are relative to it
+    header_rules = (*named.header_rules, *own.header_rules)
+    return replace(named, header_rules=header_rules, mentions=(*named.mentions, *own.mentions), file=file, **added)
+
+
+def with_mapped_settings(options: ReadOptions) -> ReadOptions:
+    """Fill in the options that their mapping file can also set, so that every reader sees them."""
+    mapping = mapping_of(options)
+    return replace(options, times=options.times.over(mapping.times), unmatched=options.unmatched or mapping.unmatched)
+
+
+def skips_unmatched(options: ReadOptions) -> bool:
+    """Return whether the options or their mapping file permit skipping what cannot be read."""
+    return with_mapped_settings(options).unmatched == "skip"
+
+
+def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEFAULTS) -> FieldMapping:
+    """Parse a mapping file. The `given` options take precedence over its settings for the dates in its rules."""
+    rules: list[Rule] = []
+    settings: dict[str, Any] = {"file": file, "settings": ()}
+    for number, line in enumerate(_dedented(text), 1):
+        place = Place(file, number)
+        if line.lstrip().startswith(UNREVIEWED):
+            settings["draft_line"] = number
+        if not line.strip() or line.lstrip().startswith("#"):
+            continue
+        if line[0].isspace():
+            if not rules:
+                raise TraceError(place, "this translation does not follow a rule", "a rule must not be indented")
+            table = (*rules[-1].table, translation(line.strip(), place, rules[-1].name))
+            rules[-1] = replace(rules[-1], table=table, lines=(*rules[-1].lines, MappingLine(number, line.strip())))
+            continue
+        match = _LINE.fullmatch(line)
+        if match is None:
+            raise TraceError(place, f"expected `field = path`, found {shortened(line)}")
+        name = match["name"]
+        value = match["value"]
+        if name in _SETTINGS:
+            settings["settings"] += ((name, number),)
+        if name in _TIME_SETTINGS:
+            setting_value = constant(value) if name == "year" else value
+            settings["times"] = replace(settings.get("times", NO_DEFAULTS), **{_TIME_SETTINGS[name]: setting_value})
+            if problem := settings["times"].problem():
+                raise TraceError(place, problem)
+        elif name == "mentions":
+            pattern, node, is_regular = pattern_and_value(value, place)
+            if not is_regular:
+                raise TraceError(place, "`mentions` needs a regular expression", r"write mentions = /peer (\w+)/ -> \1")
+            settings[name] = (*settings.get(name, ()), (pattern, node))
+        elif name in _SETTINGS:
+            if _SETTINGS[name] and value not in _SETTINGS[name]:
+                raise TraceError(place, f"`{name}` is {shortened(value)}, not one of {', '.join(_SETTINGS[name])}")
+            settings[name] = value
+        else:
+            rules.append(_rule(name, value, place))
+    groups: dict[str, list[Rule]] = {"": [], "keep": [], "header": []}
+    nodes = next((rule.source({}, "") for rule in reversed(rules) if rule.name == "header.nodes"), ())
+    for rule in rules:
+        rule.lines[0].nodes = tuple(nodes)
+        rule.lines[0].times = given.over(settings.get("times", NO_DEFAULTS))
+        if rule.name.startswith("header."):
+            groups["header"].append(replace(rule, name=rule.name.removeprefix("header.")))
+        else:
+            groups["keep" if rule.name == "keep" else ""].append(rule)
+    # Evaluate `kind`, `node` and `return` first, because `send.node`, `own(…)` and `info.role` depend on them.
+    ordered = sorted(groups[""], key=lambda rule: {"kind": 0, "node": 1, "return": 2}.get(rule.name, 3))
+    settings["fields"] = frozenset(rule.name for rule in ordered if rule.kind is None or rule.name == "node")
+    return FieldMapping(tuple(ordered), tuple(groups["keep"]), tuple(groups["header"]), **settings)
+
+
+def _dedented(text: str) -> list[str]:
+    """Split a mapping file into lines without their common indentation, which a draft copied from a report has."""
+    lines = text.removeprefix("\ufeff").splitlines()
+    return dedent("\n".join(lines)).split("\n") if "=" in text else lines
+
+
+def _rule(name: str, value: str, place: Place) -> Rule:
+    first, _, rest = name.partition(".")
+    kind, target = (first, rest) if first in KINDS and rest else (None, name)
+    known = target in FIELDS or target in FIELDS_OF_OPERATIONS or target == "keep"
+    part = target.removeprefix("header.") if target.startswith("header.") else ""
+    if part:
+        known = is_header_field(part)
+    elif "." in target:
+        known = target.partition(".")[0] in OBJECT_FIELDS and bool(target.partition(".")[2])
+    if not known:
+        parts = [*(f"header.{word}" for word in HEADER_NAMES), *(f"{word}.NAME" for word in OBJECT_FIELDS)]
+        names = [*FIELDS, *_SETTINGS, *parts]
+        help_text = hint(target, names, f"the fields are {', '.join(FIELDS)}; other.NAME for the rest")
+        raise TraceError(place, f"there is no field `{target}`", help_text)
+    if not value:
+        raise TraceError(place, f"`{name}` has no value")
+    lines = (MappingLine(place.line, f"{name} = {value}", first_key(value)),)
+    if part and not may_be_a_path(part):
+        held = setting(part, value, place)
+        return Rule(target, kind, lambda _, __: held, (), lines)
+    return Rule(target, kind, expression(value, place, lines[0], target), (), lines)
