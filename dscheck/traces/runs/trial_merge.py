@@ -308,7 +308,7 @@ def _possible_runs(outlines: Sequence[RunOutline]) -> Iterator[tuple[list[int], 
     """Yield the indices of each group of traces that could be one run, and one thing that they share."""
     for group in _linked_groups(outlines, _shared_subjects):
         links = (_shared_subjects(outlines[group[0]], outlines[other]) for other in group[1:])
-        yield group, _describe(min(next(filter(None, links)), key=str))
+        yield group, _subject_name(min(next(filter(None, links)), key=str))
 
 
 def _linked_groups(
@@ -372,7 +372,7 @@ def _unless_separated(one: RunOutline, other: RunOutline, shared: frozenset[_Sub
     return shared if is_shifted or not one.is_dated else shared & first.held
 
 
-def _describe(subject: _Subject) -> str:
+def _subject_name(subject: _Subject) -> str:
     noun, name = subject
     if name is None:
         return "operations without a key" if noun == "key" else "roles without a term"

@@ -132,7 +132,7 @@ def test_executions_of_a_shiviz_log() -> None:
 def test_a_shiviz_log_out_of_order_is_numbered_by_its_clocks() -> None:
     trace = one('a {"a":2}\nlater\n\nstray\na {"a":1}\nfirst\n')
     assert [(event.seq, event.action) for event in trace.events] == [(2, "later"), (1, "first")]
-    assert "log:4" in trace.notes[1]
+    assert "log:4" in trace.notes[0]
     assert refused('a {"a":1}\nx\nstray\n', "shiviz", unmatched="refuse").place.line == 3
 
 

@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 import dscheck
-from dscheck.traces.runs import outlines, trial_merge
+from dscheck.traces.runs import trial_merge
 
 
 def sections(one, other, name):
@@ -48,7 +48,7 @@ def written(tmp_path):
 @pytest.fixture
 def without_hints(monkeypatch):
     """Stands for fields that nobody thought of."""
-    monkeypatch.setattr(outlines, "_shared_subjects", lambda *_: frozenset())
+    monkeypatch.setattr(trial_merge, "_shared_subjects", lambda *_: frozenset())
 
 
 @pytest.mark.second_tier

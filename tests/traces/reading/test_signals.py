@@ -2,7 +2,7 @@
 
 import pytest
 
-from dscheck.traces.formats import signals
+from dscheck.traces.reading import signals
 
 TABLE = {name: value for name, value in vars(signals).items() if isinstance(value, signals.Signal)}
 
