@@ -105,8 +105,7 @@ class TraceFinding:
         evidence: the events and values that the check used.
         timelines: for linearizability, the operations around a violation. If a diagram was requested, the whole
             history of the violated object, or of each object of an accepted history.
-        unconditional: for an acceptance, the lines of `reason` that state no assumption and nothing unchecked.
-            Outputs without details list all other lines, so a remark that is added to `reason` is never lost.
+        unconditional: for an acceptance, what was tested: `reason` without the assumptions.
         cause: for an unknown result, which of the eight causes it has.
         place: for an unknown result, the first line concerned, unless it concerns the whole trace.
         remedy: for an unknown result, what to do. `reason` includes it.

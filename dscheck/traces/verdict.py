@@ -23,14 +23,6 @@ _EXIT_CODES = {
 _WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
 
 
-def conditions_of(finding: TraceFinding) -> tuple[str, ...]:
-    """Return what qualifies an acceptance: its reason, except the lines that the check declares unconditional."""
-    if not finding.unconditional:
-        return tuple(part.replace("\n", " ") for part in finding.reason.split("\nnote: "))
-    plain = finding.unconditional.split("\n")
-    return tuple(line.removeprefix("note: ") for line in finding.reason.split("\n") if line not in plain)
-
-
 @record
 class TraceResult:
     """The results for one execution.
@@ -89,7 +81,7 @@ class TraceResult:
             f"{finding.check}: {text}"
             for finding in self.findings
             if finding.outcome is TraceOutcome.ACCEPTED
-            for text in conditions_of(finding)
+            for text in finding.assumptions
         ]
         return (*(note for note in self.notes if note not in self.routine_notes), *conditional)
 

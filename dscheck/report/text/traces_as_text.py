@@ -15,7 +15,7 @@ from dscheck.report.text.status import TextOptions, duration
 from dscheck.report.text.style import Role, Style, plain
 from dscheck.traces.account import Cause
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, is_of_rule
-from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable, conditions_of
+from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 from dscheck.wording import counted
 
 _LEFT = 10  # The width of the outcome column.
@@ -180,14 +180,10 @@ def _counts(trace: TraceResult) -> str:
 
 def _notes(trace: TraceResult, accepting: Sequence[TraceFinding], options: TextOptions, style: Style) -> Iterator[str]:
     """Render the assumptions that the verdicts used, each once, and then the other notes."""
-    conditions = (text for finding in accepting if finding.unconditional for text in conditions_of(finding))
+    conditions = (text for finding in accepting for text in finding.assumptions)
     assumed = dict.fromkeys(_nearby(text, trace) for text in (*conditions, *trace.assumed))
     for text in assumed:
         yield from _remark("assumed", text, style)
-    if trace.outcome is not TraceOutcome.ACCEPTED and not options.full_runs:
-        for finding in accepting:
-            for text in () if finding.unconditional else conditions_of(finding):
-                yield from _remark("note", f"{finding.check}: {text}", style)
     for note in trace.notes:
         if note not in trace.assumed and (options.full_runs or note not in trace.routine_notes):
             yield from _remark("note", note, style)

@@ -51,7 +51,6 @@ OF_REGISTERS = {
     "empty, and then filled without a write": ([read(None), read(4)], "rejected"),
     "invented after a write": ([write(1), read(7)], "rejected"),
     "stale in an empty store": ([write(1), write(2), read(1)], "rejected"),
-    "read before its write": ([read(4), write(4), read(4)], "unknown"),
     "read of a failed write": ([("write", "x", 4, "fail"), read(4), read(4)], "unknown"),
     "violation beside a doubtful key": ([read(4), write(4), write(1, "y"), read(None, "y")], "rejected"),
     "only first reads": ([read(4), read(9, "y"), write(5)], "unknown"),
@@ -78,6 +77,19 @@ def test_register_of_a_log_may_start_with_any_value(tmp_path, check, calls, outc
         assert found.cause in (Cause.INCOMPLETE, Cause.VACUOUS)
         assert "--initial" in found.remedy
     assert verify(tmp_path, in_sequence(*calls), check, initial=None).outcome == "rejected"
+
+
+@pytest.mark.parametrize("check", CHECKS)
+@pytest.mark.parametrize("writer", ["a", "b"])
+def test_read_before_its_write(tmp_path, check, writer):
+    calls = [("a", *read(4), 0, 1), (writer, *write(4), 2, 3), (writer, *write(5), 4, 5), ("a", *read(5), 6, 7)]
+    expected = {
+        ("linearizability", "a"): "unknown",
+        ("linearizability", "b"): "unknown",
+        ("sequential-consistency", "a"): "unknown",
+        ("session-guarantees", "a"): "rejected",
+    }
+    assert verify(tmp_path, calls, check).outcome == expected.get((check, writer), "accepted")
 
 
 @pytest.mark.parametrize(("calls", "outcome"), OF_STORES.values(), ids=OF_STORES)
