@@ -122,6 +122,10 @@ GROUPS = {
             ("ring-unreduced", MODELS / "quiet_ring.dsc", "--set N=8 --set LAPS=2 --check liveness"),
         )
     },
+    "fair-steps": {
+        f"fair-steps-{n}": check_of(MODELS / "many_fair_steps.dsc", f"all --set N={n}") for n in range(14, 18)
+    },
+    "unreduced-steps": {"steps-16": check_of(MODELS / "many_fair_steps.dsc", "all --set N=16 --reduce none")},
     "huge": {"ra-5": Row(SPECS / "ra.dsc", "N = 5")},  # more than 20 GB without partial-order reduction
 }
 ROWS = {name: row for group in GROUPS.values() for name, row in group.items()}

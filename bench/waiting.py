@@ -1,13 +1,15 @@
 """The time to check the shipped specs, optionally compared with another installation of dscheck.
 
-    python bench/waiting.py [--with OTHER/bin/python] [--runs 3] [SPEC …]
+    python bench/waiting.py [--with OTHER/bin/python] [--runs 3] [--each] [SPEC …]
 
 OTHER is an environment with another version, which must support the specs. The two take turns, so that both see the
 same load. Results are never cached; "empty cache" refers to the compiled runtime and the parser tables.
+`--each` instead runs one command per untimed spec, with a text report, one thread and a filled cache.
 """
 
 import argparse
 import json
+import re
 import statistics
 import sys
 import tempfile
@@ -19,6 +21,7 @@ from processes import Cost, measured
 
 ROOT = Path(__file__).resolve().parents[1]
 SMALL = ROOT / "specs" / "centralized_lock.dsc"  # unless a given spec has the same name
+TIMED = re.compile(r"(?m)^ +timer [^#\n]*=")
 
 
 def run_check(python: str, arguments: list[str], cache: Path, output: Path) -> Cost:
@@ -49,18 +52,45 @@ def one_round(python: str, specs: list[str], folder: Path) -> Iterator[tuple[str
         yield "Python with click", measured([python, "-c", "import click"])
 
 
+def compare_each(pythons: list[str], specs: list[str], runs: int) -> None:
+    """Print the CPU seconds of each untimed spec, the least of several runs, and their totals."""
+    totals = [0.0] * len(pythons)
+    with tempfile.TemporaryDirectory() as folder:
+
+        def seconds(number: int, spec: str) -> float:
+            command = [pythons[number], "-m", "dscheck", "check", spec, "--workers", "1"]
+            cost = measured(command, Path(folder), {"DSCHECK_CACHE": f"{folder}/{number}"})
+            assert cost.status == 0, cost.end()
+            return cost.cpu
+
+        for number in range(len(pythons)):
+            seconds(number, str(SMALL))  # fills the cache
+        for spec in (spec for spec in specs if not TIMED.search(Path(spec).read_text("utf-8"))):
+            rounds = [[seconds(number, spec) for number in range(len(pythons))] for _ in range(runs)]
+            least = list(map(min, zip(*rounds, strict=True)))
+            totals = list(map(sum, zip(totals, least, strict=True)))
+            print(f"{Path(spec).stem:<32}" + "".join(f"{cpu:8.2f}" for cpu in least), flush=True)
+    ratio = f"{totals[1] / totals[0]:8.2f} times" if totals[1:] else ""
+    print(f"{'total':<32}" + "".join(f"{cpu:8.2f}" for cpu in totals) + ratio)
+
+
 def main() -> None:
     """Print one row per measurement."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("specs", nargs="*", default=[str(path) for path in sorted((ROOT / "specs").glob("*.dsc"))])
     parser.add_argument("--with", dest="other", help="Python of an environment with another version")
     parser.add_argument("--runs", type=int, default=3)
+    parser.add_argument("--each", action="store_true", help="run one command per untimed spec")
     options = parser.parse_args()
+    specs = [str(Path(spec).resolve()) for spec in options.specs]
     pythons = [sys.executable, *([options.other] if options.other else [])]
+    if options.each:
+        compare_each(pythons, specs, options.runs)
+        return
     costs: dict[str, dict[str, list[Cost]]] = {}
     for python in pythons * options.runs:
         with tempfile.TemporaryDirectory() as folder:
-            for row, cost in one_round(python, [str(Path(spec).resolve()) for spec in options.specs], Path(folder)):
+            for row, cost in one_round(python, specs, Path(folder)):
                 assert cost.status in {0, 1}, cost.end()
                 costs.setdefault(row, {}).setdefault(python, []).append(cost)
     print(f"{f'seconds, medians of {options.runs}':<32}" + f"{'wall':>9}{'CPU':>8}" * len(pythons))

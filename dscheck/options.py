@@ -145,6 +145,7 @@ class CheckOptions:
             folder of its own in it.
         graph: include the state graph in each result.
         witnesses: include a witness run for each `reachable` and `tight` property.
+        is_brief: a check that is met takes one line, so its counterexamples are confirmed but hardly explained.
         counterexamples: the number of distinct counterexamples to look for per violated property.
         at_random: use random simulation instead of a search.
         certify: save the certificates of parameterized proofs next to the spec.
@@ -164,6 +165,7 @@ class CheckOptions:
     native: NativeOptions = field(default_factory=NativeOptions)
     graph: bool = False
     witnesses: bool = False
+    is_brief: bool = False
     certify: bool = False
     counterexamples: int = 1
     at_random: RandomRuns | None = None

@@ -265,6 +265,8 @@ def _check_file(
         remarks += (Diagnostic("", unchecked, severity=Severity.WARNING),)
     blocks = tuple(evaluate_blocks(checked, selected, constants, options, observer, stopped=stopped))
     stopped = stopped or any(block.interrupted for block in blocks)
+    if len(ready) + len(blocks) == 1:  # The only result of a report is printed in full.
+        options = replace(options, is_brief=False)
     blocks_by_name = {block.name: block for block in blocks}
     results = tuple(
         _check_all(checked, ready, blocks_by_name, options, observer, checkpoint_of, internal_errors, stopped=stopped)

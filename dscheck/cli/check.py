@@ -171,6 +171,10 @@ def check(
     files, file_checks = split_check_names(files or (".",))
     if watch and ("-" in files or checkpoint is not None):
         raise click.UsageError("--watch cannot be combined with standard input or --checkpoint")
+    is_selected_everywhere = bool(checks) or len(file_checks) == len(files)
+    is_one_check = is_selected_everywhere and len({*checks}.union(*file_checks.values())) == 1
+    flags["details"] = is_one_check or counterexamples > 1
+    may_be_overruled = flags["strict"] or cross_check
     try:
         options = CheckOptions(
             checks=checks,
@@ -183,6 +187,7 @@ def check(
             certify=certify,
             counterexamples=counterexamples,
             witnesses=flags["verbose"],
+            is_brief=flags["form"] == "text" and not (flags["verbose"] or flags["details"] or may_be_overruled),
             explain=flags["verbose"],
             strict=flags["strict"],
             cross_check=cross_check,
@@ -193,9 +198,6 @@ def check(
         )
     except ValueError as error:
         raise click.UsageError(str(error)) from error
-    is_selected_everywhere = bool(checks) or len(file_checks) == len(files)
-    is_one_check = is_selected_everywhere and len({*checks}.union(*file_checks.values())) == 1
-    flags["details"] = is_one_check or counterexamples > 1
     extra_workers = min(usable_cores(), flags["workers"] or MAX_PROCESSES) - 1
     confirm = cross_checker(options)
 

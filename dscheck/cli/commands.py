@@ -10,7 +10,6 @@ import click
 from dscheck.cli.console import prepare_streams, print_error, style_for, write_stderr
 from dscheck.cli.defaults import defaults_for
 from dscheck.diagnostics import SpecError, UserError
-from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.results.verdict import EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET
 from dscheck.spelling import closest
 from dscheck.version import version
@@ -150,6 +149,8 @@ def run(arguments: Sequence[str]) -> int:
         print_error(str(error), help=error.help)
         return EXIT_INVALID_INPUT
     except SpecError as error:
+        from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
+
         write_stderr(diagnostics_as_text(error.source, error.diagnostics, style=style_for(sys.stderr)))
         return EXIT_INVALID_INPUT
     except (click.Abort, KeyboardInterrupt):

@@ -22,8 +22,8 @@ def main() -> None:
     from dscheck.cli.commands import run
 
     arguments = command_line_arguments()
-    if "verify" in arguments[:1]:
-        # Importing numpy starts a spinning thread per core for linear algebra, which no trace check uses.
+    if arguments[:1] in (["check"], ["verify"]):
+        # Importing numpy starts a spinning thread per core for linear algebra, which no check uses.
         os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     _exit(run(arguments))
 

@@ -46,7 +46,9 @@ class LassoExplanation:
     obstacles: Obstacles
 
 
-def explain_lasso(system: System, prop: Property, loop: Loop, run: Run, label: Label) -> LassoExplanation:
+def explain_lasso(
+    system: System, prop: Property, loop: Loop, run: Run, label: Label, *, is_brief: bool = False
+) -> LassoExplanation:
     """Confirm that a run violates a liveness property, and explain it.
 
     Args:
@@ -55,6 +57,7 @@ def explain_lasso(system: System, prop: Property, loop: Loop, run: Run, label: L
         loop: the position of the cycle and the violated instance.
         run: the prefix and one iteration of the cycle.
         label: returns the label of a transition from a state.
+        is_brief: whether to omit the costly search for obstacles.
 
     Raises:
         NotConfirmed: the cycle does not close, the run satisfies the property, or the cycle is unfair.
@@ -87,6 +90,8 @@ def explain_lasso(system: System, prop: Property, loop: Loop, run: Run, label: L
             raise NotConfirmed(f"the run reported for {prop.name} satisfies its formula")
         explained = TemporalExplanation(infinite, instance.formula)
         why, goal = explained.reasons, explained.missed_goal
+    if is_brief:
+        return LassoExplanation(why, tuple(fairness), Obstacles())
     obstacles = Obstacles() if goal is None else obstacles_to(system, goal, run, loop.begins)
     fairness += _never_enabled(system, conditions, cycle_sample(run, loop.begins), obstacles)
     if not steps:

@@ -21,8 +21,8 @@ from dscheck.results.verdict import Statistics
 from dscheck.search.bounds import Graph, PendingBounds, Rounds
 from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.search.graph_recording import FairGraphBuilder
-from dscheck.search.liveness import CycleSchedule, check_liveness, decisive_cycles, grace_seconds
-from dscheck.search.queries import DEADLOCK, Queries
+from dscheck.search.liveness import CycleSchedule, check_liveness, grace_seconds
+from dscheck.search.queries import DEADLOCK, Queries, decisive_cycles
 from dscheck.search.stepper import Edge, Stepper
 from dscheck.search.store import Store
 from dscheck.semantics.evaluate import Failed, StepFailed

@@ -30,7 +30,7 @@ Poll = Callable[[], None]  # Called periodically. It may raise to stop the searc
 
 
 def with_exit(
-    sets: Sequence[tuple[int, ...]], enabled: Sequence[int], inside: Sequence[bool], obligation: int
+    sets: Sequence[tuple[int, ...]], enabled: Sequence[int], inside: Sequence[int], obligation: int
 ) -> tuple[list[tuple[int, ...]], list[int]]:
     """Make an execution fair only if it is outside a set of states infinitely often.
 

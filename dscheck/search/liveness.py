@@ -10,7 +10,7 @@ from dscheck.record import mutable
 from dscheck.search.exploration import Loop, PartialResults
 from dscheck.search.fair_cycles import Lasso, find_lasso, with_exit
 from dscheck.search.graph_recording import FairGraphBuilder
-from dscheck.search.queries import LivenessQuery, Queries
+from dscheck.search.queries import LivenessQuery
 from dscheck.search.stepper import Stepper
 from dscheck.search.store import Store
 from dscheck.semantics.evaluate import StepFailed
@@ -22,15 +22,6 @@ _GROWTH_BETWEEN_CHECKS = 4  # All earlier checks together then cost a third more
 _MIN_GRACE_SECONDS = 1.0
 _GRACE_PER_TIMEOUT = 0.1
 _INTERRUPT_GRACE_SECONDS = 2.0
-
-
-def decisive_cycles(queries: Queries, stop_at: Callable[[str], bool]) -> set[str]:
-    """Return the properties that are checked during the search, because a lasso would end it.
-
-    `always reachable` is not among them: only the whole graph shows that its counterexample is a shortest one.
-    """
-    names = {query.property.name for query in queries.progress if query.property.method is Method.FAIR_CYCLES}
-    return set(filter(stop_at, names))
 
 
 class CycleSchedule:

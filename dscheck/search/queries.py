@@ -2,6 +2,7 @@
 
 import builtins
 from collections import defaultdict
+from collections.abc import Callable
 
 from dscheck.limits import MAX_CHANNEL_LENGTH, MAX_DELAYED_CHANNEL_LENGTH
 from dscheck.model.domains import Clock
@@ -184,3 +185,12 @@ def queries_of(system: System) -> Queries:
 def _coefficients(system: System, bound: Property) -> tuple[int, ...]:
     given = dict(bound.counters)
     return tuple(given.get(counter, 0) for counter in system.counters)
+
+
+def decisive_cycles(queries: Queries, stop_at: Callable[[str], bool]) -> set[str]:
+    """Return the properties that are checked during the search, because a lasso would end it.
+
+    `always reachable` is not among them: only the whole graph shows that its counterexample is a shortest one.
+    """
+    names = {query.property.name for query in queries.progress if query.property.method is Method.FAIR_CYCLES}
+    return set(filter(stop_at, names))

@@ -87,7 +87,7 @@ def result_of(
 
         opener = NextCommands(checked, plan, options, replay_command(checked, plan, options))
         for name, violation in exploration.violations.items():
-            run = counterexample_of(system, violation, opener)
+            run = counterexample_of(system, violation, opener, is_brief=options.is_brief and bool(verdict.met))
             search_with = opener.search_command(name, exploration) if link_in(run.open_with) else ""
             counterexamples += (replace(run, lower_bound=exploration.lower_bound(name), search_with=search_with),)
         counterexamples += tuple(counterexample_of(system, violation, opener) for violation in more)

@@ -3,11 +3,9 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from dscheck.explanations.causes import causes_of
 from dscheck.explanations.descriptions import Describer, describe_run, failure_text, timer_of
 from dscheck.explanations.disabled_actions import explain_deadlock, lost_messages
 from dscheck.explanations.histories import explain_history, timeline_of
-from dscheck.explanations.lasso import explain_lasso
 from dscheck.explanations.obstacles import Obstacles, obstacles_to
 from dscheck.explanations.refinement import explain_refinement
 from dscheck.explanations.traps import explain_trap
@@ -23,11 +21,12 @@ from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.replay import Run, Schedule, replay
 from dscheck.source import Span
 from dscheck.verdicts.next_command import NextCommands
-from dscheck.verdicts.timed_runs import timed_violation, with_real_times
 
 
-def counterexample_of(system: System, violation: Violation, opener: NextCommands | None = None) -> Counterexample:
-    """Replay a violation and return it as an explained counterexample.
+def counterexample_of(
+    system: System, violation: Violation, opener: NextCommands | None = None, *, is_brief: bool = False
+) -> Counterexample:
+    """Replay a violation and return it as an explained counterexample. `is_brief` omits obstacles, causes and link.
 
     Raises:
         NotConfirmed: the run is impossible or does not violate the property, which indicates an engine bug.
@@ -46,10 +45,12 @@ def counterexample_of(system: System, violation: Violation, opener: NextCommands
     loop = violation.loop
     lasso = None
     if loop is not None and prop is not None:
-        lasso = explain_lasso(system, prop, loop, run, lambda state, step: describer.step(state, step).label)
+        from dscheck.explanations.lasso import explain_lasso
+
+        lasso = explain_lasso(system, prop, loop, run, lambda *step: describer.step(*step).label, is_brief=is_brief)
     described = describe_run(system, violation.property, run)
     if lasso is None:
-        obstacles = _obstacles(system, violation, prop, run)
+        obstacles = Obstacles() if is_brief else _obstacles(system, violation, prop, run)
         reasons = _reasons(system, violation, prop, run, described.steps)
         if violation.kind == "deadlock" and reasons[1:]:  # The other obstacles would repeat its list of blocked steps.
             reasons = (reasons[0], *obstacles.dead_ends, *reasons[1:])
@@ -67,9 +68,19 @@ def counterexample_of(system: System, violation: Violation, opener: NextCommands
         line=system.source.line_of(_location(violation, prop)),
         loop_from=None if loop is None else loop.begins,
         fairness=() if lasso is None else lasso.fairness,
-        open_with="" if opener is None else opener.command(system, run, None if loop is None else loop.begins),
     )
-    explained = replace(explained, causes=causes_of(system, run, explained, obstacles.omissions, obstacles.slots))
+    if not is_brief:
+        from dscheck.explanations.causes import causes_of
+
+        explained = replace(
+            explained,
+            causes=causes_of(system, run, explained, obstacles.omissions, obstacles.slots),
+            open_with="" if opener is None else opener.command(system, run, explained.loop_from),
+        )
+    if system.timing is None:
+        return explained
+    from dscheck.verdicts.timed_runs import timed_violation
+
     return timed_violation(system, violation, run, explained)
 
 
@@ -88,6 +99,8 @@ def witness_of(system: System, name: str, schedule: Schedule, opener: NextComman
     Raises:
         NotConfirmed: the run is impossible or does not reach the goal.
     """
+    from dscheck.verdicts.timed_runs import with_real_times
+
     prop = next(prop for prop in system.properties if prop.name == name)
     run = replay(system, schedule)
     last = run.states[-1]

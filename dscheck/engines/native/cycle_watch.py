@@ -4,7 +4,8 @@ from dscheck.engines.native.liveness import LivenessChecker
 from dscheck.engines.request import Request
 from dscheck.limits import LimitReached, SearchEnd, end_of
 from dscheck.search.exploration import PartialResults
-from dscheck.search.liveness import CycleSchedule, decisive_cycles, grace_seconds
+from dscheck.search.liveness import CycleSchedule, grace_seconds
+from dscheck.search.queries import decisive_cycles
 
 
 class CycleWatch:

@@ -32,6 +32,8 @@ if TYPE_CHECKING:
     from dscheck.engines.native.symmetric_liveness import EdgePermutations
 
 _CHECK_INTERVAL = 4096  # Lists decoded between checks of the limits.
+_BITS = [(b"\0" * 2**bit + b"\1" * 2**bit) * 2 ** (7 - bit) for bit in range(8)]  # Translate a byte to one of its bits.
+_NOT = bytes.maketrans(b"\0\1", b"\1\0")
 
 
 class FairnessTables:
@@ -82,9 +84,10 @@ class FairnessTables:
             number, moved = increments[(weight + 1) * tables.columns - FAIR_COLUMNS :][:FAIR_COLUMNS]
             self._taken.append(sets.of(map(self._numbers.of, self.lists[number])))
             self._moved.append(moved if permutations is None else permutation_numbers[moved])
-        self._truths: list[int] = []  # per mark
-        self._is_truncated: list[bool] = []  # per mark
-        self._enabled: list[int] = []  # per mark
+        self._words = -(-len(self._formulas) // 32)
+        self._truths = array("I")  # `_words` per mark, with a bit for each formula
+        self._is_truncated = bytearray()  # per mark
+        self._enabled = array("I")  # per mark
         self._read_marks(tables.marks, sets)
         self._sets = sets.listed
         self._set_table = _list_table(self._sets)
@@ -94,11 +97,20 @@ class FairnessTables:
             number: [self._numbers.of(keyed) for keyed in taken if self._obligations[keyed[0]].enables]
             for number, taken in enumerate(self.lists)
         } | {FAIR_TRUNCATED: []}
-        words = -(-len(self._formulas) // 32)
         for items in self._lists(marks):
-            self._truths.append(sum([truths << 32 * word for word, truths in enumerate(items[:words])]))
-            self._is_truncated.append(FAIR_TRUNCATED in items[words:])
-            self._enabled.append(sets.of([number for index in items[words:] for number in enabling[index]]))
+            lists = items[self._words :]
+            self._truths.extend(items[: self._words] or [0] * self._words)  # The first mark is empty.
+            self._is_truncated.append(FAIR_TRUNCATED in lists)
+            self._enabled.append(sets.of([number for index in lists for number in enabling[index]]))
+
+    def _column(self, formulas: Sequence[int]) -> bytearray:
+        """Return the truth of each formula in each mark as a byte, with those of one mark side by side."""
+        truths = memoryview(self._truths).cast("B")  # Like the runtime, this requires a little-endian CPU.
+        column = bytearray(len(self._enabled) * len(formulas))
+        for place, formula in enumerate(formulas):
+            byte, bit = divmod(self._formulas.index(formula), 8)
+            column[place :: len(formulas)] = truths[byte :: 4 * self._words].tobytes().translate(_BITS[bit])
+        return column
 
     def _sort_key(self, keyed: KeyedObligation) -> tuple[int, list[str]]:
         key = zip(self._obligations[keyed[0]].key, keyed[1:], strict=False)
@@ -113,20 +125,18 @@ class FairnessTables:
         """
         query = instances[0]
         is_trap = query.property.method is Method.TRAPS
-        rights = [1 << self._formulas.index(one.right) for one in instances]
-        lefts = [1 << self._formulas.index(one.left) for one in instances]
-        at_goal = [bool(truths & right) for truths in self._truths for right in rights]
+        at_goal = self._column([one.right for one in instances])
         if is_trap:  # The omitted steps of a state may lead to the goal.
-            at_goal = list(map(max, at_goal, (is_cut for is_cut in self._is_truncated for _ in instances)))
-        triggers = bytearray([bool(truths & left) for truths in self._truths for left in lefts])
-        enabled = [number for number in self._enabled for _ in instances]
+            at_goal = bytearray(map(max, at_goal, (is_cut for is_cut in self._is_truncated for _ in instances)))
+        triggers = self._column([one.left for one in instances])
+        enabled = self._enabled if len(instances) == 1 else [one for one in self._enabled for _ in instances]
         if query.lasting:
-            sets, enabled = with_exit(self._sets, enabled, at_goal, self._count)
-            fairness = self._struct(_list_table(sets), enabled, more=1)
+            sets, with_goal = with_exit(self._sets, enabled, at_goal, self._count)
+            fairness = self._struct(_list_table(sets), with_goal, more=1)
             allowed = bytearray([True]) * len(at_goal)
         else:
             fairness = self._struct(self._set_table, enabled, more=0)
-            allowed = bytearray([not truth for truth in at_goal])
+            allowed = at_goal.translate(_NOT)
         return fairness, LivenessQueryStruct(
             _pointer(allowed, ctypes.c_uint8),
             _pointer(triggers, ctypes.c_uint8),
@@ -139,15 +149,14 @@ class FairnessTables:
     def marked_graph(self, query: LivenessQuery) -> MarkedGraph:
         """Return the graph for the product with the automaton of a general formula."""
         assert self.permutations is None, "symmetry does not preserve general formulas"
-        right, left, *atoms = (1 << self._formulas.index(number) for number in query.recorded)
-        labels = {
-            truths: None if truths & right else sum(1 << place for place, bit in enumerate(atoms) if truths & bit)
-            for truths in set(self._truths)
-        }
+        right, left, *atoms = (self._column([number]) for number in query.recorded)
         return MarkedGraph(
-            [labels[truths] for truths in self._truths],
-            [bool(truths & left) for truths in self._truths],
-            self._enabled,
+            [
+                None if is_right else sum(truth << place for place, truth in enumerate(truths))
+                for is_right, *truths in zip(right, *atoms, strict=True)
+            ],
+            list(map(bool, left)),
+            self._enabled.tolist(),
             self._sets,
             self._count,
             lambda sets, enabled, more: self._struct(_list_table(sets), enabled, more),

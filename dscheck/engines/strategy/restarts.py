@@ -1,6 +1,7 @@
 """Breadth-first search, and the loop by which `--reduce auto` adds reductions.
 
-1. Search up to `SMALL` states without reductions. Most checks end here.
+1. Search up to `SMALL` states without reductions. Most checks end here. Liveness is costly for each state, so
+   with many symmetric processes it gets fewer.
 2. Restart with the reductions that need no long analysis: dead variables, symmetry and merged zones.
 3. While its levels grow, the search earns the other analyses about as much time as it has taken itself (`pacing`).
 4. Restart whenever an analysis succeeds.
@@ -14,7 +15,7 @@ Steps 1 to 4 depend on counts and never on time, so a check reports the same num
 
 from contextlib import suppress
 from dataclasses import replace
-from math import inf
+from math import factorial, inf, prod
 
 from dscheck.diagnostics import Refused
 from dscheck.engines.merging import FINISHED, merge
@@ -33,11 +34,15 @@ from dscheck.search.exploration import Exploration
 
 SMALL = 300_000  # states
 SMALL_IF_TIMED = 10_000  # states; merging zones often saves more than 99% of them
+SMALL_IF_SYMMETRIC = 5_000  # states of a liveness check with at least `MANY_PERMUTATIONS`
+MANY_PERMUTATIONS = 40_320  # those of eight processes
+TINY = 30_000  # states of a liveness check that take less time than finding out whether a restart could help
 SMALL_IF_RECORDED = 5_000_000  # states; probabilities need the graph without reductions anyway
 STATES_BEFORE_SAFETY = 1_000_000  # of a liveness check, before its safety properties are checked alone
 MAX_SAFETY_STATES = 30_000_000  # of that search, after which liveness has its turn again
 MIN_PERMUTATIONS = 6  # with fewer, symmetry reduction costs more than it saves
 MIN_BYZANTINE_PERMUTATIONS = 24  # from here on, step 1 uses symmetry too: Byzantine processes make every state costly
+_TOO_LARGE = frozenset({SearchEnd.MAX_STATES, SearchEnd.MAX_MEMORY})
 
 
 def search_breadth_first(
@@ -169,14 +174,21 @@ def _search_small(
         small, is_only_search = SMALL_IF_TIMED, False
     else:
         is_only_search = (max_states is not None and max_states <= SMALL) or _continues_large_search(request)
-        is_only_search = is_only_search or (not may_restart and _is_irreducible(request, auto))
+        if not is_only_search and _has_symmetric_liveness(request, auto):
+            small = min(small, SMALL_IF_SYMMETRIC)
+        elif not (is_only_search or may_restart) and _rules_out_slow_analyses(request.system):
+            if request.options.checkpoint is None and request.recorder is None and not is_byzantine:
+                result = run_search(request.limited_to(min(small, TINY)))
+                if result.end not in _TOO_LARGE:
+                    return result, True
+            is_only_search = _is_irreducible(request, auto)
     if not is_only_search:
         request = request.limited_to(small)
     if is_byzantine:
         result = ReducedSearch(request, ["symmetry"], auto.cache, MIN_BYZANTINE_PERMUTATIONS).run()
     else:
         result = run_search(request)
-    is_too_large = result.end in {SearchEnd.MAX_STATES, SearchEnd.MAX_MEMORY} and result.statistics.states > 0
+    is_too_large = result.end in _TOO_LARGE and result.statistics.states > 0
     return result, is_only_search or not is_too_large
 
 
@@ -185,10 +197,23 @@ def _continues_large_search(request: Request) -> bool:
     return any(prop.instances for prop in request.system.properties) and request.saved_states() > SMALL
 
 
-def _is_irreducible(request: Request, auto: AutoReductions) -> bool:
-    """Return whether a restart cannot add a reduction. Liveness allows only those with a fast analysis."""
-    if not all(unpreserved_properties(request.system, name) for name, _ in ANALYSES):
+def _has_symmetric_liveness(request: Request, auto: AutoReductions) -> bool:
+    """Return whether the check has a liveness property, and symmetry reduction applies with many permutations."""
+    system = request.system
+    permutations = prod(factorial(system.processes[name]) for name in system.symmetric)
+    if permutations < MANY_PERMUTATIONS or request.recorder or not any(prop.instances for prop in system.properties):
         return False
+    return request.engine in {"auto", "native"} and not refusals_of(
+        request, context_of(request, ["symmetry"], auto.cache)
+    )
+
+
+def _rules_out_slow_analyses(system: System) -> bool:
+    return all(unpreserved_properties(system, name) for name, _ in ANALYSES)
+
+
+def _is_irreducible(request: Request, auto: AutoReductions) -> bool:
+    """Return whether a restart cannot add a reduction with a fast analysis, which is all that liveness allows."""
     wanted = [name for name in auto.chosen if name != "symmetry" or request.engine in {"auto", "native"}]
     context = replace(context_of(request, wanted, auto.cache), min_permutations=MIN_PERMUTATIONS)
     return set(wanted) <= refusals_of(request, context).keys()

@@ -11,7 +11,6 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.assignments import assigns_ghost, check_assign, refuse_in_crash
 from dscheck.language.typechecking.builtin_calls import check_timer_index, report_no_timer
 from dscheck.language.typechecking.calls import check_arguments, expand, report_omitted_feature
-from dscheck.language.typechecking.commuting import check_commutes
 from dscheck.language.typechecking.derived_forms import refuse_counting_values
 from dscheck.language.typechecking.durations import check_start_duration
 from dscheck.language.typechecking.expectations import (
@@ -116,6 +115,8 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
             element = check_iterable(ctx, binder.over)
             refuse_counting_values(ctx, binder.over)
             check_block(replace(ctx, loop=binder.span).bind(binder.name, element, "bound by `for`"), body)
+            from dscheck.language.typechecking.commuting import check_commutes
+
             check_commutes(ctx, node, element)
         case syntax.Choose(binder, body):
             check_block(bind_all(ctx, (binder,), what="bound by `choose`"), body)

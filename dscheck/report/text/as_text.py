@@ -7,7 +7,6 @@ from dscheck.diagnostics import Severity
 from dscheck.host.terminal import shell_command
 from dscheck.report.text.assumptions import caveats_of_passes, notes_on_files
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
-from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.report.text.met_results import met_lines, setting_words, usual_settings
 from dscheck.report.text.run_ending import deciding_run, with_length
 from dscheck.report.text.status import KEY, LEFT, STATUS, Line, TextOptions, duration, headline, keyed, remarks, status
@@ -57,6 +56,8 @@ def _counterexample_hint(report: Report, style: Style) -> list[str]:
 def _file_blocks(file: FileResult, options: TextOptions, style: Style) -> Iterator[str]:
     """Yield the diagnostics, the heading with the results that take one line, and then each of the others."""
     if file.diagnostics:
+        from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
+
         yield diagnostics_as_text(file.source, file.diagnostics, path=file.path, style=style)
     shown = [result for result in file.questions if not options.quiet or status(result)[0] != "MET"]
     if not shown:

@@ -23,7 +23,7 @@ from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Guide
 from dscheck.limits import LimitReached, SearchEnd
 from dscheck.search.exploration import PartialResults
-from dscheck.search.liveness import decisive_cycles
+from dscheck.search.queries import decisive_cycles
 
 _MAX_BYTES = 2**28
 _MEMORY_FRACTION = 8

@@ -15,7 +15,7 @@ from dscheck.engines.request import Guide
 from dscheck.host.memory import resident_bytes
 from dscheck.limits import SearchEnd, end_of
 from dscheck.search.exploration import Exploration, PartialResults
-from dscheck.search.liveness import decisive_cycles
+from dscheck.search.queries import decisive_cycles
 
 if TYPE_CHECKING:
     from dscheck.engines.native.guided.deep_runs import DeepRuns
