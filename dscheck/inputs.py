@@ -18,6 +18,7 @@ from dscheck.spelling import closest
 STDIN = "-"
 SUFFIX = ".dsc"
 _MAX_HEADER_LENGTH = 100_000  # characters to scan for another tool's header
+_DECLARATION = rb"(?m)^\W*protocol +\w|^process +\w+ *[\[:]"
 _PACKAGE_FOLDERS = ("site-packages", "dist-packages")
 
 
@@ -123,7 +124,7 @@ def _head(path: Path) -> str:
 def _read(path: Path) -> SourceFile | tuple[str, Diagnostic]:
     try:
         data = path.read_bytes()
-        if path.suffix.lower() != SUFFIX and data.strip() and not re.search(rb"(?m)^\W*(protocol|process) +\w", data):
+        if path.suffix.lower() != SUFFIX and data.strip() and not re.search(_DECLARATION, data):
             remedy = f"to check a recorded trace or a log, run `{dscheck_command('verify', [path])}`"
             return str(path), Diagnostic("", f"{path} is not a spec", help=remedy)
         return _decode(str(path), data)

@@ -441,12 +441,19 @@ class _RunningCheck:
             self.options.reduce,
         )
 
+    def inquire(self, variant: System, goal: str) -> Exploration:
+        """Like `follow_up`, for a search that only adds remarks. If it is interrupted, so is the whole check."""
+        result = self.follow_up(variant, goal)
+        if result.end is SearchEnd.INTERRUPTED:
+            raise KeyboardInterrupt
+        return result
+
     def probe(self, variant: System, goal: str, max_states: int) -> Exploration:
-        """Like `follow_up`, for at most this many states and without the reductions that omit messages or steps."""
+        """Like `inquire`, for at most this many states and without the reductions that omit messages or steps."""
         limits = replace(self.limits, max_states=min(max_states, self.limits.max_states or max_states))
 
         def search(reduce: str) -> Exploration:
-            return replace(self, options=replace(self.options, reduce=reduce), limits=limits).follow_up(variant, goal)
+            return replace(self, options=replace(self.options, reduce=reduce), limits=limits).inquire(variant, goal)
 
         result = search("none")  # Most probes end too early to repay the analyses.
         return search("values,inclusion,symmetry") if result.end is SearchEnd.MAX_STATES else result
@@ -577,20 +584,20 @@ def _with_follow_up_searches(check: _RunningCheck, exploration: Exploration) -> 
     """Add what only a search of a variant of the system shows, mostly about assumptions and vacuity."""
     system, plan, stops_at = check.system, check.plan, check.stops_at()
     exploration = with_initial_tightness(system, exploration, check.follow_up)
-    exploration = with_restart_assumptions(system, exploration, check.follow_up)
+    exploration = with_restart_assumptions(system, exploration, check.inquire)
     if any(stops_at(assumption.name) for assumption in system.assumed):
         from dscheck.verdicts.suppressed_timeouts import with_late_releases, with_suppressed_timeouts
 
         exploration = with_late_releases(system, exploration, check.follow_up)
         exploration = with_suppressed_timeouts(system, exploration, check.follow_up, check.remaining_limits())
     if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
-        exploration = with_closest_counts(system, exploration, check.follow_up)
-        exploration = with_vacuous_step_properties(system, exploration, check.follow_up)
-        exploration = with_vacuous_premises(system, exploration, check.follow_up)
+        exploration = with_closest_counts(system, exploration, check.inquire)
+        exploration = with_vacuous_step_properties(system, exploration, check.inquire)
+        exploration = with_vacuous_premises(system, exploration, check.inquire)
         exploration = with_unseen_faults(system, plan.configuration, exploration, check.probe)
         if not plan.prefix:  # The probes would start from the initial states.
             lower_probe = partial(lower, check.checked, plan.configuration)
-            exploration = with_hidden_branches(system, exploration, lower_probe, check.follow_up)
+            exploration = with_hidden_branches(system, exploration, lower_probe, check.inquire)
     return exploration
 
 

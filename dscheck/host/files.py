@@ -20,15 +20,15 @@ def files_below(
 ) -> tuple[list[Path], list[Path]]:
     """Return the files below a directory, and the directories that cannot be listed, both sorted.
 
-    Symbolic links are followed, except to a directory that contains the link. Files with none of the `suffixes` are
-    omitted, and so are the excluded subdirectories.
+    Symbolic links are followed, except to a directory that contains the link. Files with none of the `suffixes`,
+    in any case, are omitted, and so are the excluded subdirectories.
     """
     files: list[Path] = []
     errors: list[OSError] = []
     for parent, subdirectories, names in os.walk(directory, onerror=errors.append, followlinks=True):
         here = Path(parent)
         subdirectories[:] = [name for name in subdirectories if not (_is_loop(here / name) or is_excluded(here / name))]
-        files += [here / name for name in names if name.endswith(suffixes)]
+        files += [here / name for name in names if name.lower().endswith(suffixes)]
     return sorted(files), sorted(Path(error.filename) for error in errors)
 
 

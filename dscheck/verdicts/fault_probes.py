@@ -8,7 +8,6 @@ with all its messages until the flag is set.
 from collections.abc import Callable
 from dataclasses import replace
 
-from dscheck.limits import SearchEnd
 from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Id
@@ -46,8 +45,6 @@ def with_unseen_faults(
             unseen[fault] = True
             continue
         result = search(probe, fault, max(_MIN_STATES, exploration.statistics.states))
-        if result.end is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
         if result.outcomes[fault] is not Outcome.VIOLATED:
             unseen[fault] = result.outcomes[fault] is Outcome.HOLDS
     return replace(exploration, unseen_faults=unseen)

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from dscheck.limits import SearchEnd
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.intervals import arithmetic
 from dscheck.model.analysis.traversal import effects_in
@@ -89,8 +88,6 @@ def with_vacuous_step_properties(system: System, exploration: Exploration, searc
             continue
         for text, never in _vacuous_cases(system, prop):
             result = search(replace(system, properties=(Property(prop.name, "step", never),)), prop.name)
-            if result.end is SearchEnd.INTERRUPTED:
-                raise KeyboardInterrupt
             if result.outcomes[prop.name] is Outcome.HOLDS:
                 exploration = replace(exploration, unexercised=(*exploration.unexercised, (prop.name, text)))
             elif result.outcomes[prop.name] is Outcome.UNKNOWN:
@@ -121,8 +118,6 @@ def with_vacuous_premises(system: System, exploration: Exploration, search: Sear
     if not denials:
         return exploration
     result = search(replace(system, properties=tuple(denials.values())), "")
-    if result.end is SearchEnd.INTERRUPTED:
-        raise KeyboardInterrupt
     for (name, text, parts), denial in denials.items():
         if _is_reported(exploration, name, parts):  # Single premises come before their combinations.
             continue
@@ -177,8 +172,6 @@ def with_hidden_branches(
         if covered[outcome] or not covered[outcome ^ 1] or spans is None or spans[outcome % 2] is None:
             continue
         result = search(replace(lower_probe(outcome), properties=()), "assertion")
-        if result.end is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
         # "Never runs" is claimed only after a complete search.
         covered[outcome] = result.outcomes["assertion"] is not Outcome.HOLDS
         if result.outcomes["assertion"] is Outcome.UNKNOWN:

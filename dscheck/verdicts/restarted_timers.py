@@ -35,8 +35,6 @@ def with_restart_assumptions(system: System, exploration: Exploration, search: S
         """Return the outcomes of the properties that do not hold if `start` postpones these timers."""
         variant = replace(system, rules=tuple(with_starts_discharging(system.rules, postponed)), properties=properties)
         result = search(variant, "")
-        if result.end is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
         outcomes = {prop.name: result.outcomes[prop.name] for prop in properties}
         return {name: outcome for name, outcome in outcomes.items() if outcome is not Outcome.HOLDS}
 

@@ -73,6 +73,7 @@ def test_default_options_check_everything(samples, stub_check, dscheck):
         checks=("known_bug", "bounded"),
         constants={"N": "3", "network.loss": "1", "ENTRIES": "2"},
         engine="definition",
+        is_brief=True,
         limits=Limits(max_states=5, max_depth=0, timeout=0.5, max_memory=2 * 2**30),
     )
 
@@ -80,7 +81,7 @@ def test_default_options_check_everything(samples, stub_check, dscheck):
 def test_nothing_is_limited_automatically(samples, stub_check, dscheck):
     stub = stub_check(samples["green"])
     dscheck("check", "a.dsc")
-    assert stub.options == CheckOptions()
+    assert stub.options == CheckOptions(is_brief=True)
 
 
 @pytest.mark.parametrize(

@@ -283,8 +283,9 @@ def test_summary_counts_uncollected_specs(run, pytester, arguments):
     for folder in ("models", "models/build", "models/.old", "models/environment"):
         (pytester.mkdir(folder) / "steps.dsc").write_text(SPEC.format(bound=4))
     (pytester.path / "models/environment/pyvenv.cfg").touch()
+    (pytester.path / "models/build/LOUD.DSC").write_text(SPEC.format(bound=4))
     result = run("--collect-only", *arguments)
-    result.stdout.fnmatch_lines(["dscheck: 2 files were not searched by pytest: models/.old/*, models/build/steps.dsc"])
+    result.stdout.fnmatch_lines(["dscheck: 3 files were not searched by pytest: models/.old/*, *LOUD.DSC, *steps.dsc"])
 
 
 @pytest.mark.parametrize("name", ["gone.dsc", "gone.trace.jsonl"])

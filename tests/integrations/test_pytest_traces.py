@@ -246,6 +246,11 @@ SPANS = """{"resourceSpans": [{"resource": {"attributes": [{"key": "service.name
 "kind": 2, "startTimeUnixNano": "1544712660000000000", "endTimeUnixNano": "1544712661000000000"}]}]}]}"""
 
 
+def test_sidecar_with_only_an_option_of_verify_is_not_skipped(run, pytester):
+    (pytester.path / "lost.trace.toml").write_text('isolation = "serializable"\n')
+    assert run("--collect-only").ret == pytest.ExitCode.INTERRUPTED
+
+
 def test_files_of_other_tools_are_skipped_and_counted(run, pytester):
     for name, content in {
         "http.trace.jsonl": b'{"type": "context-options", "version": 8}\n',

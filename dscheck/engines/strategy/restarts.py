@@ -36,13 +36,11 @@ SMALL = 300_000  # states
 SMALL_IF_TIMED = 10_000  # states; merging zones often saves more than 99% of them
 SMALL_IF_SYMMETRIC = 5_000  # states of a liveness check with at least `MANY_PERMUTATIONS`
 MANY_PERMUTATIONS = 40_320  # those of eight processes
-TINY = 30_000  # states of a liveness check that take less time than finding out whether a restart could help
 SMALL_IF_RECORDED = 5_000_000  # states; probabilities need the graph without reductions anyway
 STATES_BEFORE_SAFETY = 1_000_000  # of a liveness check, before its safety properties are checked alone
 MAX_SAFETY_STATES = 30_000_000  # of that search, after which liveness has its turn again
 MIN_PERMUTATIONS = 6  # with fewer, symmetry reduction costs more than it saves
 MIN_BYZANTINE_PERMUTATIONS = 24  # from here on, step 1 uses symmetry too: Byzantine processes make every state costly
-_TOO_LARGE = frozenset({SearchEnd.MAX_STATES, SearchEnd.MAX_MEMORY})
 
 
 def search_breadth_first(
@@ -176,11 +174,7 @@ def _search_small(
         is_only_search = (max_states is not None and max_states <= SMALL) or _continues_large_search(request)
         if not is_only_search and _has_symmetric_liveness(request, auto):
             small = min(small, SMALL_IF_SYMMETRIC)
-        elif not (is_only_search or may_restart) and _rules_out_slow_analyses(request.system):
-            if request.options.checkpoint is None and request.recorder is None and not is_byzantine:
-                result = run_search(request.limited_to(min(small, TINY)))
-                if result.end not in _TOO_LARGE:
-                    return result, True
+        elif not (is_only_search or may_restart):
             is_only_search = _is_irreducible(request, auto)
     if not is_only_search:
         request = request.limited_to(small)
@@ -188,7 +182,7 @@ def _search_small(
         result = ReducedSearch(request, ["symmetry"], auto.cache, MIN_BYZANTINE_PERMUTATIONS).run()
     else:
         result = run_search(request)
-    is_too_large = result.end in _TOO_LARGE and result.statistics.states > 0
+    is_too_large = result.end in {SearchEnd.MAX_STATES, SearchEnd.MAX_MEMORY} and result.statistics.states > 0
     return result, is_only_search or not is_too_large
 
 
@@ -208,12 +202,10 @@ def _has_symmetric_liveness(request: Request, auto: AutoReductions) -> bool:
     )
 
 
-def _rules_out_slow_analyses(system: System) -> bool:
-    return all(unpreserved_properties(system, name) for name, _ in ANALYSES)
-
-
 def _is_irreducible(request: Request, auto: AutoReductions) -> bool:
-    """Return whether a restart cannot add a reduction with a fast analysis, which is all that liveness allows."""
+    """Return whether a restart cannot add a reduction. Liveness allows only those with a fast analysis."""
+    if not all(unpreserved_properties(request.system, name) for name, _ in ANALYSES):
+        return False
     wanted = [name for name in auto.chosen if name != "symmetry" or request.engine in {"auto", "native"}]
     context = replace(context_of(request, wanted, auto.cache), min_permutations=MIN_PERMUTATIONS)
     return set(wanted) <= refusals_of(request, context).keys()

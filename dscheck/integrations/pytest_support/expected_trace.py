@@ -152,12 +152,12 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
 
 
 def is_other_toml(path: Path) -> bool:
-    """Return whether a file is intact TOML with no key that resembles one of a sidecar."""
+    """Return whether a file is intact TOML with a foreign key, and none that resembles a typical one of a sidecar."""
     try:
         table = tomllib.loads(path.read_text("utf-8-sig"))
     except (OSError, ValueError):
         return False
-    return bool(table) and not any(closest(key.lower(), _TYPICAL_KEYS, _SIMILARITY) for key in table)
+    return not table.keys() <= set(KEYS) and not any(closest(key.lower(), _TYPICAL_KEYS, _SIMILARITY) for key in table)
 
 
 def _refuse_misnamed_sidecar(trace: Path) -> None:
@@ -181,7 +181,7 @@ def _parsed(table: Mapping[str, Any], shown: Path) -> VerifyOptions:
     try:
         return parse_options(list(_arguments(table, shown)))
     except UserError as error:
-        raise WrongSidecar(f"{shown}: {error}") from None
+        raise WrongSidecar(f"{shown if shown.name.endswith(SIDECAR) else sidecar_of(shown)}: {error}") from None
 
 
 def _files_in(table: Mapping[str, Any], shown: Path) -> dict[str, Path]:

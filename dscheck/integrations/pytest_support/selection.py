@@ -125,7 +125,7 @@ class Selection:
             file
             for directory in directories
             for file in files_below(directory, suffixes=SUFFIXES, is_excluded=_is_environment)[0]
-            if self._relative(file) not in self._visited and self._is_wanted(file)
+            if is_collectable(file) and self._relative(file) not in self._visited and self._is_wanted(file)
         ]
         self._found.update(map(self._relative, files))
         return list(dict.fromkeys(files))

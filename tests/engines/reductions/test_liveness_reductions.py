@@ -6,6 +6,7 @@ import pytest
 
 from dscheck.engines.native.fairness_tables import FairnessTables
 from dscheck.engines.strategy import explore_system, restarts
+from dscheck.explanations.lasso import explain_lasso
 from dscheck.internal_errors import NotConfirmed
 from dscheck.limits import SearchEnd
 from dscheck.options import Limits, NativeOptions
@@ -58,7 +59,7 @@ def confirm(system, result):
 
 def confirm_lasso(system, violation):
     prop = next(prop for prop in system.properties if prop.name == violation.property)
-    counterexamples.explain_lasso(system, prop, violation.loop, replay(system, violation.schedule), lambda *_: "")
+    explain_lasso(system, prop, violation.loop, replay(system, violation.schedule), lambda *_: "")
 
 
 def searched(text, reduce, **how):
