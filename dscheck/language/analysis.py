@@ -10,14 +10,13 @@ from dscheck.language.assumptions import check_assumptions
 from dscheck.language.bodies import check_bodies, check_properties, check_uncalled
 from dscheck.language.certificates import check_certificates
 from dscheck.language.checked import CheckedSpec, Tables
-from dscheck.language.configuration import check_checks, check_options
+from dscheck.language.configuration import check_checks, check_options, check_scenarios
 from dscheck.language.declarations import collect
 from dscheck.language.findings import Findings
 from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.message_flow import Sends, check_flow, sender_of
 from dscheck.language.parser import parse
 from dscheck.language.restrictions import check_timers
-from dscheck.language.scenarios import check_scenarios
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
 from dscheck.language.syntax_errors.fix_validation import with_validated_fixes
 from dscheck.language.typechecking.declared_types import type_constants, type_declarations
@@ -26,7 +25,6 @@ from dscheck.language.typechecking.expressions import infer_expression
 from dscheck.language.typechecking.referenced_specs import load_referenced_specs
 from dscheck.language.typechecking.statements import check_block
 from dscheck.language.typechecking.temporal import check_enabled_in_steps
-from dscheck.language.unused import warn_unused
 from dscheck.source import SourceFile
 
 MAX_ROUNDS = 10
@@ -181,3 +179,30 @@ def _check_round(declared: Context, sends: Sends, *, last: bool) -> Context:
     ctx = replace(declared, findings=Findings(), usage=usage, tables=tables, expansions={})
     check_bodies(ctx, sends, last=last)
     return ctx
+
+
+def warn_unused(ctx: Context) -> None:
+    """Warn about variables and constants that are never read, and functions and helpers that are never called."""
+    known = ctx.declarations
+    usage = ctx.usage
+    for name, constant in known.constants.items():
+        if ("", name) not in usage.read:
+            ctx.findings.warning(
+                "DS0417", f"the constant `{name}` is never used", constant.name.span, "not used", advice="remove it"
+            )
+    variables = [(("", name), variable) for name, variable in known.shared.items()]
+    for process in known.processes.values():
+        variables += [((process.name, name), variable) for name, variable in process.variables.items()]
+    for key, variable in variables:
+        if key not in usage.read:
+            ctx.findings.warning(
+                "DS0416",
+                f"the variable `{key[1]}` is never read",
+                variable.name.span,
+                "it only enlarges the state space",
+                advice="read it in a body or a property, or remove it",
+            )
+    for (owner, name), declared in known.called.items():
+        if (owner, name) not in usage.called:
+            message = f"the {'helper' if isinstance(declared, syntax.Helper) else 'function'} `{name}` is never called"
+            ctx.findings.warning("DS0418", message, declared.name.span, "not used", advice="remove it")

@@ -1,6 +1,7 @@
-"""Validates the `network` and `faults` blocks, and the settings and expectations of checks."""
+"""Validates the `network` and `faults` blocks, scenarios, and the settings, clauses and expectations of checks."""
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Literal
 
 from dscheck.diagnostics import Label
@@ -9,11 +10,11 @@ from dscheck.language.assumptions import assumption_name
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.declarations import SETTING_GROUPS
 from dscheck.language.findings import quoted_names
-from dscheck.language.scopes import CONSTANT, Context
+from dscheck.language.scopes import CONSTANT, PROPERTY, Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.declared_types import check_range
 from dscheck.language.typechecking.durations import check_duration, note_constants
-from dscheck.language.typechecking.expectations import check
+from dscheck.language.typechecking.expectations import check, check_condition
 from dscheck.language.types import Int
 from dscheck.property_kinds import Method
 from dscheck.record import record
@@ -356,4 +357,34 @@ def _check_bound_name(ctx: Context, name: syntax.Identifier) -> None:
             name.span,
             "only a `bound` can be tight",
             related=(Label(declaration.name.span, "declared here"),),
+        )
+
+
+def check_scenarios(ctx: Context) -> None:
+    """Check the formulas and names in all scenarios and clauses."""
+    scenarios = ctx.declarations.scenarios
+    for declared in ctx.declarations.checks.values():
+        _check_start(ctx, declared.start, list(scenarios))
+        for constraint in declared.constraints:
+            check_condition(ctx.at(PROPERTY), constraint.condition)
+    for position, scenario in enumerate(scenarios.values()):
+        _check_start(ctx, scenario.start, list(scenarios)[:position])
+        for line in scenario.lines:
+            match line:
+                case syntax.Expect(condition):
+                    check_condition(ctx.at(replace(PROPERTY, names_processes=True)), condition)
+                case syntax.ScenarioViolates(name) if name.name != "deadlock":
+                    check_property_name(ctx, name.name, name.span, implicit=True)
+
+
+def _check_start(ctx: Context, start: syntax.Identifier | None, allowed: list[str]) -> None:
+    if start is None or start.name in allowed:
+        return
+    if start.name in ctx.declarations.scenarios:
+        message = "a scenario can only continue one that is declared before it"
+        ctx.findings.error("DS0520", message, start.span, "not declared yet", advice="reorder the scenarios")
+    else:
+        advice = f"declare it with `scenario {start.name}:`"
+        ctx.findings.unknown(
+            "DS0520", f"unknown scenario `{start.name}`", start.name, start.span, allowed, advice=advice
         )

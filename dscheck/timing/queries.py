@@ -5,12 +5,13 @@ from typing import Any
 
 from dscheck.internal_errors import NotConfirmed
 from dscheck.language import syntax
-from dscheck.language.blocks.evaluate import evaluate
+from dscheck.language.blocks.evaluate import Run, evaluate
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.formatting.nodes import format_node
 from dscheck.language.syntax.traversal import walk
 from dscheck.options import setting_text
 from dscheck.results.claims import claim_of
+from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
 from dscheck.results.verdict import ClaimKind, ClaimResult
 from dscheck.source import SourceFile
 from dscheck.timing.families import family_of
@@ -19,7 +20,7 @@ from dscheck.timing.optimum import optimum, simplest_schedule
 from dscheck.timing.polynomial import constant_of, number
 from dscheck.timing.problem import Problem, confirmed, plain_of
 from dscheck.timing.quantities import Undecided, Value, formula_of, quantity_of
-from dscheck.timing.schedule import diagram_of
+from dscheck.timing.scope import events_of
 from dscheck.timing.solver import Model
 from dscheck.timing.unsat_cores import excluded_by
 
@@ -152,3 +153,58 @@ def _values_in(problem: Problem, condition: syntax.Expression) -> str:
 
 def _sentence(*parts: str) -> str:
     return "; ".join(part for part in parts if part)
+
+
+def diagram_of(block: syntax.Timing, run: Run, title: str) -> Diagram:
+    """Draw a schedule with one lane per `on` and one arrow per `after` that crosses lanes."""
+    events = _in_order(block, run)
+    elsewhere = block.name.name
+    lane_of = {event.name.name: event.lane.name if event.lane is not None else elsewhere for event in events_of(block)}
+    lanes = tuple(dict.fromkeys(lane_of.values()))
+    index = {event.name.name: number for number, event in enumerate(events)}
+    arrows = tuple(
+        Arrow(
+            str(run.times[event.name.name] - run.times[predecessor.event.name]),
+            index[predecessor.event.name],
+            index[event.name.name],
+            delay=True,
+        )
+        for event in events
+        for predecessor in event.after
+        if lane_of[event.name.name] != lane_of[predecessor.event.name]
+    )
+    drawn = [
+        DiagramEvent(
+            name=event.name.name,
+            lane=lanes.index(lane_of[event.name.name]),
+            kind=_kind(index[event.name.name], arrows),
+            values={clock: str(shown) for (clock, at), shown in run.readings.items() if at == event.name.name},
+            time=str(run.times[event.name.name]),
+        )
+        for event in events
+    ]
+    return Diagram(title, lanes, tuple(drawn), arrows)
+
+
+def _kind(event: int, arrows: tuple[Arrow, ...]) -> EventKind:
+    if any(arrow.end == event for arrow in arrows):
+        return "receive"
+    return "send" if any(arrow.start == event for arrow in arrows) else "local"
+
+
+def _in_order(block: syntax.Timing, run: Run) -> list[syntax.At]:
+    """Sort the events by time, breaking ties by `after` and then by source order."""
+    left = sorted(events_of(block), key=lambda event: run.times[event.name.name])
+    ordered: list[syntax.At] = []
+    while left:
+        now = run.times[left[0].name.name]
+        same_time = {event.name.name: event for event in left if run.times[event.name.name] == now}
+        ready = (
+            event
+            for name, event in same_time.items()
+            if not any(wire.event.name in same_time and wire.event.name != name for wire in event.after)
+        )
+        event = next(ready, left[0])
+        left.remove(event)
+        ordered.append(event)
+    return ordered

@@ -122,9 +122,10 @@ def test_folder_without_specs_is_an_error(dscheck, monkeypatch):
     assert "there is no spec" in out
 
 
-def test_a_trace_given_to_check_is_referred_to_verify(dscheck, tmp_path):
+@pytest.mark.parametrize("line", ['{"node": "a", "kind": "invoke", "f": "read"}', "process 12 started"])
+def test_a_trace_given_to_check_is_referred_to_verify(dscheck, tmp_path, line):
     trace = tmp_path / "history.jsonl"
-    trace.write_text('{"node": "a", "kind": "invoke", "f": "read"}\n')
+    trace.write_text(line + "\n")
     code, out, err = dscheck("check", str(trace))
     assert code == 2
     assert "dscheck verify" in out + err

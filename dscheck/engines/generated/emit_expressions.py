@@ -1,6 +1,7 @@
-"""Python code generation for expressions. Each becomes one Python expression with the same value and failures."""
+"""Python code generation for expressions, with the same values and failures, and for the functions of formulas."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import assert_never
 
 from dscheck.engines.generated.names import Names
@@ -34,6 +35,7 @@ _TEXTS = {
     "front": "{0}[:1]", "rest": "{0}[1:]", "field": "{0}[{1}]", "kind": "{0}[0]", "payload": "{0}[1 + {1}]",
     "take": "take_from_bag({0}, {1})", "tick": "({0} + 1)",
 }  # fmt: skip
+_MAX_CHARACTERS = 40_000  # a formula that is longer after unrolling its quantifiers keeps its loops
 
 
 @record
@@ -249,3 +251,34 @@ class Expressions:
 
 def _negative(value: Value) -> bool:
     return isinstance(value, int) and value < 0
+
+
+def emit_formula(names: Names, function: str, expression: Expression) -> str:
+    """Return the source of a function of `state`, and optionally `before`, that evaluates the expression."""
+    return _function(function, [f"return {_text(names, expression)}"])
+
+
+def emit_violations(names: Names, function: str, expressions: Sequence[Expression]) -> str:
+    """Return the source of a function of `state` and `before` whose result has bit i set if formula i is false."""
+    lines = ["wrong = 0"]
+    for number, expression in enumerate(expressions):
+        lines += [f"if not {_text(names, expression)}:", f"    wrong |= {1 << number}"]
+    return _function(function, [*lines, "return wrong"])
+
+
+def _function(name: str, lines: Sequence[str]) -> str:
+    return "\n".join((f"def {name}(state, before=None):", *(f"    {line}" for line in lines), ""))
+
+
+def _text(names: Names, expression: Expression) -> str:
+    def text(*, unrolls: bool) -> str:
+        simplifier = Simplifier(names.system, names.fresh, unrolls=unrolls)
+        return Expressions(names, simplifier).text(simplifier.simplify(expression, {}), States(before="before"))
+
+    with suppress(TooLong, RecursionError):
+        if len(unrolled := text(unrolls=True)) <= _MAX_CHARACTERS:
+            return unrolled
+    try:
+        return text(unrolls=False)
+    except (TooLong, RecursionError):
+        return f"{names.formula(expression)}(state, before)"

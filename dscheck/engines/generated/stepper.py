@@ -6,7 +6,7 @@ The generated source is a deterministic function of the system; `source_of` retu
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from dscheck.engines.generated.emit_formulas import emit_formula, emit_violations
+from dscheck.engines.generated.emit_expressions import emit_formula, emit_violations
 from dscheck.engines.generated.emit_normalise import emit_normalise
 from dscheck.engines.generated.emit_rules import emit_edges
 from dscheck.engines.generated.names import Names

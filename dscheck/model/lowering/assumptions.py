@@ -35,6 +35,7 @@ from dscheck.model.lowering.context import (
     negation,
 )
 from dscheck.model.lowering.expressions import lower_expression
+from dscheck.model.lowering.failure_conditions import exists
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.system import Assumption, Definition, Property, Rule
 
@@ -117,12 +118,12 @@ def _reads_crashed_process(lowering: Lowering, condition: Expression, own: Expre
                 either = FALSE if yes == no == FALSE else Conditional(test, yes, no, BOOL)
                 return disjunction(reads(test), either)
             case Quantified(_, name, over, body):
-                return disjunction(reads(over), _some(name, over, reads(body)))
+                return disjunction(reads(over), exists(name, over, reads(body)))
             case Collected(_, name, over, test, element):
                 test_reads = FALSE if test is None else reads(test)
                 made = FALSE if element is None else reads(element)
                 return disjunction(
-                    reads(over), _some(name, over, disjunction(test_reads, made if test is None else _and(test, made)))
+                    reads(over), exists(name, over, disjunction(test_reads, made if test is None else _and(test, made)))
                 )
             case Let(name, value, body):
                 inner_ = reads(body)
@@ -135,10 +136,6 @@ def _reads_crashed_process(lowering: Lowering, condition: Expression, own: Expre
 
 def _and(first: Expression, then: Expression) -> Expression:
     return FALSE if then == FALSE else conjunction(first, then)
-
-
-def _some(name: str, over: Expression, body: Expression) -> Expression:
-    return FALSE if body == FALSE else Quantified("exists", name, over, body, BOOL)
 
 
 def stuck(rules: list[Rule]) -> Definition:

@@ -12,14 +12,14 @@ from itertools import islice, product
 from random import Random
 
 from dscheck.engines.parameterized.atoms import Phrase, atoms_of, name_of, name_text, names_of, renamed
-from dscheck.engines.parameterized.inference.circuit import Formulas
+from dscheck.engines.parameterized.constants import constant_text
+from dscheck.engines.parameterized.inference.circuit import TRUE, Circuit, Formulas
 from dscheck.engines.parameterized.inference.instance import Instance, Move
 from dscheck.engines.parameterized.inference.samples import States, sample_states
 from dscheck.engines.parameterized.inference.separators import ClauseSpace
-from dscheck.engines.parameterized.inference.sizes import closest_instance
 from dscheck.engines.parameterized.logic import STAMP
 from dscheck.engines.parameterized.obligations import SAFE, Clause, Obligations
-from dscheck.engines.parameterized.vocabulary import Vocabulary
+from dscheck.engines.parameterized.vocabulary import MANY, Vocabulary
 from dscheck.limits import LimitReached
 
 # Clause shapes in the order in which they are tried: (extra quantified variables, literals).
@@ -38,6 +38,8 @@ _NOT_EXCLUDED = "If that state is unreachable, add an `invariant` that excludes 
 _REACHED = "That state is reachable in the over-approximation that proofs use (see parameterized.md in the manual)"
 _COPIES = ". Proofs treat two equal messages in flight as any number; `order fifo` or a reply may prevent the second"
 _MAX_CANDIDATES = 24  # candidate clauses compared per row
+_VALUES_TRIED = 7  # of each open constant, from its minimum
+_SHORTFALL = 3  # how much worse a set is that has one member too few than one that has one too many
 
 
 class NotProved(Exception):
@@ -281,3 +283,32 @@ def _is_plain(atom: Phrase) -> bool:
     is_vague = any(name.sort != STAMP for name in atom.wildcards) or atom.text.endswith("!= none")
     is_derived = atom.is_count or atom.is_abbreviation or "<" in atom.text or "." in atom.text.partition(" == ")[2]
     return not (is_vague or is_derived)
+
+
+def closest_instance(vocabulary: Vocabulary, unordered: int, ordered: int) -> tuple[dict[str, int], dict[str, int]]:
+    """Return the size of each open sort and the values of the open constants, given the wanted sizes of sorts.
+
+    Without cardinalities, formulas contain no open constant, so the sizes are independent and need no constants.
+    """
+    wanted = {sort: ordered if sort in vocabulary.ordered else unordered for sort in vocabulary.sizes}
+    if not vocabulary.has_cardinalities:
+        for sort, few in vocabulary.small_sizes.items():
+            may_grow = vocabulary.is_open_range(sort) and MANY in few
+            wanted[sort] = max(few[0], wanted[sort] if may_grow else min(wanted[sort], few[-1]))
+        return wanted, {}
+    formulas = Formulas()
+
+    def sizes_with(constants: dict[str, int]) -> dict[str, int]:
+        circuit = Circuit({}, formulas)
+        circuit.functions |= {constant_text(name): {value: TRUE}.copy for name, value in constants.items()}
+        return {sort: min(circuit.of(size, {})) for sort, size in vocabulary.sizes.items()}
+
+    def distance(constants: dict[str, int]) -> tuple[int, int]:
+        differences = [size - wanted[sort] for sort, size in sizes_with(constants).items()]
+        # A constant that determines no size is probably a threshold, so it is most informative in the middle.
+        from_middle = sum(abs(value - (ordered + 1) // 2) for value in constants.values())
+        return sum(max(excess, -_SHORTFALL * excess) for excess in differences), from_middle
+
+    ranges = (range(least, least + _VALUES_TRIED) for least in vocabulary.least.values())
+    best = min((dict(zip(vocabulary.least, values, strict=True)) for values in product(*ranges)), key=distance)
+    return sizes_with(best), best
