@@ -8,6 +8,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import dscheck
+from dscheck.options import CheckOptions
+from dscheck.pipeline import check_paths
 from dscheck.report.text.as_text import report_as_text
 from dscheck.report.text.columns import WIDTH, display_width
 from dscheck.report.text.status import TextOptions
@@ -179,3 +181,11 @@ def test_the_short_form_says_that_an_expected_run_may_not_be_the_shortest():
     found = replace(exact, name="d", counterexamples=(replace(exact.counterexamples[0], lower_bound=1),))
     text = report_as_text(replace(report, files=(replace(report.files[0], checks=(exact, found)),)))
     assert re.findall(r"(?m)^MET +(\w+).*may not be the shortest", text) == ["d"]
+
+
+@pytest.mark.parametrize("name", ["peterson", "centralized_lock"])
+def test_brief_counterexamples_give_the_same_short_report(name):
+    path = examples_folder() / f"{name}.dsc"
+    full, brief = (check_paths([path], CheckOptions(is_brief=is_brief)) for is_brief in (False, True))
+    assert report_as_text(brief) == report_as_text(full)
+    assert {bool(run.open_with) for check in brief.checks for run in check.counterexamples} == {False}

@@ -1,6 +1,7 @@
 """Fair cycles are found while a search runs, along deep runs, and at every limit."""
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -283,3 +284,9 @@ def test_collision_risk_survives_a_larger_exact_search_that_does_not_finish():
     small = searched(safety, reduce="symmetry", native=NativeOptions(store="fingerprint"))
     large = searched(text, "reference", limits=Limits(max_states=200))
     assert merge(small, large).assumptions == small.assumptions != ()
+
+
+def test_liveness_with_many_symmetric_processes_restarts_early_with_symmetry():
+    text = (Path(__file__).parents[3] / "bench/models/many_fair_steps.dsc").read_text("utf-8")
+    (check,) = check_text(text, CheckOptions(constants={"N": "12"})).files[0].checks
+    assert (check.met, check.statistics.states) == (True, 40)
