@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 else:  # A mock may have taken the public names by now.
     from _datetime import date, datetime
 
+_UUID_TIME_OF_EPOCH = 0x01B2_1DD2_1381_4000  # from 1582-10-15 to 1970-01-01, in units of 100 ns
 _WALL_CLOCKS = ("CLOCK_REALTIME", "CLOCK_TAI")
 _MONOTONIC_CLOCKS = ("CLOCK_MONOTONIC", "CLOCK_MONOTONIC_RAW", "CLOCK_BOOTTIME", "CLOCK_UPTIME", "CLOCK_UPTIME_RAW")
 
@@ -63,7 +64,17 @@ def clock_functions() -> Iterator[tuple[Any, str, Callable[..., Any]]]:
     yield os, "times", partial(_real_clock, "os.times")
     with suppress(ImportError):
         yield import_module("resource"), "getrusage", partial(_real_clock, "resource.getrusage")
-    yield uuid, "_generate_time_safe", partial(_real_clock, "uuid.uuid1")
+    yield uuid, "_generate_time_safe", _time_based_uuid
+
+
+def _time_based_uuid(run: Cluster) -> tuple[bytes, int]:
+    """Simulate libuuid's generator, with the wall clock of the current node (RFC 9562, section 5.1)."""
+    timestamp = time.time_ns() // 100 + _UUID_TIME_OF_EPOCH
+    if run.current is not None:
+        host = run.current.host
+        timestamp = host.last_uuid_time = max(timestamp, host.last_uuid_time + 1)
+    fields = (timestamp & 0xFFFF_FFFF, timestamp >> 32 & 0xFFFF, timestamp >> 48, *run.random_bytes(2))
+    return uuid.UUID(fields=(*fields, run.hardware_address()), version=1).bytes, 0  # type: ignore[arg-type]
 
 
 def _in_nanoseconds(read: Callable[..., Any], run: Cluster, *args: Any) -> Any:

@@ -1,7 +1,8 @@
 """The nodes of one run, and the interface through which a scenario declares them."""
 
+import math
 from collections import ChainMap, deque
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, ValuesView
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator, Mapping, ValuesView
 from contextlib import suppress
 from inspect import isawaitable
 from ipaddress import IPv4Address
@@ -37,6 +38,7 @@ class Cluster:
 
     Attributes:
         running: the latest incarnation of each node, by name.
+        awaited: for each node that has not started, the nodes that must first be idle.
         current: the incarnation whose code ran last.
         clock_reads: how often the current step has read a clock.
         unknown: the first reason why the run has no verdict.
@@ -62,6 +64,7 @@ class Cluster:
         self.log = log
         self.network = Network(limits.delay, merges_localhost=early_timers)
         self.running: dict[str, Incarnation] = {}
+        self.awaited: dict[str, set[str]] = {}
         self.current: Incarnation | None = None
         self.invariants: list[Condition] = []
         self.final_conditions: list[Condition] = []
@@ -86,11 +89,11 @@ class Cluster:
         hosts = self.network.hosts
         rate = 1 + self._clock_error(name, self.limits.drift, "fast clock", "slow clock")
         offset = self._clock_error(name, self.limits.skew, "clock ahead", "clock behind")
-        hosts[name] = Host(name, str(_FIRST_ADDRESS + len(hosts)), rate, offset)
+        hosts[name] = Host(name, str(_FIRST_ADDRESS + len(hosts)), rate, offset, self.limits.uptime)
         if name != hosts[name].ip and name.count(".") == 3 and name.replace(".", "").isdigit():
             self.log.caveats.add(f"the address {name}, which only names a node whose sockets report {hosts[name].ip}")
         if self._has_separate_origins:
-            hosts[name].origin = (len(hosts) - 1) * _ORIGIN_SPACING_SECONDS
+            hosts[name].origin += (len(hosts) - 1) * _ORIGIN_SPACING_SECONDS
             self.log.caveats.add("a node that is added during a run, with a monotonic clock behind that of another")
         return hosts[name]
 
@@ -106,7 +109,7 @@ class Cluster:
         hosts = list(self.network.hosts.values())
         Random(f"origins {self._seed}").shuffle(hosts)
         for index, host in enumerate(hosts):
-            host.origin = index * _ORIGIN_SPACING_SECONDS
+            host.origin += index * _ORIGIN_SPACING_SECONDS
 
     def start(self, host: Host, program: Program) -> Incarnation:
         """Start or restart a node."""
@@ -116,6 +119,30 @@ class Cluster:
         self.running[host.name] = incarnation
         self._incarnations.append(incarnation)
         return incarnation
+
+    def hold(self, node: Incarnation, awaited: set[str]) -> None:
+        """Keep a new node from starting until each of the `awaited` nodes has been idle."""
+        self.awaited[node.host.name] = awaited
+        node.loop.is_held = True
+        node.wake_time = math.inf
+
+    def release_nodes(self) -> None:
+        """Start the nodes that need wait no longer."""
+        for name, awaited in list(self.awaited.items()):
+            awaited -= {other for other in awaited if self._is_idle(self.running[other])}
+            if not awaited:
+                del self.awaited[name]
+                self.running[name].loop.is_held = False
+                self.running[name].wake_time = self.network.now
+
+    def _is_idle(self, node: Incarnation) -> bool:
+        """Return whether a node waits only for timers and new requests, and not for a job or a reply that is due."""
+        network = self.network
+        peers = [peer for peer in self.running.values() if network.has_sent(node.host, peer.host)]
+        if node.loop.is_held or any(one.wake_time <= network.now for one in (node, *peers)):
+            return False
+        due = [packet for packet in network.in_flight if packet.latest <= network.now + self.limits.delay]
+        return not any(packet.source is node.host or packet.target is node.host for packet in due)
 
     def unfinished(self) -> dict[str, str]:
         """Return the nodes whose `main` has never returned, each with the line at which it waits."""
@@ -129,15 +156,14 @@ class Cluster:
     def require(self, conditions: list[Condition], kind: str) -> None:
         """Raise `ConditionFailed` for the first condition that is false."""
         for number, condition in enumerate(conditions, 1):
-            code = getattr(condition, "__code__", None)
-            name = f"{kind} {number}" if code is None else f"{kind} at {code.co_filename}:{code.co_firstlineno}"
             clocks: list[Host] = []
             if not (value := self._call_condition(condition, clocks, f"{kind} {number}")):
-                raise ConditionFailed(f"{name} returned {value}")
+                raise ConditionFailed(f"{_name_of(condition, kind, number)} returned {value}")
             if clocks and self.log.doubt is None and not self._holds_with_all_clocks(condition, clocks):
                 self.log.add_doubt(
-                    f"the {name} depends on which node's clock it reads, or reads it too often to tell; let each "
-                    "node read its own clock and publish the outcome, as with node.record(lock=..., hold=...)"
+                    f"the {_name_of(condition, kind, number)} depends on which node's clock it reads, or reads it too "
+                    "often to tell; let each node read its own clock and publish the outcome, as with "
+                    "node.record(lock=..., hold=...)"
                 )
 
     def _call_condition(self, condition: Condition, clocks: list[Host], name: str = "it") -> bool | None:
@@ -146,7 +172,8 @@ class Cluster:
         clocks.clear()
         try:
             value = condition()
-            _require_boolean(value, name)
+            if value is not True:
+                _require_boolean(value, name)
             return None if value is None else bool(value)  # `__bool__` may read a clock too.
         finally:
             self._planned_clocks, self._condition_clocks = [], None
@@ -192,7 +219,7 @@ class Cluster:
         host = self._read_clock()
         self.reads_global_clock |= host is None or self._condition_clocks is not None
         if host is None:
-            return self.network.now
+            return self.limits.uptime + self.network.now
         host.has_read_monotonic = True
         return self.network.monotonic(host)
 
@@ -224,6 +251,11 @@ class Cluster:
         if self._condition_clocks is not None and len(self.running) > 1:
             self.log.add_doubt("a condition reads the host name, but belongs to no node; read it in the node's `main`")
         return self.current.host.name
+
+    def hardware_address(self) -> int:
+        """Return the 48-bit address that the seed gives the current node."""
+        name = "" if self.current is None else self.current.host.name
+        return Random(f"hardware {self._seed} {name}").getrandbits(48)
 
     def random_bytes(self, size: int) -> bytes:
         """Return seeded random bytes."""
@@ -278,6 +310,7 @@ class SimulatedWorld:
         restart: bool = False,
         finishes: bool = False,
         server: bool = False,
+        after: str | SimulatedNode | Iterable[str | SimulatedNode] = (),
     ) -> SimulatedNode:
         """Add a node with its own event loop, which keeps running after `main` returns.
 
@@ -286,13 +319,14 @@ class SimulatedWorld:
             main: an async function that receives the node.
             restart: whether the node may crash. `main` is then called again.
             finishes: whether `main` must return before the run ends.
-            server: whether `main` is meant to run forever. Otherwise a warning names it if it returns in no run.
+            server: whether `main` is meant to run forever. Otherwise a pass names it if it returns in no run.
+            after: earlier nodes, or their names. This one starts once each has been idle, as a server that listens is.
 
         Returns:
             The node, for its `ip` and `disk`. Record events through the argument of `main`.
 
         Raises:
-            ValueError: the name is already in use, or both `finishes` and `server` are set.
+            ValueError: the name is in use, `after` names no earlier node, or both `finishes` and `server` are set.
             TypeError: `name` is not a string, or `main` is not callable.
         """
         if not isinstance(name, str):
@@ -303,7 +337,14 @@ class SimulatedWorld:
             raise TypeError(f"node {name!r} needs a function: pass `main` or `lambda node: main()`, not `main()`")
         if finishes and server:
             raise ValueError(f"node {name!r} cannot both finish and be a server; pass only one of the two")
-        return self._cluster.start(self._cluster.add_host(name), Program(main, restart, finishes, server)).node
+        awaited = {after} if isinstance(after, str | SimulatedNode) else set(after)
+        awaited = {other.name if isinstance(other, SimulatedNode) else other for other in awaited}
+        if missing := awaited - self._cluster.running.keys():
+            raise ValueError(f"node {name!r} starts after {min(missing)!r}, which is not a node; add that one first")
+        started = self._cluster.start(self._cluster.add_host(name), Program(main, restart, finishes, server))
+        if awaited:
+            self._cluster.hold(started, awaited)
+        return started.node
 
     def always(self, condition: Callable[[], object]) -> None:
         """Require that a function returns true after every loop iteration and executor job of every node.
@@ -316,6 +357,11 @@ class SimulatedWorld:
     def at_end(self, condition: Callable[[], object]) -> None:
         """Require that a function returns true when nothing is left to do, or at the time `until`."""
         self._cluster.final_conditions.append(condition)
+
+
+def _name_of(condition: Condition, kind: str, number: int) -> str:
+    code = getattr(condition, "__code__", None)
+    return f"{kind} {number}" if code is None else f"{kind} at {code.co_filename}:{code.co_firstlineno}"
 
 
 def _require_boolean(value: object, name: str) -> None:

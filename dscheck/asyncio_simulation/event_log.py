@@ -36,6 +36,7 @@ class EventLog:
         payloads: a hash of all bytes sent, for the comparison of repeated runs.
         traffic: which of "send", "recv", "listen", "connect" and "accept" have happened on any socket, and which of
             "tcp" and "udp" have carried data. "listen" and "accept" also appear with the node, as in "listen a".
+        early_connection: the names of the first client that was refused by a node that had never listened, and of that.
         caveats: what the run relied on that is not simulated, as lines of the result.
         doubt: the first reason why the run can show a failure, but cannot count as a pass.
     """
@@ -48,6 +49,7 @@ class EventLog:
         self.operation_ids = count(1)
         self.payloads = sha256()
         self.traffic: set[str] = set()
+        self.early_connection: tuple[str, str] | None = None
         self.caveats: set[str] = set()
         self.doubt: str | None = None
         self.describe: Describe | None = None
@@ -58,6 +60,11 @@ class EventLog:
     def add_doubt(self, reason: str) -> None:
         """Make the result unknown unless the search, which continues, finds a failure."""
         self.doubt = self.doubt or with_user_frames(reason, sys._getframe())
+
+    def connection_refused(self, source: Host, target: Host) -> None:
+        """Note whether a client came before its server."""
+        if source is not target and f"listen {target.name}" not in self.traffic:
+            self.early_connection = self.early_connection or (source.name, target.name)
 
     def snapshot(self, fields: Record) -> Record:
         """Copy fields whose values the program may modify later."""

@@ -17,6 +17,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from contextvars import Context
 from inspect import iscoroutinefunction
+from itertools import filterfalse
+from operator import methodcaller
 from random import Random
 from typing import Any, cast
 
@@ -30,6 +32,8 @@ from dscheck.host.watched_task import WatchedTask, guard_exception, is_shield
 
 _MAX_CLEANUP_TURNS = 50
 _UNSAFE_CALL = "the moment at which a loop notices an executor job's call that is not thread-safe"
+_is_done = methodcaller("done")
+_RUN_ONCE = vars(asyncio.BaseEventLoop)["_run_once"].__code__
 _EMPTY_JOB = Redirected(lambda _: None, lambda: None)  # It needs no thread.
 _CATCHABLE_SIGNALS = signal.valid_signals() - {getattr(signal, name, None) for name in ("SIGKILL", "SIGSTOP")}
 
@@ -40,6 +44,8 @@ def can_handle_signal(number: object) -> bool:
 
 
 class _Selector(selectors.SelectSelector):
+    _fd_to_key: dict[int, selectors.SelectorKey]
+
     def __init__(self, table: SocketTable) -> None:
         super().__init__()
         self._table = table
@@ -70,8 +76,10 @@ class _Selector(selectors.SelectSelector):
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         if not self._table.alive:
             return []
-        ready = [(key, events) for key in self.get_map().values() if (events := self._ready_events(key))]
-        return sorted(ready, key=self.ready_since)
+        ready = [(key, events) for key in self._fd_to_key.values() if (events := self._ready_events(key))]
+        if len(ready) > 1:
+            ready.sort(key=self.ready_since)
+        return ready
 
     def ready_since(self, event: tuple[selectors.SelectorKey, int]) -> int:
         return self._watched[event[0].fd].ready_since
@@ -122,6 +130,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         errors: the exceptions that reached the loop's exception handler.
         jobs: its executors.
         has_new_work: whether anything was scheduled since `wake_time` was last called.
+        is_held: whether the node has yet to start, because it waits for others.
         requested_deadlines: those of the timers that were moved, by the time at which they fire.
     """
 
@@ -152,6 +161,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self.table = table
         self.errors: list[BaseException] = []
         self.has_new_work = False
+        self.is_held = False
         self.jobs = Jobs(table, self._finish_job)
         self.requested_deadlines: dict[float, float] = {}
         self._signal_callbacks: dict[int, asyncio.Handle] = {}
@@ -187,11 +197,14 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def turn(self) -> None:
         """Run one iteration: poll the sockets, collect the timers that are due, and run the ready callbacks."""
         sys.set_asyncgen_hooks(*self._generator_hooks)
-        self._clock_resolution = max(CLOCK_RESOLUTION, 4 * math.ulp(self.time()))
-        if not self._early_timers:
-            self._reach_due_timers()
-        self.table.addressees.clear()
-        self.table.bursts.clear()
+        table = self.table
+        if self._scheduled:  # Only timers need the resolution.
+            now = table.network.monotonic(table.host)
+            self._clock_resolution = max(CLOCK_RESOLUTION, 4 * math.ulp(now))
+            if not self._early_timers:
+                self._reach_due_timers(now)
+        table.addressees.clear()
+        table.bursts.clear()
         self._unannounced = 0
         self._unannounced_timers.clear()
         self._stale_deadline = math.inf
@@ -200,7 +213,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             while self._interruptions:
                 self._interruptions.popleft()._run()
             self._run_once()
-            if not self._early_timers:
+            if (self._due_tasks or self._woken_tasks or self._watched) and not self._early_timers:
                 self._drop_finished()
         finally:
             # The collector does not track this named tuple, so keeping it would keep the loop alive forever.
@@ -211,32 +224,33 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def _drop_finished(self) -> None:
         """Release the futures that can no longer fail the run. A kept result or traceback keeps its streams open."""
         candidates = (*self._due_tasks, *self._woken_tasks, *self._watched)
-        self._due_tasks, self._woken_tasks = [task for task in self._woken_tasks if not task.done()], []
-        for future in candidates:
-            if not future.done():
-                continue
-            self._has_raised |= future._exception is not None
-            if future._log_traceback or self._failure_in(future._exception) is not None:
+        self._due_tasks, self._woken_tasks = list(filterfalse(_is_done, self._woken_tasks)), []
+        for future in filter(_is_done, candidates):
+            error = future._exception
+            self._has_raised |= error is not None
+            if future._log_traceback or (error is not None and self._failure_in(error) is not None):
                 self._watched[future] = None
             else:
-                with suppress(AttributeError):
-                    del future.cancel  # That of `guard_exception` forms a reference cycle.
+                if type(future) is not _Task:
+                    with suppress(AttributeError):
+                        del future.cancel  # That of `guard_exception` forms a reference cycle.
                 self._tasks.pop(future, None)
                 self._watched.pop(future, None)
 
-    def _reach_due_timers(self) -> None:
+    def _reach_due_timers(self, now: float) -> None:
         """Advance the clock to the timers that are due but for rounding, and keep any later one from firing.
 
         A real clock moves on, so code that finds its timer early sets it again. Here that would never end.
         """
-        end = self.time() + self._clock_resolution
-        if self._scheduled and self._scheduled[0]._when < end:
+        end = now + self._clock_resolution
+        if self._scheduled[0]._when < end:
             due = [timer._when for timer in self._scheduled if timer.when() < end and not timer.cancelled()]
             if due:
                 self._note_close_timers(end + corners.TIMER_PRECISION_SECONDS)
             due += [math.nextafter(when, math.inf) for when in due if when in self._rounded_down]
             self.table.host.reached = max([self.table.host.reached, *due])
-        self._clock_resolution = math.ulp(self.time())
+            now = self.time()
+        self._clock_resolution = math.ulp(now)
 
     def _note_close_timers(self, end: float) -> None:
         """Note live timers before `end` whose real order is open. Only equal delays from one moment have a sure one."""
@@ -248,6 +262,8 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def wake_time(self) -> float:
         """Return the virtual time at which the loop next has work, or infinity."""
         self.has_new_work = False
+        if self.is_held:
+            return math.inf
         now = self.table.network.now
         if (
             len(self._ready) > self._unannounced
@@ -256,12 +272,16 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             or self._selector.select()
         ):
             return now
-        timers = (timer for timer in self._scheduled if timer not in self._unannounced_timers)
-        deadline: float = min((timer._when for timer in timers if not timer.cancelled()), default=math.inf)
-        deadline = min(deadline, self._stale_deadline)
-        if deadline < self.time() + CLOCK_RESOLUTION:
+        deadline = self._stale_deadline
+        for timer in self._scheduled:
+            if timer._when < deadline and not timer._cancelled and timer not in self._unannounced_timers:
+                deadline = timer._when
+        if deadline == math.inf:
+            return deadline
+        host = self.table.host
+        if deadline < self.table.network.monotonic(host) + CLOCK_RESOLUTION:
             return now
-        return (deadline - self.table.host.origin) / self.table.host.rate
+        return (deadline - host.origin) / host.rate
 
     def notice_signal(self, number: int) -> None:
         """Let the callback of `add_signal_handler` run, as it does even if `signal.signal` has set a later handler."""
@@ -320,22 +340,23 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             return self._assertions.failure_in(error)
         return error
 
-    def raise_unretrieved(self) -> None:
-        """Raise the first exception of a task or a job that the program has not looked at."""
-        if self.errors:  # It reached the handler after the loop's last iteration.
+    def raise_unhandled(self) -> None:
+        """Raise an exception that reached the handler after the loop's last iteration, or a failed assertion."""
+        if self.errors:
             raise self.errors[0]
         self.raise_failed_assertion()
-        for future in (*self._tasks, *self._watched):
-            if future._log_traceback:
-                future.result()
+
+    def unretrieved(self) -> list[BaseException]:
+        """Return the exceptions of tasks and jobs that the program has not looked at."""
+        futures = [future for future in (*self._tasks, *self._watched) if future._log_traceback]
+        return [future._exception for future in futures]
 
     def may_hold_exception(self) -> bool:
         """Return whether an exception has been raised that could still fail the run if the loop continued.
 
         A retrieved one counts too, because a task group keeps it until the other tasks have ended.
         """
-        is_unretrieved = any(future._log_traceback for future in (*self._tasks, *self._watched))
-        return bool(self.errors) or self.jobs.has_raised or self._has_raised or is_unretrieved
+        return bool(self.errors or self.jobs.has_raised or self._has_raised or self.unretrieved())
 
     def dispose(self) -> None:
         """Unwind all tasks now, so that no `finally` block runs later, outside the simulation."""
@@ -399,13 +420,14 @@ class SteppedLoop(asyncio.SelectorEventLoop):
 
     def time(self) -> float:
         host = self.table.host
-        host.has_read_monotonic = host.has_read_monotonic or is_user_code(sys._getframe(1))
+        if not host.has_read_monotonic and (caller := sys._getframe(1)).f_code is not _RUN_ONCE:
+            host.has_read_monotonic = is_user_code(caller)
         return self.table.network.monotonic(host)
 
     def call_later(  # type: ignore[override]
         self, delay: float, callback: Any, *args: Any, context: Context | None = None
     ) -> asyncio.TimerHandle:
-        when = self.time() + delay
+        when = self.table.network.monotonic(self.table.host) + delay
         if when < self.table.network.deadline(self.table.host, delay):
             self._rounded_down.add(when)
         timer: Any = self.call_at(when, callback, *args, context=context)

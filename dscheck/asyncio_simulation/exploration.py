@@ -14,11 +14,12 @@ from time import monotonic
 from typing import Any
 
 from dscheck.asyncio_simulation.cluster import ConditionFailed, SimulatedWorld
-from dscheck.asyncio_simulation.failures import describe_schedule, report_failure, requested_replay
+from dscheck.asyncio_simulation.failures import clock_hints, describe_schedule, report_failure, requested_replay
 from dscheck.asyncio_simulation.limits import RunLimits, require_non_negative
+from dscheck.asyncio_simulation.object_hashes import object_hashes
 from dscheck.asyncio_simulation.output import output_held, release
 from dscheck.asyncio_simulation.patches import patched
-from dscheck.asyncio_simulation.runner import Run, Runner, Schedule
+from dscheck.asyncio_simulation.runner import Diverged, Run, Runner, Schedule
 from dscheck.asyncio_simulation.search import further_runs, shrink
 from dscheck.asyncio_simulation.summary import SimulationResult, Summary
 from dscheck.asyncio_simulation.trace_checks import TraceChecks
@@ -32,6 +33,8 @@ from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.wording import counted
 
 _REPEAT_INTERVAL = 25  # odd, so that both kinds of sample are repeated
+_MAX_RESTARTS = 3
+_REPETITIONS = 10  # A single unseeded coin flip agrees that often in one case of a thousand.
 
 
 class SimulationFailure(AssertionError):
@@ -63,6 +66,7 @@ def assert_explored(
     cut_for: float = 1.0,
     drift: float = 0.0,
     skew: float = 0.0,
+    uptime: float = 0.0,
     until: float = 60.0,
     max_steps: int = 20_000,
     bound: int = 1,
@@ -100,6 +104,7 @@ def assert_explored(
         cut_for: the length of a partition.
         drift: the rate error of a node's clocks, as a fraction.
         skew: the offset of a node's wall clock.
+        uptime: the least value of a node's monotonic clock at the start of a run.
         until: the time at which a run ends, if it is still active.
         max_steps: the number of scheduling steps in one run after which the result is unknown.
         bound: run every schedule with up to this many deviations from the default schedule.
@@ -131,6 +136,7 @@ def assert_explored(
         cut_for,
         drift,
         skew,
+        uptime,
         until,
         max_steps,
         allow_real_clock,
@@ -150,9 +156,9 @@ def assert_explored(
         initial=initial,
         timeout=timeout,
     )
-    runner = Runner(
-        scenario, limits, TraceChecks(options), module_names(ignore_assertions_in), Watchdog(), thread_calls=set()
-    )
+    checks_of_runs = TraceChecks(options)
+    ignored_modules = module_names(ignore_assertions_in)
+    runner = Runner(scenario, limits, checks_of_runs, ignored_modules, Watchdog(), thread_calls=set())
     exploration = _Exploration(runner, timeout)
     with runner.watchdog.watching(timeout), ExitStack() as undo, warnings.catch_warnings():
         try:
@@ -166,15 +172,10 @@ def assert_explored(
                 summary = exploration.search(seed, bound, samples)
         finally:
             gc.collect()
-    for name, place in summary.unfinished.items():
-        if name not in summary.servers:
-            warnings.warn(
-                f"the main function of {name} returned in no run; it waits at {place}. "
-                "Pass finishes=True to world.node() if it must return, or server=True if it need not",
-                stacklevel=2,
-            )
-    log_assumptions([*runner.checks.assumptions(), *summary.caveat_lines()])
-    return summary.result(runner, seed, bound, samples)
+            object_hashes.restore()
+    result = summary.result(runner, seed, bound, samples)
+    log_assumptions(result.notes)
+    return result
 
 
 class _Exploration:
@@ -182,6 +183,8 @@ class _Exploration:
 
     def __init__(self, runner: Runner, timeout: float | None) -> None:
         self._runner = runner
+        self._first_use: str | None = None  # where a run differed from all its repetitions
+        self._needs_seeded_hashes = False
         self._deadline = math.inf if timeout is None else monotonic() + timeout
 
     def replay(self) -> None:
@@ -190,19 +193,73 @@ class _Exploration:
         if (requested := requested_replay()) is None:
             return
         schedule, digest = requested
-        run = self._runner.run(schedule)
-        if run.failure is None and schedule.early_timers:
-            run = self._runner.run(replace(schedule, early_timers=False))
+        try:
+            run = self._runner.run(schedule)
+            if run.passed and run.digest != digest:  # The saved run may have found the caches of a library filled.
+                run = self._runner.run(schedule)
+            if run.failure is None and schedule.early_timers:
+                run = self._runner.run(replace(schedule, early_timers=False))
+        except Diverged as divergence:
+            run = divergence.second
         if run.failure is not None and run.digest == digest:
             self._require_pass(run, "replayed exactly")
         self._require_pass(run, "the replay differs from the saved run: the code or PYTHONHASHSEED has changed")
         warnings.warn("the saved schedule does not fail, so the whole search is run", stacklevel=3)
 
     def search(self, seed: int, bound: int, samples: int) -> Summary:
+        """Search, and start again if runs differ for a reason that has passed or that the seed can control."""
+        __tracebackhide__ = True
+        schedule = Schedule(seed)
+        unexplained = None  # a divergence in which only one of the runs failed
+        for attempt in range(_MAX_RESTARTS + 1):
+            try:
+                summary = self._search_from(schedule, bound, samples, unexplained)
+            except Diverged as error:
+                divergence = error
+            else:
+                if unexplained is not None:
+                    raise self._unknown(unexplained)
+                summary.first_use = self._first_use
+                return summary
+            if attempt == _MAX_RESTARTS or not self._can_recover(divergence, is_first=not attempt):
+                break
+            if divergence.has_failure:
+                unexplained = unexplained or divergence.second
+            schedule = replace(schedule, seeded_hashes=self._needs_seeded_hashes)
+        raise self._unknown(divergence.second)
+
+    def _can_recover(self, divergence: Diverged, *, is_first: bool) -> bool:
+        """Return whether a schedule that diverged now repeats, if need be with seeded hashes."""
+        schedule = divergence.first.schedule
+        # Addresses can agree by chance, so a second divergence or a lost failure always brings in seeded hashes.
+        is_settled = schedule.seeded_hashes or (is_first and not divergence.has_failure)
+        if is_settled and self._repeats(schedule):
+            self._first_use = self._first_use or divergence.second.divergence or ""
+            return True
+        self._needs_seeded_hashes = True
+        return not schedule.seeded_hashes and self._repeats(replace(schedule, seeded_hashes=True))
+
+    def _repeats(self, schedule: Schedule) -> bool:
+        try:
+            run = self._runner.run(schedule)
+            for _ in range(_REPETITIONS):
+                if run.unknown is not None or self._is_out_of_time():
+                    return False
+                run = self._runner.confirm(run)
+        except Diverged:
+            return False
+        return True
+
+    def _search_from(self, schedule: Schedule, bound: int, samples: int, unexplained: Run | None) -> Summary:
         """Run the default schedule, the bounded search and the samples. Their output is written only if all pass."""
         __tracebackhide__ = True
         runner = self._runner
-        default = runner.run(Schedule(seed))
+        default = runner.run(schedule)
+        if unexplained is not None and not default.passed:
+            # State that an earlier run left behind fails every run. The order of a set fails only some.
+            others = (replace(schedule, seed=schedule.seed + number) for number in range(1, _REPETITIONS + 1))
+            if not any(runner.run(other).passed for other in others):
+                raise self._unknown(unexplained)
         if runner.limits.crash and default.passed and not default.can_crash:
             raise ValueError("`crash` has no effect, because the default schedule adds no node with restart=True")
         summary = Summary()
@@ -219,7 +276,7 @@ class _Exploration:
             if doubtful is None and run.doubt is not None:
                 doubtful = replace(run, unknown=run.doubt)
         if doubtful is not None:
-            self._require_pass(doubtful, "")
+            raise self._unknown(doubtful)
         if reason := summary.missing_traffic() or runner.checks.unexercised():
             release(default.output)
             raise SimulationUnknown(f"unknown: {reason}")
@@ -229,12 +286,15 @@ class _Exploration:
     def _is_out_of_time(self) -> bool:
         return monotonic() >= self._deadline
 
+    def _unknown(self, run: Run, *hints: str) -> SimulationUnknown:
+        release(run.output)
+        return SimulationUnknown("\n\n".join((f"unknown: {run.unknown}", describe_schedule(run.schedule), *hints)))
+
     def _require_pass(self, run: Run, origin: str) -> None:
         __tracebackhide__ = True
-        if not run.passed:
-            release(run.output)
         if run.unknown is not None:
-            raise SimulationUnknown(f"unknown: {run.unknown}\n\n{describe_schedule(run.schedule)}")
+            raise self._unknown(run, *clock_hints(self._runner, run))
         if run.failure is not None:
+            release(run.output)
             cause = None if isinstance(run.error, ConditionFailed) else run.error
             raise SimulationFailure(report_failure(self._runner, run, origin)) from cause

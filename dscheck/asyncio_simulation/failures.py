@@ -4,13 +4,14 @@ import json
 import os
 import re
 import sys
+from contextlib import suppress
 from dataclasses import asdict, replace
 from hashlib import sha256
 from pathlib import Path
 from traceback import walk_stack
 
 from dscheck.asyncio_simulation.cluster import ConditionFailed
-from dscheck.asyncio_simulation.runner import Run, Runner, Schedule
+from dscheck.asyncio_simulation.runner import Diverged, Run, Runner, Schedule
 from dscheck.host.terminal import shell_command
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.traces.finding import TraceOutcome
@@ -26,6 +27,11 @@ _MAX_LISTED_DEVIATIONS = 30
 _ORIGINS_DIFFER = (
     "this run fails only because each host has its own origin for time.monotonic() and loop.time(); "
     "compare the times of different nodes with time.time()"
+)
+_USUAL_UPTIME_SECONDS = 3600
+_CLOCK_STARTS_AT_ZERO = (
+    "this happens only because time.monotonic() starts at 0, as on a host that has just booted; "
+    f"pass uptime={_USUAL_UPTIME_SECONDS} to start later"
 )
 
 
@@ -45,7 +51,8 @@ def requested_replay() -> tuple[Schedule, str] | None:
         deviations = tuple(((tuple(default), visit), tuple(choice)) for (default, visit), choice in saved["deviations"])
         # A file without these fields was recorded with both, and its digest depends on them.
         clocks = {name: bool(saved.get(name, True)) for name in ("shared_origin", "early_timers")}
-        return Schedule(saved["seed"], deviations, **clocks), saved["digest"]
+        seeded_hashes = bool(saved.get("seeded_hashes"))
+        return Schedule(saved["seed"], deviations, seeded_hashes=seeded_hashes, **clocks), saved["digest"]
     except (OSError, ValueError, KeyError, TypeError) as error:
         raise ValueError(f"{_REPLAY_VARIABLE}={path} is not a saved schedule ({error}); correct or unset it") from error
 
@@ -56,8 +63,13 @@ def report_failure(runner: Runner, run: Run, origin: str) -> str:
     if run.error is not None and not isinstance(run.error, ConditionFailed):
         headline = f"{headline}: {run.error}".removesuffix(": ")
     parts = [f"{headline}\n{origin}", describe_schedule(run.schedule)]
-    if run.mixes_origins and runner.run_with_shared_origin(run).passed:
-        parts.append(_ORIGINS_DIFFER)
+    if run.early_connection is not None:
+        client, server = run.early_connection
+        parts.append(
+            f"{client} was refused a connection because {server} was not listening yet; "
+            f"if it may assume that, add it with world.node({client!r}, ..., after={server!r})"
+        )
+    parts += clock_hints(runner, run)
     if run.doubt is not None:
         parts.append(f"this run may differ from a real one: {run.doubt}")
     try:
@@ -65,6 +77,18 @@ def report_failure(runner: Runner, run: Run, origin: str) -> str:
     except OSError as error:
         parts.append(f"the run could not be saved: {error}")
     return "\n\n".join(parts)
+
+
+def clock_hints(runner: Runner, run: Run) -> list[str]:
+    """Say so if a run that did not pass would pass with other origins of the monotonic clocks."""
+    with suppress(Diverged):
+        if run.mixes_origins and runner.run(replace(run.schedule, shared_origin=True)).passed:
+            return [_ORIGINS_DIFFER]
+        later = replace(runner, limits=replace(runner.limits, uptime=_USUAL_UPTIME_SECONDS))
+        is_suspect = run.clock_readers and not runner.limits.uptime and runner.watchdog.reason is None
+        if is_suspect and later.run(run.schedule).passed:
+            return [_CLOCK_STARTS_AT_ZERO]
+    return []
 
 
 def describe_schedule(schedule: Schedule) -> str:

@@ -7,8 +7,10 @@ are unaffected, and so is code that keeps a reference to a replacement.
 import random
 import sys
 import threading
+import uuid
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
+from functools import cache
 from traceback import walk_stack
 from types import FrameType
 from typing import Any, NoReturn
@@ -49,6 +51,9 @@ def activated(run: Any, seed: int) -> Iterator[None]:
     with ExitStack() as undo:
         undo.callback(random.setstate, random.getstate())
         random.seed(seed)
+        # Without libuuid, or with arguments, `uuid1` never goes back behind the timestamp that it last used.
+        undo.callback(setattr, uuid, "_last_timestamp", vars(uuid)["_last_timestamp"])
+        vars(uuid)["_last_timestamp"] = None
         undo.enter_context(gc_paused())  # Finalizers of cyclic garbage would run at unrepeatable moments.
         undo.callback(sys.set_asyncgen_hooks, *sys.get_asyncgen_hooks())
         undo.enter_context(run.assertions.active())
@@ -90,6 +95,7 @@ def is_user_code(frame: FrameType) -> bool:
     return is_user_module(str(frame.f_globals.get("__name__")))
 
 
+@cache
 def is_user_module(name: str) -> bool:
     """Return whether a module belongs to neither the standard library nor dscheck."""
     package = name.partition(".")[0]

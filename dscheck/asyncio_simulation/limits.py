@@ -26,6 +26,7 @@ class RunLimits:
     cut_for: float
     drift: float
     skew: float
+    uptime: float
     until: float
     max_steps: int
     allow_real_clock: bool
@@ -38,11 +39,6 @@ class RunLimits:
         if self.drift >= 1:
             raise ValueError(f"drift must be a fraction below 1, such as 0.01, not {self.drift}")
 
-    @property
-    def has_timed_faults(self) -> bool:
-        """Whether a fault is enabled that begins during a run, unlike the error of a clock."""
-        return any(getattr(self, name) for name in ("delay", "pause", *COUNTED_FAULTS))
-
     def describe_faults(self, injected: set[str]) -> str:
         """List the faults that are enabled, and mark those that no run injected."""
         parts = []
@@ -54,15 +50,13 @@ class RunLimits:
             parts.append(f"cut_for={self.cut_for}")
         return ", ".join(parts) or "reordering only"
 
-    def describe_missing_faults(self, traffic: set[str]) -> str:
-        """List the faults that are off, and recommend those that suit the protocols in `traffic`."""
-        off = [name for name in _FAULTS if not getattr(self, name)]
-        advice = [
+    def recommended_faults(self, traffic: set[str]) -> str:
+        """List the faults to start with that are off and suit the protocols in `traffic`."""
+        return ", ".join(
             f"{name}={value}"
             for name, value in _STARTING_SET.items()
-            if name in off and (name not in _PROTOCOLS or _PROTOCOLS[name] in traffic)
-        ]
-        return (", ".join(off) or "none") + (f"; start with {', '.join(advice)}" if advice else "")
+            if not getattr(self, name) and (name not in _PROTOCOLS or _PROTOCOLS[name] in traffic)
+        )
 
 
 def require_non_negative(name: str, value: object, *, integer: bool) -> None:

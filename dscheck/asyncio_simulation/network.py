@@ -38,6 +38,7 @@ class Host:
         origin: its monotonic time at the start of the run.
         reached: the latest deadline that has expired. Its monotonic clock is never behind it, despite rounding.
         has_read_monotonic: whether its code has read its monotonic clock. The event loop's own reads do not count.
+        last_uuid_time: the timestamp of its latest `uuid1`, in units of 100 ns.
         cut_until: the time at which its partition heals.
         ports: its bound sockets, by socket type and port.
         closed_ends: the latest closed end of a connection on each port, by socket type and port.
@@ -50,6 +51,7 @@ class Host:
     origin: float = 0.0
     reached: float = 0.0
     has_read_monotonic: bool = False
+    last_uuid_time: int = 0
     cut_until: float = 0.0
     disk: dict[Any, Any] = field(default_factory=dict)
     ports: dict[tuple[int, int], Any] = field(default_factory=dict)
@@ -108,7 +110,8 @@ class Network:
 
     def monotonic(self, host: Host) -> float:
         """Return the monotonic time of a host."""
-        return max(host.origin + self.now * host.rate, host.reached)
+        seconds = host.origin + self.now * host.rate
+        return seconds if seconds > host.reached else host.reached  # noqa: FURB136 - `max` is slow for every step
 
     def deadline(self, host: Host, seconds: float) -> float:
         """Return the monotonic time of a host after a duration, rounded so that the duration is never cut short."""
@@ -137,6 +140,10 @@ class Network:
         link = f"{source.name}>{target.name}"
         self._packet_counts[link] += 1
         return f"{link}#{self._packet_counts[link]}"
+
+    def has_sent(self, source: Host, target: Host) -> bool:
+        """Return whether one host has ever sent a packet to another."""
+        return f"{source.name}>{target.name}" in self._packet_counts
 
     def send(
         self,

@@ -134,4 +134,3 @@ class Incarnation:
         for sock in list(self.table.sockets.values()):
             sock.release()
         self.table.log.node_crashed(self.host)
-        self.table.log.caveats.add("the loss in a crash of unsynced files, and of objects created outside `main`")

@@ -9,6 +9,7 @@ import socket
 import ssl
 import sys
 import threading
+import uuid
 from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
@@ -30,6 +31,7 @@ from dscheck.asyncio_simulation.network import ANY_ADDRESS, FIRST_DESCRIPTOR
 from dscheck.asyncio_simulation.signals import signal_functions
 from dscheck.asyncio_simulation.sockets import PROTOCOLS, Socket
 from dscheck.host.failed_assertions import assertion_hooks
+from dscheck.host.interpreter import gc_unfrozen
 from dscheck.host.patching import diverted, replaced
 
 _REAL_SOCKET = socket.socket
@@ -84,17 +86,6 @@ def patched() -> Iterator[None]:
         yield
 
 
-@contextmanager
-def _unfrozen() -> Iterator[None]:
-    """Let a search of the heap see the objects that `gc.freeze` hides."""
-    with ExitStack() as undo:
-        if gc.get_freeze_count():
-            gc.collect()
-            gc.unfreeze()
-            undo.callback(gc.freeze)
-        yield
-
-
 class _BoundMethods:
     """Finds built-in methods that were bound before their replacement.
 
@@ -112,7 +103,7 @@ class _BoundMethods:
         visible = self._visible(replacements)
         if id(self._marker) not in visible:
             is_frozen = gc.get_freeze_count() > 0
-            with _unfrozen():
+            with gc_unfrozen():
                 self._frozen = self._visible(replacements) if is_frozen else {}
             self._marker = threading.Lock().acquire
         return [
@@ -152,7 +143,7 @@ _bound_methods = _BoundMethods()
 def _built_in_functions(module: ModuleType, name: str) -> list[BuiltinFunctionType]:
     """Search the heap for a function of a module, or of the C module from which that imports it."""
     homes = [sys.modules.get(home) for home in (f"_{module.__name__}", os.name if module is os else module.__name__)]
-    with _unfrozen():
+    with gc_unfrozen():
         functions = gc.get_referrers(*filter(None, homes))
     return [function for function in functions if type(function) is BuiltinFunctionType and function.__name__ == name]
 
@@ -201,6 +192,7 @@ def _attributes() -> Iterator[tuple[Any, str, Any]]:
     yield from anyio_replacements()
     yield socket, "socket", _RedirectedSocket
     yield socket, "getaddrinfo", Redirected(_getaddrinfo, socket.getaddrinfo)
+    yield uuid, "getnode", Redirected(Cluster.hardware_address, uuid.getnode)
     yield platform.uname_result, "node", property(Redirected(lambda run, _: run.host_name(), _stored_node))
     yield platform.uname_result, "__iter__", _with_host_name(platform.uname_result.__iter__)
     yield asyncio.tasks._GatheringFuture, "set_exception", _fail_gather  # type: ignore[attr-defined]

@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from hashlib import sha256
 from inspect import iscoroutine
@@ -13,6 +13,7 @@ from dscheck.asyncio_simulation.event_log import EventLog, Record
 from dscheck.asyncio_simulation.isolation import Escape, activated, is_user_code
 from dscheck.asyncio_simulation.journal import Entry, Journal
 from dscheck.asyncio_simulation.limits import RunLimits
+from dscheck.asyncio_simulation.object_hashes import object_hashes
 from dscheck.asyncio_simulation.output import Output, release
 from dscheck.asyncio_simulation.scheduler import Scheduler
 from dscheck.asyncio_simulation.trace_checks import TraceChecks
@@ -23,8 +24,8 @@ from dscheck.record import record
 Point = tuple[Choice, int]  # a default choice, and how often it has been the default so far
 
 _CAUSES_OF_DIVERGENCE = (
-    "look for state that outlives a run (globals, files), "
-    "an import during the run, an unseeded random.Random(), or a set of objects that are hashed by address"
+    "look for state that outlives a run (globals, files), an unseeded random.Random(), "
+    "or an order that depends on addresses"
 )
 
 
@@ -33,17 +34,19 @@ class Schedule:
     """Everything that determines a run: the seed of its random numbers and its deviations from the default.
 
     Attributes:
-        shared_origin: whether the monotonic clocks of all hosts start at zero.
+        shared_origin: whether the monotonic clocks of all hosts start at the same value.
         early_timers: whether a timer may fire a rounding error early, sets of tasks have the same order for every seed,
             the scheduler and the executors offer fewer options, `localhost` is the same address as `node.ip`, host
             names are real, the wall clock is not rounded, and no descriptor is reused. Only saved schedules that lack
             the field need it.
+        seeded_hashes: whether the seed, instead of their addresses, determines the hashes of plain objects.
     """
 
     seed: int
     deviations: tuple[tuple[Point, Choice], ...] = ()
     shared_origin: bool = False
     early_timers: bool = False
+    seeded_hashes: bool = False
 
 
 @record
@@ -64,7 +67,9 @@ class Run:
         servers: the nodes that were declared as servers.
         can_crash: whether any node was added with `restart=True`.
         may_have_lost_exception: whether a node may have crashed with an exception that could still have failed the run.
-        mixes_origins: whether several hosts have read monotonic clocks that have different origins.
+        early_connection: as in `EventLog`.
+        clock_readers: the number of hosts that have read their monotonic clock.
+        reads_global_clock: as in `Cluster`, if there are several hosts.
         interleaving: a hash of its options and choices, which does not depend on its random numbers.
         journal: its actions, for the comparison with a repetition.
         divergence: where it first differed from the run that it was compared with.
@@ -88,7 +93,9 @@ class Run:
     servers: frozenset[str]
     can_crash: bool
     may_have_lost_exception: bool
-    mixes_origins: bool
+    early_connection: tuple[str, str] | None
+    clock_readers: int
+    reads_global_clock: bool
     interleaving: int
     journal: list[Entry]
     divergence: str | None
@@ -101,6 +108,33 @@ class Run:
     def passed(self) -> bool:
         """Whether the run has a verdict and did not fail."""
         return self.failure is None and self.unknown is None
+
+    @property
+    def mixes_origins(self) -> bool:
+        """Whether several hosts have read monotonic clocks that have different origins."""
+        return self.clock_readers > 1 and not self.schedule.shared_origin
+
+
+class Diverged(Exception):
+    """The same schedule gave two different runs.
+
+    Attributes:
+        first: the earlier run.
+        second: the later run, which is unknown and gives the difference as its reason.
+        has_failure: whether either run failed.
+    """
+
+    def __init__(self, first: Run, second: Run) -> None:
+        lines = ["the same schedule gave two different runs", *filter(None, [second.divergence])]
+        if first.failure != second.failure:
+            lines.append(
+                f"the first ended with {first.failure or 'no failure'}, the second with {second.failure or 'none'}"
+            )
+        reason = second.unknown or first.unknown or "\n".join((*lines, _CAUSES_OF_DIVERGENCE))
+        super().__init__(reason)
+        self.first = first
+        self.second = replace(second, failure=None, error=None, unknown=reason)
+        self.has_failure = not (first.passed and second.passed)
 
 
 class _Chooser:
@@ -150,37 +184,24 @@ class Runner:
         """Execute a schedule, skipping impossible deviations, or let `policy` make the choices.
 
         With `earlier`, the result says where it first differs from that run.
+
+        Raises:
+            Diverged: the run had to be repeated, and differed.
         """
-        run = self._run_once(schedule, policy, earlier)
-        if run.passed and run.mixes_origins:
-            # Distant origins also hide bugs: intervals that a test measures on two hosts can then never overlap.
-            shared = self.run_with_shared_origin(run)
-            if not shared.passed:
-                return shared
-            caveats, logged = run.caveats | shared.caveats, run.logged | shared.logged
-            doubt, lost = run.doubt or shared.doubt, run.may_have_lost_exception or shared.may_have_lost_exception
-            return replace(run, doubt=doubt, caveats=caveats, logged=logged, may_have_lost_exception=lost)
-        return run
-
-    def run_with_shared_origin(self, run: Run) -> Run:
-        """Repeat a run with one monotonic origin for all hosts, as containers on one machine have."""
-        return self._run_once(replace(run.schedule, shared_origin=True), None, None)
-
-    def _run_once(self, schedule: Schedule, policy: Choose | None, earlier: Run | None) -> Run:
-        run, needs_shared_origin = self._checked_run(schedule, policy, earlier)
-        if not needs_shared_origin:
+        run = self._checked_run(schedule, policy, earlier)
+        # A time that no host has read is comparable with the nodes' times only if they all have one origin.
+        if schedule.shared_origin or not run.reads_global_clock:
             return run
         # Replay the recorded choices, because sampling again could miss the failure that this run found.
         same = schedule if policy is None else run.schedule
-        shared, _ = self._checked_run(replace(same, shared_origin=True), None, earlier)
-        if shared.passed and not run.passed:  # Blame the origins only if it fails whenever they differ.
-            again, _ = self._checked_run(same, None, run)
-            if again.passed:
-                return _not_repeatable(run, replace(again, unknown=run.unknown))
+        shared = self._checked_run(replace(same, shared_origin=True), None, earlier)
+        # Blame the origins only if it fails whenever they differ.
+        if shared.passed and not run.passed and (again := self._checked_run(same, None, run)).passed:
+            raise Diverged(run, again)
         return shared
 
-    def _checked_run(self, schedule: Schedule, policy: Choose | None, earlier: Run | None) -> tuple[Run, bool]:
-        """Execute a schedule and check its trace. Also return whether it must be repeated with a shared origin."""
+    def _checked_run(self, schedule: Schedule, policy: Choose | None, earlier: Run | None) -> Run:
+        """Execute a schedule once, and check its trace."""
         chooser = _Chooser(schedule, policy)
         journal = Journal(None if earlier is None else earlier.journal)
         log = EventLog(journal, self.checks.snapshots, needs_messages=self.checks.has_spec)
@@ -207,13 +228,13 @@ class Runner:
             has_conditions = bool(cluster.invariants or cluster.final_conditions)
             verdict = self.checks.check(run.records, has_conditions=has_conditions)
             run = replace(run, failure=verdict.failure, unknown=verdict.unknown)
-        # A time that no host has read is comparable with the nodes' times only if they all have one origin.
-        return run, cluster.reads_global_clock and len(cluster.running) > 1 and not schedule.shared_origin
+        return run
 
     def _execute(self, cluster: Cluster, chooser: _Chooser, schedule: Schedule) -> Run:
         scheduler = Scheduler(cluster, self.watchdog)
         log = cluster.log
-        with activated(cluster, schedule.seed):
+        hashes = object_hashes.seeded(schedule.seed) if schedule.seeded_hashes else nullcontext()
+        with hashes, activated(cluster, schedule.seed):
             try:
                 self._declare(cluster)
                 if not schedule.shared_origin:
@@ -221,8 +242,7 @@ class Runner:
                 error = _error_of(scheduler.run)
                 # Cleaning up is not part of the run, so everything is copied before it.
                 outcome = (chooser.history, log.digested, cluster.network.now, log.payloads.digest())
-                readers = sum(host.has_read_monotonic for host in cluster.network.hosts.values())
-                return Run(
+                run = Run(
                     schedule=replace(schedule, deviations=tuple(chooser.deviations)),
                     open_points=chooser.open_points,
                     records=log.records.copy(),
@@ -237,7 +257,9 @@ class Runner:
                     servers=frozenset(name for name, node in cluster.running.items() if node.program.server),
                     can_crash=any(node.program.restart for node in cluster.running.values()),
                     may_have_lost_exception=cluster.may_have_lost_exception(),
-                    mixes_origins=not schedule.shared_origin and readers > 1,
+                    early_connection=log.early_connection,
+                    clock_readers=sum(host.has_read_monotonic for host in cluster.network.hosts.values()),
+                    reads_global_clock=cluster.reads_global_clock and len(cluster.running) > 1,
                     interleaving=hash((*map(tuple, chooser.history), *chooser.deviations)),
                     journal=log.journal.close(),
                     divergence=log.journal.divergence,
@@ -246,6 +268,9 @@ class Runner:
                     error=error,
                     unknown=cluster.unknown or self.watchdog.reason,
                 )
+                if scheduler.unretrieved and (error := scheduler.never_retrieved()) is not None:
+                    run = replace(run, failure=_signature(error), error=error, unknown=self.watchdog.reason)
+                return run
             finally:
                 with suppress(Escape):
                     self.watchdog.run_step(cluster.dispose)
@@ -254,16 +279,19 @@ class Runner:
         """Execute the schedule of a run with one more deviation, which that run has shown to be possible."""
         schedule = replace(parent.schedule, deviations=(*parent.schedule.deviations, deviation))
         run = self.run(schedule, earlier=parent)
-        if run.schedule.shared_origin != schedule.shared_origin:  # With other clocks it may have other choices.
-            return run
-        return run if run.schedule.deviations == schedule.deviations else _not_repeatable(parent, run)
+        has_other_clocks = run.schedule.shared_origin != schedule.shared_origin  # It may then have other choices.
+        if run.schedule.deviations != schedule.deviations and run.unknown is None and not has_other_clocks:
+            raise Diverged(parent, run)
+        return run
 
     def confirm(self, run: Run) -> Run:
-        """Repeat a run. The result is unknown if the repetition differs."""
+        """Repeat a run, and raise `Diverged` if the repetition differs."""
         if run.unknown is not None:
             return run
         again = self.run(run.schedule, earlier=run)
-        return again if (again.digest, again.failure) == (run.digest, run.failure) else _not_repeatable(run, again)
+        if again.unknown is None and (again.digest, again.failure) != (run.digest, run.failure):
+            raise Diverged(run, again)
+        return again
 
     def _declare(self, cluster: Cluster) -> None:
         world = SimulatedWorld(cluster)
@@ -278,16 +306,6 @@ class Runner:
             raise ValueError("the scenario has no nodes; add one with world.node()")
         cluster.log.describe = world.describe
         cluster.log.frame = world.frame
-
-
-def _not_repeatable(first: Run, second: Run) -> Run:
-    lines = ["the same schedule gave two different runs", *filter(None, [second.divergence])]
-    if first.failure != second.failure:
-        lines.append(
-            f"the first ended with {first.failure or 'no failure'}, the second with {second.failure or 'none'}"
-        )
-    reason = "\n".join((*lines, _CAUSES_OF_DIVERGENCE))
-    return replace(second, failure=None, error=None, unknown=second.unknown or reason)
 
 
 def _error_of(function: Callable[[], None]) -> BaseException | None:

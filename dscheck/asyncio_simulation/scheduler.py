@@ -8,12 +8,15 @@ Enabling a fault only adds options. Without a duration, `pause` and `delay` let 
 instant. With one, `postpone` does that.
 """
 
+import asyncio
 import math
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
+from operator import attrgetter, itemgetter
 
 from dscheck.asyncio_simulation.cluster import Choice, Cluster, ConditionFailed
+from dscheck.asyncio_simulation.isolation import Escape
 from dscheck.asyncio_simulation.limits import COUNTED_FAULTS
 from dscheck.asyncio_simulation.network import CLOCK_RESOLUTION, Host, Packet
 from dscheck.asyncio_simulation.nodes import Incarnation
@@ -26,9 +29,14 @@ _SUMMED_ROUNDING_SECONDS = 1e-6  # the error of thousands of sleeps, or of one o
 
 
 class Scheduler:
-    """Executes one run of a cluster."""
+    """Executes one run of a cluster.
+
+    Attributes:
+        unretrieved: the exceptions that the program had not looked at when the run was cut off at `until`.
+    """
 
     def __init__(self, cluster: Cluster, watchdog: Watchdog) -> None:
+        self.unretrieved: list[BaseException] = []
         self._watchdog = watchdog
         self._cluster = cluster
         self._network = cluster.network
@@ -44,11 +52,12 @@ class Scheduler:
             if cluster.unknown is not None or self._watchdog.reason is not None:
                 return
             options = self._options()
-            verb, subject = _END if options.keys() == {_END} else self._choose(number, list(options))
-            if verb in self._budget:
-                self._budget[verb] -= 1
-            self._take_step(options[verb, subject])
-            if (verb, subject) == _END:
+            choices = list(options)
+            choice = _END if choices == [_END] else self._choose(number, choices)
+            if choice[0] in self._budget:
+                self._budget[choice[0]] -= 1
+            self._take_step(options[choice])
+            if choice == _END:
                 return
         cluster.assertions.raise_discarded()
         cluster.unknown = cluster.unknown or (
@@ -56,9 +65,32 @@ class Scheduler:
             "lower `until`, raise `max_steps`, or look for a busy loop"
         )
 
+    def never_retrieved(self) -> BaseException | None:
+        """Continue a run that was cut off, to see whether the program would have handled its `unretrieved` exceptions.
+
+        The continuation has no deviations and no conditions, and lasts at most as long again as the run and a pause.
+        """
+        cluster = self._cluster
+        cluster.choose, cluster.invariants = itemgetter(0), []
+        self._last_moment += self._limits.until + self._limits.pause
+        remaining = self.unretrieved
+        for _ in range(self._limits.max_steps):
+            choice, effect = next(iter(self._options().items()))
+            if not remaining or choice == _END or cluster.unknown is not None:
+                break
+            try:
+                self._take_step(effect)
+            except (Exception, Escape, asyncio.CancelledError):  # noqa: BLE001 - the program has not recovered
+                break
+            held = [error for node in cluster.running.values() for error in node.loop.unretrieved()]
+            remaining = [error for error in remaining if any(_has_caused(error, later) for later in held)]
+        return next(iter(remaining), None)
+
     def _take_step(self, effect: Callable[[], None]) -> None:
         self._cluster.clock_reads = 0
         self._watchdog.run_step(effect)
+        if self._cluster.awaited:
+            self._cluster.release_nodes()
 
     def _choose(self, number: int, choices: list[Choice]) -> Choice:
         cluster = self._cluster
@@ -78,7 +110,10 @@ class Scheduler:
     def _check_end(self) -> None:
         cluster = self._cluster
         for node in cluster.running.values():
-            node.loop.raise_unretrieved()
+            node.loop.raise_unhandled()
+            self.unretrieved += node.loop.unretrieved()
+            if self.unretrieved and self.is_quiescent():
+                raise self.unretrieved[0]
         cluster.assertions.raise_discarded()
         for name, node in cluster.running.items():
             if node.program.finishes and not node.main.done():
@@ -108,24 +143,32 @@ class Scheduler:
     def _options(self) -> Options:
         cluster = self._cluster
         now = self._network.now
-        packets = self._deliverable()
-        ready = [node for node in cluster.running.values() if node.wake_time <= now]
-        awake = [node for node in ready if node.paused_until is None]
-        resumable = [node for node in ready if node.paused_until is not None and node.paused_until <= now]
-        resumptions: Options = {("run", node.host.name): partial(self._turn, node) for node in resumable}
+        packets = self._deliverable() if self._network.in_flight else []
+        awake = []
+        resumptions: Options = {}
+        for node in cluster.running.values():
+            if node.wake_time > now:
+                continue
+            if node.paused_until is None:
+                awake.append(node)
+            elif node.paused_until <= now:
+                resumptions["run", node.host.name] = partial(self._turn, node)
         if awake:
             options = self._options_while_busy(awake, packets, {} if cluster.early_timers else resumptions)
         elif packets:
             options = self._options_for_packets(packets, resumptions)
-        elif resumable:
+        elif resumptions:
             options = resumptions
         else:
             options = self._passage_of_time()
         if cluster.early_timers:
             return options | self._early_faults(next(iter(options)), packets)
+        if self._budget["crash"] or self._budget["reset"]:
+            options |= self._crashes_and_resets()
         # A step takes no time and cannot see a cut, so a cut before it is the same as one after it.
-        hosts = [] if awake or next(iter(options)) == _END else self._network.hosts.values()
-        return options | self._crashes_and_resets() | self._cuts(hosts, now + self._limits.cut_for)
+        if self._budget["cut"] and not awake and next(iter(options)) != _END:
+            options |= self._cuts(self._network.hosts.values(), now + self._limits.cut_for)
+        return options
 
     def _passage_of_time(self) -> Options:
         return {_END: self._check_end} if self._next_time() > self._last_moment else {("wait", ""): self._wait}
@@ -146,26 +189,31 @@ class Scheduler:
         return self._crashes(running[default[1]]) if is_awake else {}
 
     def _options_while_busy(self, awake: list[Incarnation], packets: list[Packet], resumable: Options) -> Options:
-        node = next((node for node in awake if node is self._cluster.current), awake[0])
+        current = self._cluster.current
+        node = current if current in awake else awake[0]
         options: Options = {("run", node.host.name): partial(self._turn, node)}
-        options |= self._deliveries([packet for packet in packets if packet.target is node.host])
+        for packet in packets:
+            if packet.target is node.host:
+                options["deliver", packet.name] = partial(self._deliver, packet)
         has_rival = bool(packets) or len(awake) > 1 or bool(resumable)
         if has_rival or self._limits.pause:
             options["pause", node.host.name] = partial(self._pause, node, self._limits.pause)
         if has_rival and self._limits.pause and not self._cluster.early_timers:
             options["postpone", node.host.name] = partial(self._pause, node, 0.0)
-        return options | resumable
+        options |= resumable
+        return options
 
     def _options_for_packets(self, packets: list[Packet], resumable: Options) -> Options:
-        packets.sort(key=lambda packet: packet.held)
-        options = self._deliveries(packets) | resumable
+        packets.sort(key=attrgetter("held"))
+        options: Options = {("deliver", packet.name): partial(self._deliver, packet) for packet in packets}
+        options |= resumable
         first = packets[0]
         if not first.held:
             options["delay", first.name] = partial(self._delay, first, first.latest)
             has_rival = len(packets) > 1 or bool(resumable)
             if has_rival and first.latest > self._network.now and not self._cluster.early_timers:
                 options["postpone", first.name] = partial(self._delay, first, self._network.now)
-        deadline = min(packet.latest for packet in packets) + self._rounding
+        deadline = min(map(attrgetter("latest"), packets)) + self._rounding
         if self._cluster.early_timers:
             deadline = min(deadline, self._last_moment)
         if not resumable and self._next_time() <= deadline:
@@ -178,13 +226,11 @@ class Scheduler:
             options["split", first.name] = partial(self._split, first)
         return options
 
-    def _deliveries(self, packets: list[Packet]) -> Options:
-        return {("deliver", packet.name): partial(self._deliver, packet) for packet in packets}
-
     def _crashes(self, *nodes: Incarnation) -> Options:
         if not self._budget["crash"]:
             return {}
-        return {("crash", node.host.name): partial(self._crash, node) for node in nodes if node.program.restart}
+        started = [node for node in nodes if node.program.restart and not node.loop.is_held]
+        return {("crash", node.host.name): partial(self._crash, node) for node in started}
 
     def _crashes_and_resets(self) -> Options:
         nodes = self._cluster.running.values()
@@ -223,9 +269,13 @@ class Scheduler:
         return min(self._later_times(), default=math.inf)
 
     def _later_times(self) -> list[float]:
-        times = [packet.earliest for packet in self._network.in_flight]
-        times += [max(node.wake_time, node.paused_until or 0) for node in self._cluster.running.values()]
-        return [time for time in times if time > self._network.now]
+        now = self._network.now
+        times = [packet.earliest for packet in self._network.in_flight if packet.earliest > now]
+        for node in self._cluster.running.values():
+            time = node.wake_time if node.paused_until is None else max(node.wake_time, node.paused_until)
+            if time > now:
+                times.append(time)
+        return times
 
     # Effects
 
@@ -253,8 +303,10 @@ class Scheduler:
                 node.wake_time = node.loop.wake_time()
         for job in self._cluster.suspended_jobs:
             job.wake_if_unlocked()
-        self._cluster.assertions.raise_logged()
-        self._cluster.require(self._cluster.invariants, "invariant")
+        if self._cluster.assertions.logged:
+            self._cluster.assertions.raise_logged()
+        if self._cluster.invariants:
+            self._cluster.require(self._cluster.invariants, "invariant")
 
     def _wait(self) -> None:
         times = self._later_times()
@@ -298,3 +350,11 @@ class Scheduler:
             packets = self._network.in_flight
             packets[:] = [packet for packet in packets if packet.kind != "job" or packet.source is not node.host]
         self._cluster.start(node.host, node.program)
+
+
+def _has_caused(error: BaseException, later: BaseException | None) -> bool:
+    """Return whether an exception is another one, is in its group, or was being handled when that was raised."""
+    if later is None or later is error:
+        return later is error
+    members = later.exceptions if isinstance(later, BaseExceptionGroup) else ()
+    return any(_has_caused(error, cause) for cause in (later.__context__, *members))

@@ -9,36 +9,44 @@ finding bugs. ASPLOS 2010. The priorities here follow its PCT algorithm, but its
 A. Zeller, R. Hildebrandt: Simplifying and isolating failure-inducing input. IEEE TSE 28(2), 2002.
 """
 
-from collections.abc import Callable, Iterator
+from collections import Counter
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from random import Random
 
 from dscheck.asyncio_simulation.cluster import Choice
+from dscheck.asyncio_simulation.limits import COUNTED_FAULTS
 from dscheck.asyncio_simulation.runner import Run, Runner, Schedule
 
 _ORDINARY_VERBS = ("run", "deliver", "wait", "end")
 _MAX_CHANGE_POINTS = 6
+_MAX_FAULTS = 4  # per walk, unless the budgets of the counted faults add up to more
+_REORDERING_RATES = (0.05, 0.25, 1.0)  # how often a walk chooses at random, instead of taking the default
 _MAX_SHRINK_RUNS = 1_000
+_MAX_SHRINK_ACTIONS = 500_000  # entries of the journals of all runs, which stand for their cost
 
 
 def further_runs(runner: Runner, default: Run, bound: int, samples: int) -> Iterator[Run]:
     """Yield the bounded search and the samples in turn, so that a long search does not hold up the samples.
 
-    If only a later run turns out to need a shared origin, the bounded search is repeated with one, because the nodes
-    may then have other choices.
+    Distant origins of the monotonic clocks also hide bugs: intervals that a test measures on two hosts can then never
+    overlap. So if the origins matter in any run, a second bounded search with one origin follows the first.
     """
-    shares_origin = default.schedule.shared_origin
-    searches = [_bounded_runs(runner, default, bound), _sampled_runs(runner, default, samples)]
+    bounded = _bounded_runs(runner, default, bound)
+    searches = [bounded, _sampled_runs(runner, default, samples)]
+    origins_matter = default.mixes_origins
+    has_shared_origin = default.schedule.shared_origin
     while searches:
         search = searches.pop(0)
         if (run := next(search, None)) is not None:
             searches.append(search)
             yield run
-            if run.schedule.shared_origin and not shares_origin:
-                shares_origin = True
-                shared = runner.run_with_shared_origin(default)
-                yield shared
-                searches.append(_bounded_runs(runner, shared, bound))
+            origins_matter |= run.clock_readers > 1 or run.reads_global_clock
+        if origins_matter and not has_shared_origin and bounded not in searches:
+            has_shared_origin = True
+            shared = runner.run(replace(default.schedule, shared_origin=True))
+            yield shared
+            searches.append(_bounded_runs(runner, shared, bound))
 
 
 def _bounded_runs(runner: Runner, default: Run, bound: int) -> Iterator[Run]:
@@ -60,9 +68,19 @@ def _extensions(runner: Runner, parent: Run, depth: int) -> Iterator[Run]:
 def _sampled_runs(runner: Runner, default: Run, samples: int) -> Iterator[Run]:
     """Yield runs that alternate between random priorities and random walks, each with a new seed."""
     random = Random(default.schedule.seed)
+    limits = runner.limits
+    # Without a duration, a pause or a delay only reorders.
+    faults = {name for name in ("pause", "delay", *COUNTED_FAULTS) if getattr(limits, name)}
+    max_faults = max(_MAX_FAULTS, sum(getattr(limits, name) for name in COUNTED_FAULTS))
+    offers = dict(Counter(verb for _, options in default.open_points for verb in _verbs_among(options, faults)))
     for number in range(samples):
-        policy = random.choice if number % 2 else _Priorities(random, len(default.open_points)).choose
-        run = runner.run(replace(default.schedule, seed=random.getrandbits(32)), policy)
+        walk = _Walk(random, faults, offers, random.randint(1, max_faults)) if number % 2 else None
+        policy = walk or _Priorities(random, len(default.open_points))
+        shared_origin = default.schedule.shared_origin or number % 4 > 1
+        schedule = replace(default.schedule, seed=random.getrandbits(32), shared_origin=shared_origin)
+        run = runner.run(schedule, policy.choose)
+        if walk is not None:
+            offers |= walk.offers
         yield run
         if run.may_have_lost_exception:
             yield from _runs_spared_a_crash(runner, run.schedule)
@@ -76,6 +94,40 @@ def _runs_spared_a_crash(runner: Runner, schedule: Schedule) -> Iterator[Run]:
     for index, (_, (verb, _)) in enumerate(schedule.deviations):
         if verb == "crash":
             yield runner.run(replace(schedule, deviations=schedule.deviations[:index]))
+
+
+def _verbs_among(options: list[Choice], verbs: Collection[str]) -> list[str]:
+    return list(dict.fromkeys(verb for verb, _ in options if verb in verbs))
+
+
+class _Walk:
+    """Reorders at random, and spreads a few faults over the run. A fault at every chance would starve the nodes.
+
+    Attributes:
+        offers: how often each kind of fault has been possible.
+    """
+
+    def __init__(self, random: Random, faults: Collection[str], expected_offers: dict[str, int], count: int) -> None:
+        self.offers: Counter[str] = Counter()
+        self._random = random
+        self._faults = faults
+        kinds = random.choices(list(expected_offers), k=count) if expected_offers else []
+        self._due = {(kind, random.randint(1, expected_offers[kind])) for kind in kinds}
+        self._rate = random.choice(_REORDERING_RATES) if faults else 1.0
+        if "pause" in kinds:  # It moves all later steps, so a run with many other deviations could hardly be shrunk.
+            self._rate = min(_REORDERING_RATES)
+
+    def choose(self, options: list[Choice]) -> Choice:
+        due = None
+        for verb in _verbs_among(options, self._faults) if self._faults else ():
+            self.offers[verb] += 1
+            if (verb, self.offers[verb]) in self._due:
+                due = verb
+        if due is not None:
+            return self._random.choice([option for option in options if option[0] == due])
+        if self._random.random() >= self._rate and options[0][0] in _ORDINARY_VERBS:
+            return options[0]
+        return self._random.choice([option for option in options if option[0] not in self._faults])
 
 
 class _Priorities:
@@ -102,22 +154,18 @@ class _Priorities:
 
 def shrink(runner: Runner, failed: Run, is_out_of_time: Callable[[], bool]) -> Run:
     """Remove blocks of deviations for as long as the same failure remains."""
-    candidates = _reductions(failed.schedule)
-    for _ in range(_MAX_SHRINK_RUNS):
-        schedule = next(candidates, None)
-        if schedule is None or is_out_of_time():
-            break
-        run = runner.run(schedule)
-        if run.failure == failed.failure:
-            failed = run
-            candidates = _reductions(run.schedule)
-    return failed
-
-
-def _reductions(schedule: Schedule) -> Iterator[Schedule]:
-    deviations = schedule.deviations
-    size = len(deviations)
+    runs = actions = 0
+    size = len(failed.schedule.deviations)
     while size:
-        for start in reversed(range(0, len(deviations), size)):
-            yield replace(schedule, deviations=deviations[:start] + deviations[start + size :])
-        size //= 2
+        before = failed
+        for start in reversed(range(0, len(failed.schedule.deviations), size)):
+            if runs >= _MAX_SHRINK_RUNS or actions >= _MAX_SHRINK_ACTIONS or is_out_of_time():
+                return failed
+            deviations = failed.schedule.deviations
+            if start < len(deviations):
+                run = runner.run(replace(failed.schedule, deviations=deviations[:start] + deviations[start + size :]))
+                runs, actions = runs + 1, actions + len(run.journal)
+                if run.failure == failed.failure:
+                    failed = run
+        size = min(size, len(failed.schedule.deviations)) if failed is not before else size // 2
+    return failed

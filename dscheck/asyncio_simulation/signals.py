@@ -88,6 +88,8 @@ def _raise(run: Cluster, number: int, /) -> Any:
         escape("a signal that is blocked")
     if not callable(handler) or handler is signal.default_int_handler:  # `asyncio.run` would have replaced that.
         return None if number in _IGNORED_BY_DEFAULT else escape("the default action of a signal")
+    if number == getattr(signal, "SIGALRM", None) and number not in run.signal_handlers():
+        return NotImplemented  # The alarm is the test runner's, and its exception must end the test.
     note_corner("the moment and thread at which a signal is handled")
     if run.current is not None:
         run.current.loop.notice_signal(number)

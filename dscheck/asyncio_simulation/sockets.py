@@ -9,7 +9,6 @@ import struct
 import sys
 from collections import Counter, deque
 from collections.abc import Callable, Iterable
-from contextlib import suppress
 from dataclasses import replace
 from functools import wraps
 from heapq import heappop, heappush
@@ -74,8 +73,10 @@ def _with_real_arguments(method: Method) -> Method:
 
     @wraps(method)
     def checked(self: object, /, *args: Any, **kwargs: Any) -> Any:
-        with suppress(OSError):
+        try:  # noqa: SIM105 - `suppress` would double the cost of this frequent call
             real(socket.SocketType.__new__(socket.SocketType), *args, **kwargs)
+        except OSError:
+            pass
         return method(self, *args, **kwargs)
 
     return cast("Method", checked)
@@ -721,6 +722,7 @@ class StreamSocket(Socket):
         self._mark_ready()
         self._connecting = False
         if is_refused or has_timed_out:
+            self._table.log.connection_refused(self._host, target)
             self._error = errno.ETIMEDOUT if has_timed_out else errno.ECONNREFUSED
             self._read_closed = True
             return

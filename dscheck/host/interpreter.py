@@ -4,7 +4,7 @@ import gc
 import sys
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 _lock = threading.Lock()
 _saved_recursion_limits: list[int] = []
@@ -36,3 +36,14 @@ def gc_paused() -> Iterator[None]:
         yield
     finally:
         gc.enable()
+
+
+@contextmanager
+def gc_unfrozen() -> Iterator[None]:
+    """Let a search of the heap see the objects that `gc.freeze` hides."""
+    with ExitStack() as undo:
+        if gc.get_freeze_count():
+            gc.collect()
+            gc.unfreeze()
+            undo.callback(gc.freeze)
+        yield

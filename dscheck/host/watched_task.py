@@ -15,13 +15,14 @@ class WatchedTask(asyncio.Task[Any]):
 
 def guard_exception(future: asyncio.Future[Any]) -> None:
     """Give an existing task or future the `cancel` of a `WatchedTask`."""
+    if isinstance(future, WatchedTask):
+        return
     cancel = future.cancel
 
     def guarded(*args: Any, **kwargs: Any) -> bool:
         return not _keeps_exception(future) and cancel(*args, **kwargs)
 
-    if not isinstance(future, WatchedTask):
-        future.cancel = guarded  # type: ignore[method-assign]
+    future.cancel = guarded  # type: ignore[method-assign]
 
 
 def is_shield(caller: FrameType) -> bool:

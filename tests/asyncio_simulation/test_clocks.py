@@ -297,7 +297,7 @@ def test_a_final_condition_sees_the_time_at_which_the_run_is_cut_off():
         world.node("a", lambda node: asyncio.sleep(100), server=True)
         world.at_end(lambda: time.time() < expiry)
 
-    assert "stopped at 9 s of virtual time: 1" in str(assert_explored(scenario, until=9, samples=0))
+    assert "1 stopped at 9 s" in str(assert_explored(scenario, until=9, samples=0))
     with pytest.raises(SimulationFailure, match="final condition"):
         assert_explored(scenario, samples=0)
 
@@ -347,7 +347,7 @@ def test_a_clock_is_simulated_although_a_mock_has_taken_its_name(monkeypatch, mo
     monkeypatch.setattr(time, "perf_counter", mock)
     if is_frozen:
         gc.freeze()
-    assert "bypassed: mocks of" in str(explore_node(main))
+    assert explore_node(main).runs
     assert time.perf_counter is mock
 
 

@@ -194,7 +194,7 @@ def test_a_pass_names_a_corner_once_with_its_place(program, words):
         await program(asyncio.get_running_loop())
 
     with collecting() as pytest_summary:
-        (line,) = [line for line in str(explore_node(main, samples=0)).splitlines() if words in line]
+        (line,) = [line for line in explore_node(main, samples=0).notes if words in line]
     assert line in pytest_summary
     assert line.startswith("not simulated: ")
     assert f"as at {__file__}:" in line

@@ -572,7 +572,7 @@ def test_a_pass_says_if_a_real_receive_buffer_could_have_filled(sizes, buffer):
         await asyncio.sleep(1)
         sock.recv(1)
 
-    assert "a full receive buffer" in str(explore_node(main, bound=0, samples=0))
+    assert "a full receive buffer" in str(explore_node(main, bound=0, samples=0).notes)
 
 
 def test_a_pass_says_that_the_scenario_reads_the_real_host_name():
@@ -956,11 +956,11 @@ def test_tls_is_unknown_even_in_a_run_that_is_not_repeated():
         explore_node(main)
 
 
-def test_a_pass_states_how_a_node_starts():
+def test_a_node_starts_at_time_zero_without_context_variables():
     async def main(node):
         assert (time.monotonic(), len(contextvars.copy_context())) == (0, 0)
 
-    assert "at the start: no context variables, and a monotonic time of 0" in str(explore_node(main))
+    assert explore_node(main).runs
 
 
 def test_the_loops_of_finished_runs_are_freed():

@@ -13,6 +13,7 @@ from contextlib import nullcontext, suppress
 import pytest
 
 from dscheck import SimulationFailure, SimulationUnknown, assert_explored
+from dscheck.host.assumption_log import collecting
 from tests.support.asyncio_systems import explore_node
 
 
@@ -30,25 +31,30 @@ def test_a_node_that_returns_in_no_run_is_named_with_its_line(server):
         world.node("stuck", lambda node: wait_forever(), server=server)
         world.node("lucky", sometimes)
 
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
+    with warnings.catch_warnings(action="error"), collecting() as pytest_summary:
         result = assert_explored(scenario, samples=10)
     place = f"{__file__}:{inspect.getsourcelines(wait_forever)[1] + 1}"
     assert result.unfinished == ("stuck",)
-    assert f"which waits at {place}" in str(result)
-    assert [(place in str(warning.message), warning.filename) for warning in caught] == (
-        [] if server else [(True, __file__)]
-    )
+    assert (place in str(result)) == (place in str(pytest_summary)) == (not server)
 
 
-def test_a_pass_counts_distinct_schedules_and_lists_the_faults_that_were_off():
+def test_a_pass_counts_distinct_schedules_and_recommends_faults():
     result = explore_node(lambda node: asyncio.sleep(random.random()), samples=20, delay=1)
     assert (result.runs, result.schedules) == (21, 1)
     assert "; 1 distinct schedule\n" in str(result)
-    assert "see Limits in asyncio.md" in str(result)
-    assert "faults off: pause, drift, skew, loss, duplicate, split, reset, crash, cut; start with pause=1\n" in str(
-        result
-    )
+    assert "faults: delay=1; also try pause=1\n" in str(result)
+    assert len(str(result).splitlines()) == 3
+
+
+def test_a_pass_has_at_most_six_lines_and_keeps_all_notes():
+    async def main(node):
+        sock = socket.socket()
+        sock.getblocking(), sock.gettimeout(), sock.settimeout(0)
+        await wait_forever()
+
+    result = assert_explored(lambda world: world.node("stuck", main), samples=0)
+    assert (len(str(result).splitlines()), len(result.notes)) == (6, 4)
+    assert "stuck" in str(result)
 
 
 def test_samples_do_not_wait_for_the_bounded_search():
@@ -89,7 +95,7 @@ def test_a_reset_loses_a_reply_and_is_recommended_for_tcp(retry_is_safe):
     def scenario(world):
         echo(retry_is_safe, world)
 
-    assert "start with delay=0.1, pause=1, split=1, reset=1\n" in str(assert_explored(scenario, samples=0))
+    assert "also try delay=0.1, pause=1, split=1, reset=1\n" in str(assert_explored(scenario, samples=0))
     with nullcontext() if retry_is_safe else pytest.raises(SimulationFailure, match="reset client>server#1"):
         assert_explored(scenario, reset=1, samples=10)
 
@@ -131,9 +137,3 @@ def test_nondeterminism_is_reported_with_its_location(action, phrase):
         SimulationUnknown, match=rf"(?s)\(run a\), at 1 s.*{phrase}\n  at \S*test_reports.py:\d+ in <lambda>"
     ):
         explore_node(main)
-
-
-@pytest.mark.parametrize("faults", [{}, {"drift": 0.01}, {"pause": 1}, {"cut": 1}])
-def test_a_pass_says_at_which_moments_faults_were_tried(faults):
-    line = "\nfaults tried: only at steps and arrivals, not halfway through a sleep; each counts as one deviation\n"
-    assert (line in str(explore_node(lambda _: asyncio.sleep(1), **faults))) == bool(faults.keys() - {"drift"})

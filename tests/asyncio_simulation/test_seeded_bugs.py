@@ -15,7 +15,7 @@ import pytest
 import dscheck
 from tests.support.asyncio_systems import EXAMPLES, SYSTEMS
 
-pytestmark = [pytest.mark.second_tier, pytest.mark.filterwarnings("ignore:the main function of")]
+pytestmark = pytest.mark.second_tier
 RELEASED_SCHEDULES = Path(__file__).with_name("schedules")  # saved by commit 2d2093d on Python 3.11
 
 
@@ -31,7 +31,7 @@ def test_the_bug_is_found_and_replayed_and_the_fix_passes(name, monkeypatch):
         dscheck.assert_explored(partial(system, True), **options)
     with pytest.warns(UserWarning, match="does not fail"):
         result = dscheck.assert_explored(partial(system, False), bound=0, samples=20, **options)
-    assert str(result).startswith("no failure in 21 runs: all schedules with up to 0 deviations, and 20 samples")
+    assert result.runs in (21, 22)  # The default schedule is also run with one origin, if nodes read their clocks.
 
 
 @pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the loop's iterations depend on the version of Python")
@@ -42,8 +42,9 @@ def test_a_released_schedule_replays_exactly(name, monkeypatch):
     monkeypatch.setenv("DSCHECK_REPLAY", str(released))
     with pytest.raises(dscheck.SimulationFailure, match=rf"(?s){phrase}.*replayed exactly"):
         dscheck.assert_explored(partial(system, True), **options)
+    defaults = {"shared_origin": True, "early_timers": True, "seeded_hashes": False}
     saved_again = json.loads(next(Path().rglob("*.schedule")).read_text())
-    assert saved_again == json.loads(released.read_text()) | {"shared_origin": True, "early_timers": True}
+    assert saved_again == json.loads(released.read_text()) | defaults
 
 
 @pytest.mark.slow

@@ -35,7 +35,7 @@ def notes_of(usual, skewed, **options):
         await asyncio.sleep(0)
 
     result = assert_explored(lambda world: world.node("a", main), skew=1, samples=0, **options)
-    return "\n".join(line for line in str(result).splitlines() if line.startswith("note: "))
+    return "\n".join(line for line in result.notes if not line.startswith("not simulated"))
 
 
 @pytest.mark.parametrize(

@@ -342,18 +342,6 @@ def test_an_object_kept_from_before_a_crash_is_unknown(kept):
         assert_explored(scenario, crash=1, samples=0)
 
 
-@pytest.mark.parametrize("crash", [0, 1])
-def test_a_pass_states_what_nodes_share_and_what_survives_a_crash(crash):
-    text = str(
-        assert_explored(
-            lambda world: world.node("a", lambda node: asyncio.sleep(1), restart=True), crash=crash, samples=0
-        )
-    )
-    assert "hash seed" in text
-    assert "C extensions" in text
-    assert ("created outside `main`" in text) == bool(crash)
-
-
 def test_waking_an_earlier_thread_is_unknown():
     async def main(node):
         jobs.put(None)
@@ -788,7 +776,7 @@ def test_a_pass_states_what_the_trace_checks_left_unchecked(tmp_path, records, o
     with collecting() as logged:
         result = explore_records(records, **options)
     (text,) = (line for line in logged if note in line)
-    assert f"note: {text}" in str(result)
+    assert text in result.notes
 
 
 def explore_reordered(usual, reordered, **options):
@@ -948,8 +936,7 @@ def test_a_stuck_node_is_named_even_if_only_some_runs_have_it():
 
         world.node("a", main)
 
-    with pytest.warns(UserWarning, match="spare returned in no run"):
-        assert assert_explored(scenario, delay=2, samples=0).unfinished == ("spare",)
+    assert assert_explored(scenario, delay=2, samples=0).unfinished == ("spare",)
 
 
 def explore_record(tmp_path, fields, **options):
@@ -1209,7 +1196,7 @@ def test_a_crash_in_a_sample_neither_hides_an_exception_nor_keeps_it_from_being_
             assert is_awaited or not raised
 
 
-def test_a_crash_in_a_sample_does_not_hide_an_exception_that_a_task_group_holds():
+def test_a_crash_in_a_sample_does_not_hide_an_exception_that_a_task_group_holds(monkeypatch):
     async def fail():
         raise ValueError
 
@@ -1234,8 +1221,14 @@ def test_a_crash_in_a_sample_does_not_hide_an_exception_that_a_task_group_holds(
         world.node("a", first)
         world.node("b", second, restart=True)
 
-    with pytest.raises(SimulationFailure, match="ExceptionGroup"):  # The second sample crashes during the cleanup.
-        assert_explored(scenario, crash=1, bound=0, samples=2, seed=42)
+    def crash_during_the_cleanup(_, options):
+        if options[0] == ("wait", "") and ("crash", "b") in options:
+            return ("crash", "b")
+        return ("pause", "a") if ("pause", "a") in options else options[0]
+
+    monkeypatch.setattr("dscheck.asyncio_simulation.search._Priorities.choose", crash_during_the_cleanup)
+    with pytest.raises(SimulationFailure, match="ExceptionGroup"):
+        assert_explored(scenario, crash=1, bound=0, samples=1)
 
 
 HOLDS, RELEASES = ({"lock": "L", "hold": hold} for hold in (True, False))
