@@ -13,6 +13,8 @@ ERROR_CODES = {kind: code for code, kind in DefaultParser.EXCEPTION_CLASSES.item
 async def redis_node(node):
     # In fakeredis 2.42, BLMOVE does not block on an empty list. Clients avoid it on a server of this version.
     server = FakeServer(version=(6, 0))
+    for number in range(16):
+        wake_in_order(server.dbs[number])
 
     async def serve(reader, writer):
         connection = FakeAsyncRedisConnection(server=server, protocol=2)
@@ -27,6 +29,13 @@ async def redis_node(node):
 
     listener = await asyncio.start_server(serve, node.ip, 6379)
     await listener.serve_forever()
+
+
+def wake_in_order(database):
+    """Wake blocked clients in order of arrival, as Redis does. fakeredis has a set of functions, whose order varies."""
+    waiting = []
+    database.add_change_callback(lambda: [wake() for wake in waiting])
+    database.add_change_callback, database.remove_change_callback = waiting.append, waiting.remove
 
 
 async def forward_replies(connection, writer):

@@ -22,7 +22,7 @@ from dscheck.asyncio_simulation.patches import patched
 from dscheck.asyncio_simulation.runner import Diverged, Run, Runner, Schedule
 from dscheck.asyncio_simulation.search import further_runs, shrink
 from dscheck.asyncio_simulation.summary import SimulationResult, Summary
-from dscheck.asyncio_simulation.trace_checks import TraceChecks
+from dscheck.asyncio_simulation.trace_checks import OUTGROWN_SPEC, TraceChecks
 from dscheck.asyncio_simulation.watchdog import Watchdog
 from dscheck.host.assumption_log import log_assumptions
 from dscheck.host.failed_assertions import module_names
@@ -30,6 +30,7 @@ from dscheck.host.patching import CannotPatch
 from dscheck.options import names_in, setting_texts
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.runner.specs import crash_settings
 from dscheck.wording import counted
 
 _REPEAT_INTERVAL = 25  # odd, so that both kinds of sample are repeated
@@ -99,7 +100,7 @@ def assert_explored(
         duplicate: the number of duplicated datagrams.
         split: the number of TCP writes that arrive in two halves.
         reset: the number of TCP connections that are reset, which loses the data in flight.
-        crash: the number of crashes of nodes with `restart=True`.
+        crash: the number of crashes of nodes with `restart=True`, and the spec's budget unless that is set.
         cut: the number of partitions, each of which isolates one node.
         cut_for: the length of a partition.
         drift: the rate error of a node's clocks, as a fraction.
@@ -156,6 +157,8 @@ def assert_explored(
         initial=initial,
         timeout=timeout,
     )
+    if crash and spec is not None:
+        options = replace(options, constants={**crash_settings(options, crash), **options.constants})
     checks_of_runs = TraceChecks(options)
     ignored_modules = module_names(ignore_assertions_in)
     runner = Runner(scenario, limits, checks_of_runs, ignored_modules, Watchdog(), thread_calls=set())
@@ -264,10 +267,17 @@ class _Exploration:
             raise ValueError("`crash` has no effect, because the default schedule adds no node with restart=True")
         summary = Summary()
         doubtful = None
+        outgrown: tuple[Run, int] | None = None  # It is reported only if no run has another failure.
         for run in chain([default], further_runs(runner, default, bound, samples)):
-            if self._is_out_of_time() and run.passed:
+            if self._is_out_of_time() and (run.passed or run.failure == OUTGROWN_SPEC):
+                if outgrown is not None:
+                    break
                 runs = counted(summary.runs, "run")
                 raise SimulationUnknown(f"unknown: the timeout expired after {runs} without a failure")
+            if run.failure == OUTGROWN_SPEC:
+                outgrown = outgrown or (run, summary.runs + 1)
+                summary.add(run)
+                continue
             checked = run if run.failure is None else shrink(runner, run, self._is_out_of_time)
             if run.failure is not None or summary.has_new_deviation(run) or summary.runs % _REPEAT_INTERVAL == 0:
                 checked = runner.confirm(checked)
@@ -275,6 +285,11 @@ class _Exploration:
             summary.add(run)
             if doubtful is None and run.doubt is not None:
                 doubtful = replace(run, unknown=run.doubt)
+        if outgrown is not None:
+            shrunk = runner.confirm(shrink(runner, outgrown[0], self._is_out_of_time))
+            self._require_pass(
+                shrunk, f"found in run {outgrown[1]:,}; no other failure in {counted(summary.runs, 'run')}"
+            )
         if doubtful is not None:
             raise self._unknown(doubtful)
         if reason := summary.missing_traffic() or runner.checks.unexercised():

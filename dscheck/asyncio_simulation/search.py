@@ -12,6 +12,7 @@ A. Zeller, R. Hildebrandt: Simplifying and isolating failure-inducing input. IEE
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
+from itertools import islice
 from random import Random
 
 from dscheck.asyncio_simulation.cluster import Choice
@@ -22,6 +23,8 @@ _ORDINARY_VERBS = ("run", "deliver", "wait", "end")
 _MAX_CHANGE_POINTS = 6
 _MAX_FAULTS = 4  # per walk, unless the budgets of the counted faults add up to more
 _REORDERING_RATES = (0.05, 0.25, 1.0)  # how often a walk chooses at random, instead of taking the default
+_DELAY_RATES = (0.0, 0.05, 0.1, 0.3)  # how often a sample delays a packet, so that connections overtake each other
+_SAMPLES_PER_TURN = 4  # In a long run, the bounded search stays near the start for a long time.
 _MAX_SHRINK_RUNS = 1_000
 _MAX_SHRINK_ACTIONS = 500_000  # entries of the journals of all runs, which stand for their cost
 
@@ -33,15 +36,18 @@ def further_runs(runner: Runner, default: Run, bound: int, samples: int) -> Iter
     overlap. So if the origins matter in any run, a second bounded search with one origin follows the first.
     """
     bounded = _bounded_runs(runner, default, bound)
-    searches = [bounded, _sampled_runs(runner, default, samples)]
+    sampled = _sampled_runs(runner, default, samples)
+    searches = [bounded, sampled]
     origins_matter = default.mixes_origins
     has_shared_origin = default.schedule.shared_origin
     while searches:
         search = searches.pop(0)
-        if (run := next(search, None)) is not None:
-            searches.append(search)
+        run = None
+        for run in islice(search, _SAMPLES_PER_TURN if search is sampled else 1):
             yield run
             origins_matter |= run.clock_readers > 1 or run.reads_global_clock
+        if run is not None:
+            searches.append(search)
         if origins_matter and not has_shared_origin and bounded not in searches:
             has_shared_origin = True
             shared = runner.run(replace(default.schedule, shared_origin=True))
@@ -74,8 +80,9 @@ def _sampled_runs(runner: Runner, default: Run, samples: int) -> Iterator[Run]:
     max_faults = max(_MAX_FAULTS, sum(getattr(limits, name) for name in COUNTED_FAULTS))
     offers = dict(Counter(verb for _, options in default.open_points for verb in _verbs_among(options, faults)))
     for number in range(samples):
-        walk = _Walk(random, faults, offers, random.randint(1, max_faults)) if number % 2 else None
-        policy = walk or _Priorities(random, len(default.open_points))
+        delay_rate = random.choice(_DELAY_RATES) if limits.delay else 0.0
+        walk = _Walk(random, faults, offers, random.randint(1, max_faults), delay_rate) if number % 2 else None
+        policy = walk or _Priorities(random, len(default.open_points), delay_rate)
         shared_origin = default.schedule.shared_origin or number % 4 > 1
         schedule = replace(default.schedule, seed=random.getrandbits(32), shared_origin=shared_origin)
         run = runner.run(schedule, policy.choose)
@@ -107,10 +114,13 @@ class _Walk:
         offers: how often each kind of fault has been possible.
     """
 
-    def __init__(self, random: Random, faults: Collection[str], expected_offers: dict[str, int], count: int) -> None:
+    def __init__(
+        self, random: Random, faults: Collection[str], expected_offers: dict[str, int], count: int, delay_rate: float
+    ) -> None:
         self.offers: Counter[str] = Counter()
         self._random = random
         self._faults = faults
+        self._delay_rate = delay_rate
         kinds = random.choices(list(expected_offers), k=count) if expected_offers else []
         self._due = {(kind, random.randint(1, expected_offers[kind])) for kind in kinds}
         self._rate = random.choice(_REORDERING_RATES) if faults else 1.0
@@ -121,7 +131,8 @@ class _Walk:
         due = None
         for verb in _verbs_among(options, self._faults) if self._faults else ():
             self.offers[verb] += 1
-            if (verb, self.offers[verb]) in self._due:
+            is_slow = verb == "delay" and self._random.random() < self._delay_rate
+            if (verb, self.offers[verb]) in self._due or (is_slow and due is None):
                 due = verb
         if due is not None:
             return self._random.choice([option for option in options if option[0] == due])
@@ -133,8 +144,9 @@ class _Walk:
 class _Priorities:
     """Takes the option with the highest random priority. A few change points demote it or inject a fault."""
 
-    def __init__(self, random: Random, length: int) -> None:
+    def __init__(self, random: Random, length: int, delay_rate: float) -> None:
         self._random = random
+        self._delay_rate = delay_rate
         self._change_points = {random.randint(1, length + 1) for _ in range(random.randint(1, _MAX_CHANGE_POINTS))}
         self._priorities: dict[Choice, float] = {}
         self._position = 0
@@ -146,6 +158,9 @@ class _Priorities:
         faults = [option for option in options if option[0] not in _ORDINARY_VERBS]
         if not ordinary or (is_change_point and faults and self._random.getrandbits(1)):
             return self._random.choice(faults)
+        delay = next((option for option in faults if option[0] == "delay"), None)
+        if delay is not None and self._random.random() < self._delay_rate:
+            return delay
         best = max(ordinary, key=lambda option: self._priorities.setdefault(option, self._random.random()))
         if is_change_point:
             self._priorities[best] = -self._position

@@ -24,6 +24,7 @@ from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.runner.model_bounds import OUTGROWN
 from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.runner.specs import TraceSpecs
 from dscheck.traces.runner.verification import verify
@@ -44,6 +45,7 @@ _UNCLOCKED_MESSAGES = (
 )
 _NO_EVENT = "no run recorded an event for it"
 _NAME = "run"
+OUTGROWN_SPEC = "the trace is rejected by conformance, but would be accepted with a larger bound in `settings`"
 
 
 @record
@@ -137,10 +139,11 @@ class TraceChecks:
     def check(self, records: list[Record], *, has_conditions: bool) -> Verdict:
         """Check the trace of one run. With `has_conditions`, actions need no spec, and only label the diagram."""
         verdict, of_spec = self._check_steps(records)
-        if verdict.failure is None and verdict.unknown is None:
-            verdict, of_built_in = self._check_events(records, has_conditions=has_conditions)
-            self._unchecked.add(records, of_spec, of_built_in)
-        return verdict
+        if verdict.failure not in (None, OUTGROWN_SPEC) or verdict.unknown is not None:
+            return verdict
+        of_events, of_built_in = self._check_events(records, has_conditions=has_conditions)
+        self._unchecked.add(records, of_spec, of_built_in)
+        return verdict if verdict.failure and not of_events.failure else of_events
 
     def _check_steps(self, records: list[Record]) -> tuple[Verdict, list[Record]]:
         """Run conformance. Also return what it has examined of each event, or an empty list."""
@@ -279,7 +282,8 @@ class TraceChecks:
         unknown = None
         for finding in result.findings:
             if finding.outcome is TraceOutcome.REJECTED:
-                return Verdict(failure=f"the trace is rejected by {finding.check}")
+                is_outgrown = OUTGROWN in finding.data
+                return Verdict(failure=OUTGROWN_SPEC if is_outgrown else f"the trace is rejected by {finding.check}")
             if finding.outcome is TraceOutcome.ACCEPTED:
                 self.accepted.add(finding.check)
             elif _kinds_of(finding) <= _VACUOUS_KINDS:

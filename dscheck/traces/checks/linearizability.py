@@ -54,7 +54,7 @@ from dscheck.traces.histories.linearizability.result import PartitionResult, ver
 from dscheck.traces.histories.linearizability.shrinking import shrink_refutation
 from dscheck.traces.histories.linearizability.timeline import TimelineBuilder, TimelineRequest
 from dscheck.traces.histories.models.catalogue import object_named
-from dscheck.traces.histories.models.containers import DRAIN, QUEUE
+from dscheck.traces.histories.models.containers import DRAIN, QUEUE, READ
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
@@ -201,6 +201,10 @@ def check(
         finding = bounds_exceeded(CHECK, prepared.model, counts)
     else:
         finding = _rejected(prepared, results, work.spent, builder)
+        used = {name.lower() for name in prepared.history.functions()}
+        if object_name is None and prepared.model is not QUEUE and used <= QUEUE.functions and used - READ:
+            guess = f"The model {prepared.model.name} was detected from the names. For a queue, pass --model queue."
+            finding = replace(finding, reason=f"{finding.reason}\n{guess}")
     finding = with_result_classes(finding, trace, prepared.model)
     data = {"object": prepared.model.name, "methods": sorted({result.method for result in results}), **finding.data}
     return replace(finding, counts=counts, data=data, evidence=prepared.evidence)

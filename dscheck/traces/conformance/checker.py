@@ -149,6 +149,10 @@ def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
     if finding.outcome is not TraceOutcome.REJECTED:
         return finding
     rest = _without_flat_events(problem)
+    if translator.has_bare_states:  # A program may record an action, and then the role that results from it.
+        observed = _validate(problem, _translator(problem, problem.classes.flat_names, observes=True), unread)
+        if observed.outcome is TraceOutcome.ACCEPTED:
+            return observed
     if rest is problem and not translator.flat_fields:
         return finding
     unused = () if translator.flat_fields else problem.classes.flat_names  # These are only listed.
@@ -172,7 +176,7 @@ def _without_flat_events(problem: _Problem) -> _Problem:
     return replace(problem, chosen=chosen, distinct=distinct)
 
 
-def _translator(problem: _Problem, flat_names: Sequence[str]) -> EventTranslator:
+def _translator(problem: _Problem, flat_names: Sequence[str], *, observes: bool = False) -> EventTranslator:
     system = problem.steps.system
     events = problem.distinct
     outside = {NETWORK, EVERYWHERE} if _may_be_anyone(system, events, problem.nodes) else {NETWORK}
@@ -182,7 +186,7 @@ def _translator(problem: _Problem, flat_names: Sequence[str]) -> EventTranslator
     nodes = dict.fromkeys((*problem.trace.header.nodes, *(event.node for event in events)))
     require_distinct(system, names, nodes, problem.nodes)
     require_known_peers(system, names, [peer for peer in peers if peer not in problem.nodes], nodes)
-    return EventTranslator(StepMatcher(system, names), problem.words, flat_names)
+    return EventTranslator(StepMatcher(system, names, events), problem.words, flat_names, observes=observes)
 
 
 def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[str]) -> TraceFinding:
@@ -208,6 +212,8 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
         finding = replace(finding, reason=reason)
     if finding.kind == "no such name" and not _names_a_step(grouped):
         return doubted(replace(finding, core=()), finding.kind, _no_step_named(problem, system))
+    if "event" in finding.data and (doubt := matcher.ids.doubt_about(trace.events[finding.data["event"]])):
+        return doubted(replace(finding, core=()), "unbound id", doubt)
     if not_compared := list(dict.fromkeys((*matcher.ignored, *unread, *grouped.unread))):
         more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
         text = f"Not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}."
@@ -257,7 +263,9 @@ def _validate_steps(
     acting = {event.node for event in problem.distinct}
     assumed = {
         AssumptionKind.IDENTITY: list(_guessed_nodes(problem, matcher, acting)),
-        AssumptionKind.READING: [f"It is assumed that {text}." for text in matcher.names.assumed],
+        AssumptionKind.READING: [
+            f"It is assumed that {text}." for text in (*matcher.names.assumed, *matcher.ids.assumptions())
+        ],
     }
     if finding.outcome is TraceOutcome.ACCEPTED:
         execution = validation.execution

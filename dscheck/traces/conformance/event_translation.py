@@ -30,17 +30,23 @@ class EventTranslator:
 
     Attributes:
         flat_fields: the fields outside `vars` and `args` that are compared, as `vars.x` or `args.x`.
+        has_bare_states: whether some event has such variables, and nothing else that is compared.
     """
 
-    def __init__(self, matcher: StepMatcher, words: Mapping[str, str], flat_names: Sequence[str]) -> None:
+    def __init__(
+        self, matcher: StepMatcher, words: Mapping[str, str], flat_names: Sequence[str], *, observes: bool = False
+    ) -> None:
         """Index the steps and messages of a system.
 
         Args:
             words: maps names in the trace to actions and messages of the spec.
             flat_names: fields outside `vars` and `args` to compare as the variables or arguments of these names.
+            observes: take an event that has only such variables for an observation, and not for a step.
         """
         self.matcher = matcher
         self.flat_fields: dict[str, None] = {}
+        self.has_bare_states = False
+        self._observes = observes
         self._words = words
         self._flat_names = flat_names
         self._system = system = matcher.system
@@ -89,7 +95,12 @@ class EventTranslator:
         if event.kind == "internal" and event.peer is not None:
             self._ignore("`peer` of an event whose `kind` is neither send nor recv")
         if self._flat_names:
+            is_bare = event.kind == "internal" and not (event.action or involves or event.variables or event.before)
             event = self._with_flat_fields(event, rules, kinds)
+            if is_bare and event.variables and not event.arguments:
+                self.has_bare_states = True
+                if self._observes and not event.other.get("observes"):
+                    event = replace(event, other={**event.other, "observes": True})
         arguments = event.arguments
         if event.kind in ("send", "recv"):
             message = self._message(event, kinds, known)

@@ -5,7 +5,8 @@ false guard conjunct or its differing values. The core consists of the event, it
 the other end of its message, and the last event that changed a relevant variable.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from itertools import pairwise
 from typing import Any
 
@@ -27,7 +28,13 @@ from dscheck.traces.conformance.missing_messages import (
     explain_undeliverable,
 )
 from dscheck.traces.conformance.moves import Configuration, Moves, delivery_of
-from dscheck.traces.conformance.nearest import matches_arguments, matches_message, nearest_bindings, nearest_values
+from dscheck.traces.conformance.nearest import (
+    is_reply,
+    matches_arguments,
+    matches_message,
+    nearest_bindings,
+    nearest_values,
+)
 from dscheck.traces.conformance.properties import describe_violation, reason_lines
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.traces.conformance.step_matcher import StepMatcher
@@ -44,6 +51,7 @@ _GUARD_FALSE = 3  # the distance of a transition whose guard is false
 _MAX_EXPLANATIONS = 3
 _MAX_LINES = 16
 _MAX_VALUES = 4
+_Filter = Callable[[StepMatcher, RecordedStep, Rule, EvaluationScope], bool]
 
 
 @record
@@ -212,10 +220,15 @@ def _nearest(search: ConformanceSearch, item: RecordedStep, explanation: Explana
             misses.append(_NearMiss((structural, number), lines, slots, "values"))
     nearest = min(misses, key=lambda near: near.distance, default=None)
     if item.first.arguments and (nearest is None or nearest.distance[0]):
-        argued = [_blocked(matcher, item, state, index, argued=True) for index in rules]
+        argued = [_blocked(matcher, item, state, index, matches_arguments) for index in rules]
         argued = [near for near in argued if near.distance[0] == _GUARD_FALSE]
         if argued:  # a false guard for the recorded arguments is more informative than a match with other arguments
             return min(argued, key=lambda near: near.distance)
+    if item.is_lone_send and (nearest is None or nearest.distance[0]):
+        # The handler that would have sent this reply says more than a step that sends something else.
+        replies = (_blocked(matcher, item, state, index, is_reply) for index in rules)
+        if guarded := next((near for near in replies if near.distance[0] == _GUARD_FALSE), None):
+            return replace(guarded, distance=(0, _MAX_VALUES))
     if nearest is not None:
         return nearest
     if receipt is not None:
@@ -263,11 +276,13 @@ def _refused_by_messages(moves: Moves, item: RecordedStep, source: Configuration
 # Disabled transitions
 
 
-def _blocked(matcher: StepMatcher, item: RecordedStep, state: State, index: int, *, argued: bool = False) -> _NearMiss:
+def _blocked(
+    matcher: StepMatcher, item: RecordedStep, state: State, index: int, is_wanted: _Filter | None = None
+) -> _NearMiss:
     """Find the closest binding of a disabled rule, and the conjunct that is false for it.
 
     Args:
-        argued: consider only bindings that equal the recorded arguments.
+        is_wanted: restricts the bindings that are considered.
     """
     rule = matcher.system.rules[index]
     scope = scope_of(matcher.system, state, layout=matcher.layout)
@@ -281,7 +296,7 @@ def _blocked(matcher: StepMatcher, item: RecordedStep, state: State, index: int,
                 empty = bound
                 continue
             if not matches_message(matcher, item, rule, bound) or (
-                argued and not matches_arguments(matcher, item, rule, bound)
+                is_wanted is not None and not is_wanted(matcher, item, rule, bound)
             ):
                 continue
             near = _first_false(matcher, rule, bound)

@@ -76,6 +76,20 @@ def matches_message(matcher: StepMatcher, item: RecordedStep, rule: Rule, scope:
     return matcher.is_message(message, value, sender, item.actor)
 
 
+def is_reply(matcher: StepMatcher, item: RecordedStep, rule: Rule, scope: EvaluationScope) -> bool:
+    """Return whether a recorded send goes back to the sender that a binding has, and agrees on the common fields."""
+    pattern = item.first.message
+    if rule.kind != "arrival" or pattern is None:
+        return False
+    kind, *values = scope.bindings["message"]
+    fields = zip(matcher.kinds[kind].fields, values, strict=False)
+    return pattern.peer == (process_set(rule.parameters[1].domain), scope.bindings["sender"]) and all(
+        matcher.agrees(pattern.fields[name], value, domain)
+        for (name, domain), value in fields
+        if name in pattern.fields
+    )
+
+
 def _bindings(rule: Rule, at: int, scope: EvaluationScope, offered: Choices) -> Iterator[EvaluationScope | Read]:
     if at == len(rule.parameters):
         yield scope

@@ -28,10 +28,11 @@ from dscheck.traces.conformance.name_matching import (
     aliases,
     argument_names,
 )
+from dscheck.traces.conformance.recorded_ids import RecordedIds
 from dscheck.traces.conformance.recorded_variables import RecordedVariables
 from dscheck.traces.conformance.spec_text import SpecText, recorded_text
 from dscheck.traces.conformance.steps import Actor, Process, channels_of, messages_between
-from dscheck.traces.events.event import EVERYWHERE
+from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.typed_values import TypedValues, first_unpaired
 
 SENT_KINDS = {"sent", "dropped"}
@@ -43,17 +44,19 @@ class StepMatcher:
 
     Attributes:
         ignored: descriptions of what is recorded but not compared.
+        ids: the values of the strings in `events` that stand for integers.
         arguments: for each rule, the names of its parameters and choices.
         choices_of_sends: the arguments of send events that may be choices of their steps.
     """
 
-    def __init__(self, system: System, names: Naming) -> None:
+    def __init__(self, system: System, names: Naming, events: Sequence[Event] = ()) -> None:
         self.system = system
         self.names = names
         self.ignored: dict[str, None] = {}
         self.text = SpecText(system)
         self.variables = RecordedVariables(system, names, self.text, self.ignore)
-        self.recorded = TypedValues(names, system.singletons, self.ignore)
+        self.ids = RecordedIds(system, events)
+        self.recorded = TypedValues(names, system.singletons, self.ignore, ids=self.ids.values)
         self.agrees = self.recorded.agrees
         self.layout = layout_of(system)
         self.channels = channels_of(system)

@@ -5,7 +5,7 @@ A log has fewer types than a spec, so the type in the spec decides how a recorde
     none        null; the variant `None`; `none`, `None`, `nil`, `null` or "", unless that is an enum value
     T?          a `T`, or the variant `Some` of a `T`
     bool        true or false, also as strings; never a number
-    integer     a number or a string of digits; never a Boolean
+    integer     a number, a string of digits, or an id that is bound to it; never a Boolean
     enum        the name of the value, or a variant of that name, whose payload is reported as unread
     process     its name in the log or in the spec, or its index
     set, bag    its elements in any order
@@ -55,12 +55,14 @@ class TypedValues:
         singletons: the processes that are written without an index.
         report_unread: is called with a description of each part of a matching value that the spec lacks.
         report_partial: is called with a description of each value that is recorded only in part.
+        ids: for some ranges, the values that strings stand for.
     """
 
     names: Names
     singletons: frozenset[str] = frozenset()
     report_unread: Callable[[str], None] | None = None
     report_partial: Callable[[str], None] | None = None
+    ids: Mapping[domains.Int, Mapping[str, int]] | None = None
 
     def agrees(self, recorded: Any, value: Value, domain: Domain) -> bool:
         """Whether a recorded value matches a spec value of the given domain."""
@@ -83,7 +85,7 @@ class TypedValues:
             case domains.Bool():
                 return recorded is value or (isinstance(recorded, str) and recorded.lower() == str(value).lower())
             case domains.Int() | domains.Stamp():
-                return _is_number(recorded, value)
+                return _is_number(self._bound(recorded, domain), value)
             case domains.Enum():
                 return recorded == f":{value}" or self._is_bare_variant(recorded, value)
             case domains.Set(element) | domains.Bag(element):
@@ -124,6 +126,11 @@ class TypedValues:
         )
 
     # Matching one value
+
+    def _bound(self, recorded: Any, domain: Domain) -> Any:
+        if self.ids and isinstance(recorded, str) and isinstance(domain, domains.Int):
+            return self.ids.get(domain, {}).get(recorded, recorded)
+        return recorded
 
     def _is_optional(self, recorded: Any, value: Value, inner: Domain) -> bool:
         if value is None:
@@ -195,7 +202,7 @@ class TypedValues:
         """Return a superset of the matching values, or None if the whole domain must be enumerated."""
         match domain:
             case domains.Int() | domains.Stamp():
-                number = _integer(recorded)
+                number = _integer(self._bound(recorded, domain))
                 return () if number is None else (number,)
             case domains.Optional(inner):
                 some = _variant(recorded, "Some")
@@ -276,6 +283,17 @@ def _paired(parts: Sequence[Any] | None, value: Iterable[Value], fit: Callable[[
     """Whether the parts and the elements of the value have a perfect matching."""
     items = tuple(value)
     return parts is not None and len(parts) == len(items) and first_unpaired(parts, items, fit) is None
+
+
+def is_id(recorded: Any) -> bool:
+    """Return whether a recorded value is a string that denotes no number, Boolean, missing value or variant."""
+    if not isinstance(recorded, str) or recorded in _NOTHING or recorded.lower() in ("true", "false"):
+        return False
+    try:
+        float(recorded)
+    except ValueError:
+        return _VARIANT.fullmatch(recorded) is None
+    return recorded.isalnum() and not recorded.isalpha() and not recorded.isdecimal()  # such as the hexadecimal 12e4
 
 
 def _is_number(recorded: Any, value: Value) -> bool:

@@ -38,6 +38,7 @@ from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.spec_actions import NotAnObject
 from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.options import VerifyOptions
+from dscheck.traces.runner.model_bounds import with_outgrown_bounds, without_ranges
 from dscheck.traces.verdict import Unreadable
 from dscheck.wording import listed
 
@@ -78,6 +79,27 @@ def plan_of(checked: CheckedSpec, check: str | None, constants: Mapping[str, str
 
 def _plan_or_declared(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> Plan:
     return plan_of(replace(checked, checks=()) if check is None else checked, check, constants)
+
+
+def crash_settings(options: VerifyOptions, crashes: int) -> dict[str, str]:
+    """Return the settings that let the spec of `options` crash and recover that often, unless these options set them.
+
+    Raises:
+        SpecError: the spec or a setting is invalid.
+        OSError: the spec cannot be read.
+    """
+    checked = read_spec(SourceFile.read(Path(options.spec or "")))
+    declared = _plan_or_declared(checked, None, {}).configuration
+    chosen = _plan_or_declared(checked, options.spec_check, options.constants).configuration
+    settings = {}
+    for fault in ("crash", "recover"):
+        budgets = getattr(chosen, fault)
+        is_set = budgets != getattr(declared, fault) or any(
+            key.startswith(f"faults.{fault}") for key in options.constants
+        )
+        if not is_set and all(budget is not None and budget < crashes for budget in budgets.values()):
+            settings[f"faults.{fault}"] = str(crashes)
+    return settings
 
 
 def _time_notes(configuration: Configuration, *, keeps_order: bool) -> Iterator[str]:
@@ -195,13 +217,12 @@ class TraceSpecs:
 
         words = {**of_spec("words", {}), **options.words}
         ignored = (*(header_value(trace.header, "ignore") or ()), *options.ignored)
-        if _records_pauses(trace, steps.system, words, ignored):
+        if keeps_pauses := _records_pauses(trace, steps.system, words, ignored):
             steps = self._steps_of(path, trace, file, keeps_pauses=True)
-        finding = conforms(
+        validate = partial(
+            conforms,
             trace,
-            steps.system,
             make=STEPPER,
-            steps=steps,
             nodes={**of_spec("processes", {}), **options.processes},
             words=words,
             hidden=(*of_spec("hidden", ()), *options.hidden),
@@ -209,6 +230,13 @@ class TraceSpecs:
             ignored=ignored,
             unapplied=tuple(self._unapplied_settings(path, trace, file, steps.system)),
         )
+
+        def with_constants(raised: Mapping[str, int]) -> TraceFinding:
+            larger = self._steps_of(path, trace, file, keeps_pauses=keeps_pauses, raised=raised)
+            return validate(larger.system, steps=larger)
+
+        finding = validate(steps.system, steps=steps)
+        finding = with_outgrown_bounds(finding, self._read(path), steps.system.settings, with_constants)
         if finding.outcome is TraceOutcome.ACCEPTED and (lost := self._lost_settings(path, trace, file, steps.system)):
             cause = f"The header's settings are for {trace.header.spec}, which was not found and may be this spec."
             remedy = f"Pass {' '.join(lost)} to apply them, or other values to replace them."
@@ -349,9 +377,13 @@ class TraceSpecs:
             self._specs[path] = read_spec(SourceFile.read(Path(path)))
         return self._specs[path]
 
-    def _steps_of(self, path: str, trace: Trace, file: str, *, keeps_pauses: bool = False) -> Steps:
+    def _steps_of(
+        self, path: str, trace: Trace, file: str, *, keeps_pauses: bool = False, raised: Mapping[str, int] | None = None
+    ) -> Steps:
         checked, name, constants = self._settings(path, trace, file)
-        key = (path, name, keeps_pauses, *sorted(constants.items()))
+        if raised:
+            checked, constants = without_ranges(checked), {**constants, **{one: str(raised[one]) for one in raised}}
+        key = (path, name, keeps_pauses, bool(raised), *sorted(constants.items()))
         if key not in self._steps:  # Traces with equal settings share compiled code.
             self._steps[key] = Steps(self._lowered(checked, name, constants, keeps_pauses=keeps_pauses), STEPPER)
         return self._steps[key]

@@ -104,7 +104,12 @@ def explain(
 
 
 def _state_before(refuted: PartitionResult) -> str:
-    return refuted.part.object.describe(refuted.states[0], refuted.part.item(refuted.culprit).call)
+    return _state_refusing(refuted.part, refuted.states[0], refuted.culprit)
+
+
+def _state_refusing(part: Partition, state: Hashable, index: int) -> str:
+    call = part.item(index).call
+    return "; ".join(filter(None, (part.object.describe(state, call), part.object.refusal(state, call))))
 
 
 def _summary(part: Partition, contradiction: Contradiction) -> str:
@@ -131,7 +136,7 @@ def _attempt(part: Partition, tried: Attempt, contradiction: Contradiction) -> s
         if tried.refused == contradiction.operations[-1]
         else f"; illegal next: {describe_with_location(part.operations[tried.refused])}"
     )
-    return f"{before}, {part.object.describe(tried.state, part.item(tried.refused).call)}{refused}"
+    return f"{before}, {_state_refusing(part, tried.state, tried.refused)}{refused}"
 
 
 def _deciding(part: Partition, contradiction: Contradiction) -> int | None:

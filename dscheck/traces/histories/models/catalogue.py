@@ -57,5 +57,7 @@ def detect_object(operations: OperationTable, failed: OperationTable | None = No
 
 def _first_fit(used: set[str], operations: Callable[[], Sequence[Operation]]) -> ObjectType | None:
     """Return the first model that fits. A cell fits any values, which spares building the operations."""
-    named = (model for model in OBJECTS if used <= model.functions)
+    # `put` and `get` are more often those of a register, so they select a queue only if the user names it.
+    models = (model for model in OBJECTS if model is not QUEUE or used.isdisjoint(REGISTER.functions))
+    named = (model for model in models if used <= model.functions)
     return next((model for model in named if isinstance(model, Cell) or model.fits(operations())), None)

@@ -269,6 +269,10 @@ class ObjectType(ABC):
         """Describe the part of a state that matters to a call."""
         return f"the {self.noun} is {format_value(state)}"
 
+    def refusal(self, state: State, call: Call) -> str:
+        """Return the model's own reason why a call is illegal in a state, or "" if it gives none."""
+        return ""
+
     def guess_initial(self, operations: Sequence[Operation]) -> Any:
         """Return a value that was read before any operation could have written it, or None."""
         return None

@@ -4,6 +4,7 @@ import inspect
 import sys
 import traceback
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from types import AsyncGeneratorType, CoroutineType, GeneratorType
 from typing import Any
 
@@ -51,6 +52,7 @@ class PythonObject(ObjectType):
         self._states = InstanceStates(model)
         self._surroundings: Surroundings | None = None
         self._stepped: set[str] = set()
+        self._refusal = ""  # describes the exception with which the class last refused a call
 
     def initial(self, assumed: Assumptions) -> State:
         self._surroundings = self._surroundings or Surroundings(self._model)
@@ -102,7 +104,8 @@ class PythonObject(ObjectType):
         name = f"{self._model.__name__}.{method.name}"
         try:
             returned = getattr(instance, method.name)(**{name: thawed(value) for name, value, _ in arguments})
-        except _REFUSALS:
+        except _REFUSALS as error:
+            self._refusal = f"{name} raised {type(error).__name__}{f': {error}' if str(error) else ''}"
             return False
         except (MemoryError, ModelError):
             raise
@@ -170,7 +173,17 @@ class PythonObject(ObjectType):
             text = ", ".join(f"{name} = {value!r}" for name, value in (attributes or {}).items()) or repr(instance)
         except Exception as error:  # noqa: BLE001  (a rejection does not depend on the model's `__repr__`)
             text = f"`repr` raised {_described(error)}"
-        return text if len(text) <= _MAX_DESCRIPTION_LENGTH else f"{text[: _MAX_DESCRIPTION_LENGTH - 1]}…"
+        return _shortened(text)
+
+    def refusal(self, state: State, call: Call) -> str:
+        self._refusal = ""
+        with suppress(ModelError):
+            self._execute(self._states.unpickled(state), call)
+        return _shortened(self._refusal)
+
+
+def _shortened(text: str) -> str:
+    return text if len(text) <= _MAX_DESCRIPTION_LENGTH else f"{text[: _MAX_DESCRIPTION_LENGTH - 1]}…"
 
 
 def _described(error: BaseException) -> str:

@@ -1,0 +1,96 @@
+"""Tells whether a trace is refused only because it outgrows a constant that keeps the spec finite.
+
+Such a constant, like `TERMS` in `0..TERMS`, looks the same as a real limit, like a capacity. So the verdict stands, and
+the finding says with which value the trace would be accepted.
+"""
+
+import re
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import replace
+
+from dscheck.diagnostics import SpecError
+from dscheck.language import syntax
+from dscheck.language.checked import CheckedSpec
+from dscheck.language.syntax.traversal import walk
+from dscheck.limits import LimitReached
+from dscheck.traces.finding import TraceFinding, TraceOutcome
+
+OUTGROWN = "outgrown"  # in the data of a finding: the larger constants with which the trace is accepted
+Validate = Callable[[Mapping[str, int]], TraceFinding]
+_MAX_DOUBLINGS = 8
+
+
+def without_ranges(checked: CheckedSpec) -> CheckedSpec:
+    """Let the constants of a spec take any value."""
+    return replace(checked, constants={name: replace(one, range=None) for name, one in checked.constants.items()})
+
+
+def with_outgrown_bounds(
+    finding: TraceFinding, checked: CheckedSpec, settings: Mapping[str, str], validate: Validate
+) -> TraceFinding:
+    """Add to a finding that refuses an event what happens with larger bounds, if that event then matches.
+
+    Args:
+        settings: the values with which it was found.
+        validate: repeats the validation with other values of some constants.
+    """
+    if "event" not in finding.data:
+        return finding
+    bounds = {name: int(settings[name]) for name in _bounds_of(checked) if settings.get(name, "").isdecimal()}
+    with suppress(SpecError, LimitReached):
+        raised, result = _doubled(finding, bounds, validate)
+        if raised == bounds:
+            return finding
+        for name in bounds if len(bounds) > 1 else ():
+            fewer = {other: value for other, value in raised.items() if other != name}
+            if fewer and _progress(other_result := validate(fewer)) >= _progress(result):
+                raised, result = fewer, other_result
+        return _explained(finding, result, raised, checked)
+    return finding
+
+
+def _doubled(finding: TraceFinding, bounds: dict[str, int], validate: Validate) -> tuple[dict[str, int], TraceFinding]:
+    """Double all bounds for as long as more of the trace matches."""
+    for _ in range(_MAX_DOUBLINGS if bounds else 0):
+        larger = {name: max(2 * value, value + 1) for name, value in bounds.items()}
+        result = validate(larger)
+        if _progress(result) <= _progress(finding):
+            break
+        bounds, finding = larger, result
+        if "event" not in finding.data:
+            break
+    return bounds, finding
+
+
+def _progress(finding: TraceFinding) -> tuple[bool, int]:
+    return finding.outcome is TraceOutcome.ACCEPTED, finding.counts.get("explained", 0)
+
+
+def _explained(
+    finding: TraceFinding, result: TraceFinding, raised: dict[str, int], checked: CheckedSpec
+) -> TraceFinding:
+    values = ", ".join(f"{name} = {value}" for name, value in raised.items())
+    if result.outcome is not TraceOutcome.ACCEPTED:
+        return replace(
+            finding, reason=f"{finding.reason}\nWith {values} this event matches, but then:\n{result.reason}"
+        )
+    options = " ".join(f"--set {name}={value}" for name, value in raised.items())
+    has_range = any(checked.constants[name].range is not None for name in raised)
+    advice = (
+        f"The trace is accepted with {values}. If that only bounds the model, the run has outgrown it: "
+        f"raise {' and '.join(raised)} with {options}{', and its declared range if necessary' * has_range}."
+    )
+    return replace(finding, reason=f"{finding.reason}\n{advice}", data={**finding.data, OUTGROWN: raised})
+
+
+def _bounds_of(checked: CheckedSpec) -> list[str]:
+    """Return the constants that bound a range or a list, except those that give a number of processes."""
+
+    def names_in(kind: type, field: str) -> set[str]:
+        parts = (getattr(node, field) for node in walk(checked.spec) if isinstance(node, kind))
+        return {name for part in parts if part for name in re.findall(r"\w+", checked.source.slice(part.span))}
+
+    names = names_in(syntax.RangeType, "high") | names_in(syntax.ListType, "capacity")
+    names -= names_in(syntax.Process, "size")
+    return [name for name, one in checked.constants.items() if name in names and isinstance(one.value, syntax.Number)]
