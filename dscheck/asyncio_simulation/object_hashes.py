@@ -95,7 +95,8 @@ def _subclasses(kind: type) -> list[type]:
     found: dict[int, type] = {}
     pending = [kind]
     while pending:
-        new = [subclass for subclass in type.__subclasses__(pending.pop()) if id(subclass) not in found]
+        direct: list[type] = type.__subclasses__(pending.pop())
+        new = [subclass for subclass in direct if id(subclass) not in found]
         found |= {id(subclass): subclass for subclass in new}
         pending += new
     return list(found.values())

@@ -1,0 +1,136 @@
+"""Runs of real programs have other ids, bounds and events than a spec has."""
+
+import asyncio
+from contextlib import nullcontext
+from pathlib import Path
+
+import pytest
+
+import dscheck
+
+RAFT = Path(__file__).parents[3] / "specs" / "raft_elections.dsc"
+ORDERS = """protocol Orders
+type Order = 0..1
+process Shop:
+    var paid: set[Order] = {}
+    var shipped: set[Order] = {}
+    var total: 0..9 = 0
+    action pay(id in Order) when id not in paid:
+        paid += {id}
+    action ship(id in Order) when id in paid - shipped:
+        shipped += {id}
+    action tip(amount in 1..3) when total < 5:
+        total += amount
+"""
+CANDIDATES = """protocol Candidates
+const TERMS = 2 in 1..2
+process Node[2]:
+    durable var term: 0..TERMS = 0
+    var role: follower | candidate = follower
+    action campaign when term < TERMS:
+        term += 1, role = candidate
+    action resign when role == candidate:
+        role = follower
+faults:
+    crash up to 0 of Node
+final: true
+"""
+
+
+@pytest.fixture
+def spec(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    return lambda text: (Path("spec.dsc").write_text(text), "spec.dsc")[1]
+
+
+def conformance(records, spec):
+    (trace,) = dscheck.verify(records, spec=spec, checks=["conformance"]).traces
+    return trace.findings[0]
+
+
+@pytest.mark.parametrize(
+    ("steps", "outcome"),
+    [
+        ("pay:ord_a pay:ord_b ship:ord_b", "accepted"),
+        ("pay:ord_a ship:ord_b", "rejected"),
+        ("pay:ord_a ship:ord_a ship:ord_a pay:ord_b pay:ord_c", "rejected"),
+        ("pay:0 ship:ord_a", "rejected"),
+        ("pay:NaN", "rejected"),
+        ("pay:ord_a pay:ord_b pay:ord_c", "unknown"),
+        ("tip:much", "unknown"),
+    ],
+)
+def test_distinct_strings_are_distinct_values(spec, steps, outcome):
+    pairs = (step.split(":") for step in steps.split())
+    records = [
+        {"node": "Shop", "action": name, "args": {"amount" if name == "tip" else "id": id_}} for name, id_ in pairs
+    ]
+    assert conformance(records, spec(ORDERS)).outcome == outcome
+
+
+@pytest.mark.parametrize(("paid", "outcome"), [("ord_a", "accepted"), ("ord_b", "rejected")])
+def test_an_id_has_the_same_value_in_a_variable(spec, paid, outcome):
+    record = {"node": "Shop", "action": "pay", "args": {"id": "ord_a"}, "vars": {"paid": [paid]}}
+    assert conformance([record], spec(ORDERS)).outcome == outcome
+
+
+@pytest.mark.parametrize(("last", "outgrown"), [("resign", {"TERMS": 8}), ("resign resign", None)])
+def test_a_bound_is_named_only_if_nothing_else_is_wrong(spec, last, outgrown):
+    records = [{"node": "Node[0]", "action": name} for name in ["campaign"] * 5 + last.split()]
+    finding = conformance(records, spec(CANDIDATES))
+    assert (finding.outcome, finding.data.get("outgrown")) == ("rejected", outgrown)
+
+
+@pytest.mark.parametrize(("term", "outcome"), [(1, "accepted"), (0, "unknown")])
+def test_a_role_beside_an_action_is_an_observation(spec, term, outcome):
+    records = [{"node": "Node[0]", "action": "campaign"}, {"node": "Node[0]", "role": "candidate", "term": term}]
+    assert conformance(records, spec(CANDIDATES)).outcome == outcome
+
+
+def test_a_second_vote_is_explained_by_the_guard_of_its_handler():
+    def send(node, peer, message):
+        return {
+            "node": f"Node[{node}]",
+            "kind": "send",
+            "peer": f"Node[{peer}]",
+            "message": message,
+            "args": {"term": 1},
+        }
+
+    header = {"format": "dscheck-trace/1", "order": "total", "sends_only": True}
+    finding = conformance([header, send(0, 1, "RequestVote"), send(1, 0, "RequestVote"), send(1, 0, "Vote")], RAFT)
+    assert (finding.outcome, "outgrown" in finding.data) == ("rejected", False)
+    assert "vote == none" in finding.reason
+
+
+def candidates(actions):
+    def scenario(world):
+        async def main(node):
+            for action in actions(node):
+                node.action(action)
+                await asyncio.sleep(0)
+
+        for number in range(2):
+            world.node(f"Node[{number}]", main, restart=True)
+
+    return scenario
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("settings", [None, {"faults.crash": 0}])
+def test_simulated_crashes_set_the_budget_of_the_spec_unless_the_user_has(spec, settings):
+    with pytest.raises(dscheck.SimulationFailure) if settings else nullcontext():
+        dscheck.assert_explored(
+            candidates(lambda _: ["campaign"]), spec(CANDIDATES), settings=settings, crash=1, samples=4
+        )
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("has_bug", [False, True])
+def test_a_run_that_outgrows_a_bound_does_not_hide_a_bug_in_a_later_run(spec, has_bug):
+    def actions(_):
+        return ["resign"] if has_bug and asyncio.get_running_loop().time() % 4096 else ["campaign"] * 3
+
+    with pytest.raises(dscheck.SimulationFailure) as failure:
+        dscheck.assert_explored(candidates(actions), spec(CANDIDATES), pause=1, samples=0)
+    assert ("--set TERMS=4" in str(failure.value)) == (not has_bug)
