@@ -688,7 +688,7 @@ def test_a_failing_sample_counts_if_its_condition_reads_the_monotonic_clock():
         world.at_end(condition)
 
     with pytest.raises(SimulationFailure, match="final condition"):
-        assert_explored(scenario, bound=0, samples=200)
+        assert_explored(scenario, bound=0)
 
 
 def test_an_exception_that_reaches_the_handler_of_an_idle_loop_fails_the_run():
