@@ -33,7 +33,7 @@ from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner.specs import crash_settings
 from dscheck.wording import counted
 
-_REPEAT_INTERVAL = 25  # odd, so that both kinds of sample are repeated
+_REPEAT_INTERVAL = 29  # a prime, so that every kind of sample is repeated
 _MAX_RESTARTS = 3
 _REPETITIONS = 10  # A single unseeded coin flip agrees that often in one case of a thousand.
 

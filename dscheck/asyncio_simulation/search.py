@@ -23,10 +23,10 @@ _ORDINARY_VERBS = ("run", "deliver", "wait", "end")
 _MAX_CHANGE_POINTS = 6
 _MAX_FAULTS = 4  # per walk, unless the budgets of the counted faults add up to more
 _REORDERING_RATES = (0.05, 0.25, 1.0)  # how often a walk chooses at random, instead of taking the default
-_DELAY_RATES = (0.0, 0.05, 0.1, 0.3)  # how often a sample delays a packet, so that connections overtake each other
+_DELAY_RATES = (0.04, 0.08, 0.12)  # how often a walk that keeps the default order delays a packet
 _SAMPLES_PER_TURN = 4  # In a long run, the bounded search stays near the start for a long time.
 _MAX_SHRINK_RUNS = 1_000
-_MAX_SHRINK_ACTIONS = 500_000  # entries of the journals of all runs, which stand for their cost
+_MAX_SHRINK_ACTIONS = 300_000  # entries of the journals of all runs, which stand for their cost
 
 
 def further_runs(runner: Runner, default: Run, bound: int, samples: int) -> Iterator[Run]:
@@ -72,7 +72,11 @@ def _extensions(runner: Runner, parent: Run, depth: int) -> Iterator[Run]:
 
 
 def _sampled_runs(runner: Runner, default: Run, samples: int) -> Iterator[Run]:
-    """Yield runs that alternate between random priorities and random walks, each with a new seed."""
+    """Yield runs by random priorities, walks that reorder and walks that delay in turn, each with a new seed.
+
+    Tasks that start together stay in step until something reorders them. So a race between two of their connections
+    is much more likely in the default order with a few slow packets than in a random order.
+    """
     random = Random(default.schedule.seed)
     limits = runner.limits
     # Without a duration, a pause or a delay only reorders.
@@ -80,9 +84,10 @@ def _sampled_runs(runner: Runner, default: Run, samples: int) -> Iterator[Run]:
     max_faults = max(_MAX_FAULTS, sum(getattr(limits, name) for name in COUNTED_FAULTS))
     offers = dict(Counter(verb for _, options in default.open_points for verb in _verbs_among(options, faults)))
     for number in range(samples):
-        delay_rate = random.choice(_DELAY_RATES) if limits.delay else 0.0
-        walk = _Walk(random, faults, offers, random.randint(1, max_faults), delay_rate) if number % 2 else None
-        policy = walk or _Priorities(random, len(default.open_points), delay_rate)
+        kind = number % (3 if limits.delay else 2)
+        delay_rate = random.choice(_DELAY_RATES) if kind == 2 else 0.0
+        walk = _Walk(random, faults, offers, random.randint(1, max_faults), delay_rate) if kind else None
+        policy = walk or _Priorities(random, len(default.open_points))
         shared_origin = default.schedule.shared_origin or number % 4 > 1
         schedule = replace(default.schedule, seed=random.getrandbits(32), shared_origin=shared_origin)
         run = runner.run(schedule, policy.choose)
@@ -108,7 +113,7 @@ def _verbs_among(options: list[Choice], verbs: Collection[str]) -> list[str]:
 
 
 class _Walk:
-    """Reorders at random, and spreads a few faults over the run. A fault at every chance would starve the nodes.
+    """Reorders or delays at random, and spreads a few faults over the run. One at every chance would starve the nodes.
 
     Attributes:
         offers: how often each kind of fault has been possible.
@@ -124,7 +129,9 @@ class _Walk:
         kinds = random.choices(list(expected_offers), k=count) if expected_offers else []
         self._due = {(kind, random.randint(1, expected_offers[kind])) for kind in kinds}
         self._rate = random.choice(_REORDERING_RATES) if faults else 1.0
-        if "pause" in kinds:  # It moves all later steps, so a run with many other deviations could hardly be shrunk.
+        if delay_rate:
+            self._rate = 0.0
+        elif "pause" in kinds:  # It moves all later steps, so a run with many other deviations could hardly be shrunk.
             self._rate = min(_REORDERING_RATES)
 
     def choose(self, options: list[Choice]) -> Choice:
@@ -144,9 +151,8 @@ class _Walk:
 class _Priorities:
     """Takes the option with the highest random priority. A few change points demote it or inject a fault."""
 
-    def __init__(self, random: Random, length: int, delay_rate: float) -> None:
+    def __init__(self, random: Random, length: int) -> None:
         self._random = random
-        self._delay_rate = delay_rate
         self._change_points = {random.randint(1, length + 1) for _ in range(random.randint(1, _MAX_CHANGE_POINTS))}
         self._priorities: dict[Choice, float] = {}
         self._position = 0
@@ -158,9 +164,6 @@ class _Priorities:
         faults = [option for option in options if option[0] not in _ORDINARY_VERBS]
         if not ordinary or (is_change_point and faults and self._random.getrandbits(1)):
             return self._random.choice(faults)
-        delay = next((option for option in faults if option[0] == "delay"), None)
-        if delay is not None and self._random.random() < self._delay_rate:
-            return delay
         best = max(ordinary, key=lambda option: self._priorities.setdefault(option, self._random.random()))
         if is_change_point:
             self._priorities[best] = -self._position
