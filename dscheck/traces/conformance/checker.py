@@ -214,6 +214,8 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
         return doubted(replace(finding, core=()), finding.kind, _no_step_named(problem, system))
     if "event" in finding.data and (doubt := matcher.ids.doubt_about(trace.events[finding.data["event"]])):
         return doubted(replace(finding, core=()), "unbound id", doubt)
+    if finding.outcome is TraceOutcome.REJECTED and (doubt := matcher.ids.doubt_about_binding()):
+        return unconfirmed(finding, "unbound id", doubt)
     if not_compared := list(dict.fromkeys((*matcher.ignored, *unread, *grouped.unread))):
         more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
         text = f"Not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}."

@@ -1,7 +1,8 @@
 """Binding of the string ids of a log, such as `ord_8f3a`, to the values of an integer range of the spec.
 
 Distinct strings get distinct values, in the order of their first occurrence. One order stands for all only if the spec
-treats the values alike, so a range is bound only if its parameters are used in no arithmetic and no ordering.
+treats the values alike. Otherwise the ids avoid the values that it names, and a rejection is in doubt. A parameter that
+is used in arithmetic or in an ordering is a number, and is not bound.
 """
 
 from collections import defaultdict
@@ -9,18 +10,16 @@ from collections.abc import Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from typing import Any
 
-from dscheck.model.analysis.traversal import effects_in, parts_of
+from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Bag, Domain, Int, List, Map, Optional, Record, Set, element_of
 from dscheck.model.effects import Choose
-from dscheck.model.expressions import Apply, Bound
 from dscheck.model.system import System
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.event_classes import flat_value
+from dscheck.traces.conformance.id_uses import IdUses
 from dscheck.traces.conformance.steps import messages_between
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.typed_values import is_id
-
-_COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 
 
 class RecordedIds:
@@ -36,41 +35,63 @@ class RecordedIds:
         self._variables: defaultdict[str, set[Domain]] = defaultdict(set)
         for variable in system.variables:
             self._variables[variable.name.rpartition(".")[2]].add(variable.domain)
-        self._ids: defaultdict[Int, dict[str, None]] = defaultdict(dict)
-        numeric = set()
+        self.values: dict[Int, dict[str, int]] = {}
+        self._ids: dict[Int, list[str]] = {}
+        self._uses: dict[Int, IdUses] = {}
+        recorded: defaultdict[Int, list[tuple[str, Any]]] = defaultdict(list)
         for event in events:
             for name, domain, value in self._integers_of(event):
-                if is_id(value):
-                    self._ids[domain][value] = None
-                elif name in self._arguments:
-                    numeric.add(domain)
-        # Beside numbers, a string is a wrong value and not an id.
-        chosen = {domain for domains in self._arguments.values() for domain in domains} - numeric
-        self._ids = defaultdict(dict, {domain: ids for domain, ids in self._ids.items() if domain in chosen})
-        self._computed = _computed_ranges(system) if self._ids else set()
-        self.values = {
-            domain: dict(zip(ids, range(domain.low, domain.high + 1), strict=False))
-            for domain, ids in self._ids.items()
-            if domain not in self._computed
-        }
+                recorded[domain].append((name, value))
+        for domain, entries in recorded.items():
+            if any(domain in domains for domains in self._arguments.values()):
+                self._bind(system, domain, entries)
+
+    def _bind(self, system: System, domain: Int, entries: list[tuple[str, Any]]) -> None:
+        fields = {name for name, value in entries if is_id(value)}
+        if not fields:
+            return
+        # Some hexadecimal ids consist of digits. Beside a number of the range, a string is a wrong value and not an id.
+        ids = [(name, value) for name, value in entries if name in fields and (is_id(value) or _exceeds(value, domain))]
+        if len(ids) < sum(name in fields for name, _ in entries):
+            return
+        self._ids[domain] = list(dict.fromkeys(str(value) for _, value in ids))
+        uses = self._uses[domain] = IdUses(system, domain, fields)
+        if fields.isdisjoint(uses.operands & self._arguments.keys()):
+            free = (value for value in range(domain.low, domain.high + 1) if value not in uses.named)
+            self.values[domain] = dict(zip(self._ids[domain], free, strict=False))
 
     def assumptions(self) -> Iterator[str]:
         """Yield a clause for each range that is bound."""
-        for domain, values in self.values.items():
-            yield f"distinct strings such as `{next(iter(values))}` are distinct values of {domain.low}..{domain.high}"
+        for domain in self.values:
+            others = "".join(f", not {value}" for value in sorted(self._uses[domain].named))
+            yield f"distinct strings such as `{self._ids[domain][0]}` are distinct values of {_span(domain)}{others}"
 
     def doubt_about(self, event: Event) -> Doubt | None:
         """Return a doubt if an event has an id without a value, so that no step could have matched it."""
         for name, domain, value in self._integers_of(event):
-            if not is_id(value) or value not in self._ids[domain] or value in self.values.get(domain, ()):
+            if str(value) not in self._ids.get(domain, ()) or str(value) in self.values.get(domain, ()):
                 continue
-            span = f"{domain.low}..{domain.high}"
-            if domain in self._computed:
+            span = _span(domain)
+            if domain not in self.values:
                 problem = f"`{name}` is the string `{value}`, but the spec computes with it as a number in {span}."
                 return Doubt(Cause.SETUP, problem, "Record a number, or compare such values only by `==`.", event.place)
             count = len(self._ids[domain])
             problem = f"The trace outgrows the type {span} of `{name}`, since it has {count:,} distinct ids."
-            return Doubt(Cause.SETUP, problem, f"Raise its bound to {domain.low + count - 1}.", event.place)
+            bound = domain.high + count - len(self.values[domain])
+            return Doubt(Cause.SETUP, problem, f"Raise its bound to {bound}.", event.place)
+        return None
+
+    def doubt_about_binding(self) -> Doubt | None:
+        """Return a doubt if the spec tells the values of a range apart, so that another binding might match."""
+        for domain in self.values:
+            uses = self._uses[domain]
+            if uses.operands or uses.named:
+                use = f"computes with `{min(uses.operands)}`" if uses.operands else f"names the value {min(uses.named)}"
+                problem = (
+                    f"It is unclear which value of {_span(domain)} `{self._ids[domain][0]}` is, and the spec {use}."
+                )
+                remedy = "Record numbers, or take every id from a parameter and write `none` for a missing one."
+                return Doubt(Cause.AMBIGUOUS, problem, remedy)
         return None
 
     def _integers_of(self, event: Event) -> Iterator[tuple[str, Int, Any]]:
@@ -119,14 +140,9 @@ def _integers_in(recorded: Any, domain: Domain) -> Iterator[tuple[Int, Any]]:
                 yield from _integers_in(recorded[name], of) if name in recorded else ()
 
 
-def _computed_ranges(system: System) -> set[Domain]:
-    """Return the ranges of the bound names that are operands of anything but a comparison with their own kind."""
-    found: set[Domain] = set()
-    for rule in system.rules:
-        for part in (*parts_of(rule.guard), *parts_of(rule.body)):
-            if not isinstance(part, Apply) or not all(isinstance(one.domain, Int) for one in part.arguments):
-                continue
-            is_equality = part.operator in ("==", "!=") and len({one.domain for one in part.arguments}) == 1
-            if not is_equality and (part.operator in _COMPARISONS or isinstance(part.domain, Int)):
-                found |= {one.domain for one in part.arguments if isinstance(one, Bound)}
-    return found
+def _exceeds(recorded: Any, domain: Int) -> bool:
+    return str(recorded).isdecimal() and int(recorded) > domain.high
+
+
+def _span(domain: Int) -> str:
+    return f"{domain.low}..{domain.high}"

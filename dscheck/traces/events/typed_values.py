@@ -128,8 +128,8 @@ class TypedValues:
     # Matching one value
 
     def _bound(self, recorded: Any, domain: Domain) -> Any:
-        if self.ids and isinstance(recorded, str) and isinstance(domain, domains.Int):
-            return self.ids.get(domain, {}).get(recorded, recorded)
+        if self.ids and isinstance(recorded, str | int) and isinstance(domain, domains.Int):
+            return self.ids.get(domain, {}).get(str(recorded), recorded)
         return recorded
 
     def _is_optional(self, recorded: Any, value: Value, inner: Domain) -> bool:

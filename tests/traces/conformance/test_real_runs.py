@@ -54,6 +54,7 @@ def conformance(records, spec):
         ("pay:ord_a pay:ord_b ship:ord_b", "accepted"),
         ("pay:ord_a ship:ord_b", "rejected"),
         ("pay:ord_a ship:ord_a ship:ord_a pay:ord_b pay:ord_c", "rejected"),
+        ("pay:8f3a11c9 pay:48213377 ship:48213377", "accepted"),
         ("pay:0 ship:ord_a", "rejected"),
         ("pay:NaN", "rejected"),
         ("pay:ord_a pay:ord_b pay:ord_c", "unknown"),
@@ -66,6 +67,34 @@ def test_distinct_strings_are_distinct_values(spec, steps, outcome):
         {"node": "Shop", "action": name, "args": {"amount" if name == "tip" else "id": id_}} for name, id_ in pairs
     ]
     assert conformance(records, spec(ORDERS)).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("variable", "may_ship", "effect", "steps", "outcome"),
+    [
+        ("last: Order = 0", "id == last", "last = id", "pay:a ship:a", "accepted"),
+        ("last: Order = 0", "id == last", "last = id", "ship:a", "unknown"),
+        ("last: Order? = none", "id == last", "last = id", "ship:a", "rejected"),
+        ("stock: set[Order] = {1, 2}", "id in stock", "stock += {id}", "ship:a", "unknown"),
+        ("free: set[Order] = {o for o in Order}", "id in free", "free -= {id}", "pay:a ship:a", "rejected"),
+        ("next: Order = 1", "id == next", "next += 1", "ship:a", "unknown"),
+        ("total: 0..3 = 0", "total > 0", "total += count", "pay:a ship:b ship:c ship:d", "accepted"),
+        ("total: 0..3 = 0", "total > 0", "total += count", "ship:a", "rejected"),
+    ],
+)
+def test_ids_decide_only_if_the_spec_treats_their_values_alike(spec, variable, may_ship, effect, steps, outcome):
+    text = f"""protocol Orders
+type Order = 0..3
+process Shop:
+    var {variable}
+    action pay(id in Order, count in 0..3):
+        {effect}
+    action ship(id in Order, count in 0..3) when {may_ship}:
+        pass
+"""
+    pairs = (step.split(":") for step in steps.split())
+    records = [{"node": "Shop", "action": name, "args": {"id": id_, "count": 1}} for name, id_ in pairs]
+    assert conformance(records, spec(text)).outcome == outcome
 
 
 @pytest.mark.parametrize(("paid", "outcome"), [("ord_a", "accepted"), ("ord_b", "rejected")])
