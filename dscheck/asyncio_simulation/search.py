@@ -23,10 +23,10 @@ _ORDINARY_VERBS = ("run", "deliver", "wait", "end")
 _MAX_CHANGE_POINTS = 6
 _MAX_FAULTS = 4  # per walk, unless the budgets of the counted faults add up to more
 _REORDERING_RATES = (0.05, 0.25, 1.0)  # how often a walk chooses at random, instead of taking the default
-_DELAY_RATES = (0.04, 0.08, 0.12)  # how often a walk that keeps the default order delays a packet
+_DELAY_RATES = (0.2, 0.4)  # how often a walk that keeps the default order delays one of the packets that race
 _SAMPLES_PER_TURN = 4  # In a long run, the bounded search stays near the start for a long time.
 _MAX_SHRINK_RUNS = 1_000
-_MAX_SHRINK_ACTIONS = 300_000  # entries of the journals of all runs, which stand for their cost
+_MAX_SHRINK_ACTIONS = 200_000  # entries of the journals of all runs, which stand for their cost
 
 
 def further_runs(runner: Runner, default: Run, bound: int, samples: int) -> Iterator[Run]:
@@ -138,7 +138,7 @@ class _Walk:
         due = None
         for verb in _verbs_among(options, self._faults) if self._faults else ():
             self.offers[verb] += 1
-            is_slow = verb == "delay" and self._random.random() < self._delay_rate
+            is_slow = verb == "delay" and self._loses_race(options)
             if (verb, self.offers[verb]) in self._due or (is_slow and due is None):
                 due = verb
         if due is not None:
@@ -146,6 +146,11 @@ class _Walk:
         if self._random.random() >= self._rate and options[0][0] in _ORDINARY_VERBS:
             return options[0]
         return self._random.choice([option for option in options if option[0] not in self._faults])
+
+    def _loses_race(self, options: list[Choice]) -> bool:
+        """Return whether to delay the next packet. The rate is per round, or a burst would scatter the tasks."""
+        racing = sum(verb == "deliver" for verb, _ in options) if self._delay_rate else 0
+        return racing > 1 and self._random.random() < self._delay_rate / racing
 
 
 class _Priorities:
