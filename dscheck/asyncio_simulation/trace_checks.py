@@ -277,7 +277,9 @@ class TraceChecks:
         self._assumptions.setdefault(re.sub(r"(`[^\W\d]\w*`)|\d+|Example: .*", r"\1", text), text.replace("\n", " "))
 
     def _verdict(self, result: TraceResult) -> Verdict:
-        for text in with_sorted_notes(result).assumptions:
+        # A log has many fields that nobody means to check, but a scenario records each one for a check.
+        unread = [note for note in result.notes if note.startswith("No check reads")]
+        for text in (*with_sorted_notes(result).assumptions, *unread):
             self._note(text)
         unknown = None
         for finding in result.findings:

@@ -798,7 +798,7 @@ def explore_reordered(usual, reordered, **options):
 
 @pytest.mark.parametrize(
     ("event", "error", "reason"),
-    [({"n": 3}, SimulationUnknown, "`n` as `vars.n`"), ({"action": "recover"}, SimulationFailure, "conformance")],
+    [({"n": 3}, SimulationUnknown, "`n` as `vars.n`"), ({"action": "recover"}, SimulationUnknown, "only `recover`")],
 )
 def test_a_run_without_sends_and_actions_must_conform_too(tmp_path, event, error, reason):
     (tmp_path / "counting.dsc").write_text(COUNTING)
