@@ -2,12 +2,14 @@
 
 import asyncio
 from contextlib import suppress
+from contextvars import ContextVar
 
 from fakeredis import FakeAsyncRedisConnection, FakeServer
 from redis.connection import DefaultParser
 from redis.exceptions import RedisError
 
 ERROR_CODES = {kind: code for code, kind in DefaultParser.EXCEPTION_CLASSES.items() if isinstance(kind, type)}
+client = ContextVar("client")  # the writer of the connection whose command runs
 
 
 async def redis_node(node):
@@ -17,6 +19,7 @@ async def redis_node(node):
         wake_in_order(server.dbs[number])
 
     async def serve(reader, writer):
+        client.set(writer)
         connection = FakeAsyncRedisConnection(server=server, protocol=2)
         await connection.connect()
         replies = asyncio.create_task(forward_replies(connection, writer))
@@ -32,10 +35,14 @@ async def redis_node(node):
 
 
 def wake_in_order(database):
-    """Wake blocked clients in order of arrival, as Redis does. fakeredis has a set of functions, whose order varies."""
-    waiting = []
-    database.add_change_callback(lambda: [wake() for wake in waiting])
-    database.add_change_callback, database.remove_change_callback = waiting.append, waiting.remove
+    """Wake blocked clients in order of arrival, and only while they are connected, as Redis does.
+
+    fakeredis has a set of functions, whose order varies, and lets a client that has gone pop an element.
+    """
+    waiting = {}
+    database.add_change_callback(lambda: [wake() for wake, writer in waiting.items() if not writer.is_closing()])
+    database.add_change_callback = lambda wake: waiting.setdefault(wake, client.get())
+    database.remove_change_callback = waiting.pop
 
 
 async def forward_replies(connection, writer):

@@ -5,6 +5,7 @@ import json
 import tempfile
 from functools import partial
 from importlib import metadata
+from itertools import count
 from pathlib import Path
 
 import pytest
@@ -23,14 +24,28 @@ def library(name, version):
     return module
 
 
-def seeds_that_fail(scenario, phrase, **options):
+def seeds_that_fail(scenario, phrase, max_runs, **options):
+    """Return those of five seeds that fail so within `max_runs`, which take about two CPU minutes."""
     found = []
     for seed in range(5):
         try:
-            dscheck.assert_explored(scenario, seed=seed, **options)
+            dscheck.assert_explored(within(max_runs, scenario), seed=seed, **options)
         except dscheck.SimulationFailure as failure:
             found += [seed] * (phrase in str(failure))
+        except TimeoutError:
+            continue
     return found
+
+
+def within(max_runs, scenario):
+    runs = count(1)
+
+    def counted(world):
+        if next(runs) > max_runs:
+            raise TimeoutError
+        scenario(world)
+
+    return counted
 
 
 @pytest.fixture
@@ -58,11 +73,32 @@ def jobs(saq, world):
     world.always(lambda: len(runs) <= 1)
 
 
-JOB_OPTIONS = {"until": 10, "delay": 0.1, "pause": 1, "samples": 60}
+def test_a_client_that_has_gone_pops_nothing(saq):
+    from redis.asyncio import Redis
+
+    from docs.examples.redis_node import redis_node
+
+    async def main(node):
+        redis = Redis(host="redis")
+        with pytest.raises(TimeoutError):
+            await asyncio.wait_for(redis.blpop("jobs"), 1)
+        await asyncio.sleep(1)
+        await redis.rpush("jobs", "job")
+        await asyncio.sleep(1)
+        assert await redis.llen("jobs") == 1
+
+    def scenario(world):
+        world.node("redis", redis_node, server=True)
+        world.node("client", main, finishes=True, after="redis")
+
+    dscheck.assert_explored(scenario, bound=0, samples=2)
+
+
+JOB_OPTIONS = {"until": 10, "delay": 0.1, "pause": 1}
 
 
 def test_saq_runs_a_healthy_job_twice(saq):
-    assert len(seeds_that_fail(partial(jobs, saq), "invariant", timeout=600, **JOB_OPTIONS)) >= 4
+    assert len(seeds_that_fail(partial(jobs, saq), "invariant", 280, **JOB_OPTIONS)) >= 4
 
 
 def test_saq_passes_if_it_sweeps_only_stuck_jobs(saq, monkeypatch):
@@ -75,7 +111,7 @@ def test_saq_passes_if_it_sweeps_only_stuck_jobs(saq, monkeypatch):
         return await sweep(queue, *args, **kwargs) if any(job and job.stuck for job in active) else []
 
     monkeypatch.setattr(RedisQueue, "sweep", sweep_stuck_jobs)
-    assert dscheck.assert_explored(partial(jobs, saq), bound=0, **JOB_OPTIONS).runs > 60
+    assert dscheck.assert_explored(partial(jobs, saq), bound=0, samples=60, **JOB_OPTIONS).runs > 60
 
 
 @pytest.fixture
@@ -122,7 +158,7 @@ ELECTION_OPTIONS = {"spec": RAFT, "hidden": ["campaign"], "until": 6, "delay": 0
 
 
 def test_raftos_votes_twice_in_a_term(raftos):
-    assert len(seeds_that_fail(partial(election, raftos), "vote == none", **ELECTION_OPTIONS)) >= 4
+    assert len(seeds_that_fail(partial(election, raftos), "vote == none", 2_500, **ELECTION_OPTIONS)) >= 4
 
 
 def test_raftos_passes_if_it_keeps_its_vote_for_the_term(raftos, monkeypatch):
