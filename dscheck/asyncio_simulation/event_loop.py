@@ -349,7 +349,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def unretrieved(self) -> list[BaseException]:
         """Return the exceptions of tasks and jobs that the program has not looked at."""
         futures = [future for future in (*self._tasks, *self._watched) if future._log_traceback]
-        return [future._exception for future in futures]
+        return [future._exception for future in futures if future._exception is not None]
 
     def may_hold_exception(self) -> bool:
         """Return whether an exception has been raised that could still fail the run if the loop continued.
