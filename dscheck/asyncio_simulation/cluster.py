@@ -337,8 +337,8 @@ class SimulatedWorld:
             raise TypeError(f"node {name!r} needs a function: pass `main` or `lambda node: main()`, not `main()`")
         if finishes and server:
             raise ValueError(f"node {name!r} cannot both finish and be a server; pass only one of the two")
-        awaited = {after} if isinstance(after, str | SimulatedNode) else set(after)
-        awaited = {other.name if isinstance(other, SimulatedNode) else other for other in awaited}
+        earlier = [after] if isinstance(after, str | SimulatedNode) else after
+        awaited = {other.name if isinstance(other, SimulatedNode) else other for other in earlier}
         if missing := awaited - self._cluster.running.keys():
             raise ValueError(f"node {name!r} starts after {min(missing)!r}, which is not a node; add that one first")
         started = self._cluster.start(self._cluster.add_host(name), Program(main, restart, finishes, server))
