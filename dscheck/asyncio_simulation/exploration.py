@@ -214,7 +214,8 @@ class _Exploration:
         __tracebackhide__ = True
         schedule = Schedule(seed)
         unexplained = None  # a divergence in which only one of the runs failed
-        for attempt in range(_MAX_RESTARTS + 1):
+        restarts = 0
+        while True:
             try:
                 summary = self._search_from(schedule, bound, samples, unexplained)
             except Diverged as error:
@@ -224,12 +225,12 @@ class _Exploration:
                     raise self._unknown(unexplained)
                 summary.first_use = self._first_use
                 return summary
-            if attempt == _MAX_RESTARTS or not self._can_recover(divergence, is_first=not attempt):
-                break
+            if restarts == _MAX_RESTARTS or not self._can_recover(divergence, is_first=not restarts):
+                raise self._unknown(divergence.second)
+            restarts += 1
             if divergence.has_failure:
                 unexplained = unexplained or divergence.second
             schedule = replace(schedule, seeded_hashes=self._needs_seeded_hashes)
-        raise self._unknown(divergence.second)
 
     def _can_recover(self, divergence: Diverged, *, is_first: bool) -> bool:
         """Return whether a schedule that diverged now repeats, if need be with seeded hashes."""
