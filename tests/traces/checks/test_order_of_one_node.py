@@ -21,7 +21,7 @@ from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.input_files import group_rotations
-from dscheck.traces.runs import order_choice
+from dscheck.traces.runs import node_order
 from dscheck.traces.runs.grouping import Runs
 from tests.support.layout_oracle import Layout, possible_orders, random_layout, term_falls
 
@@ -320,7 +320,7 @@ def test_restarts_are_placed_by_all_the_evidence(layout: str, sort: str | None, 
 
 
 def test_a_lost_event_is_found_without_a_search(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(order_choice, "_SPARE_STEPS", -100)
+    monkeypatch.setattr(node_order, "_SPARE_STEPS", -100)
     assert dscheck.verify(laid_out("1@1:1 3@2:2 | 1@3:3 2@4:4 3@5:5"), merge=True).exit_code() == 1
     assert dscheck.verify(laid_out("2@-:1 | 1@-:2 | 1@-:3"), merge=True).exit_code() == 3
 
