@@ -158,7 +158,8 @@ ELECTION_OPTIONS = {"spec": RAFT, "hidden": ["campaign"], "until": 6, "delay": 0
 
 
 def test_raftos_votes_twice_in_a_term(raftos):
-    assert len(seeds_that_fail(partial(election, raftos), "vote == none", 2_500, **ELECTION_OPTIONS)) >= 4
+    scenario = partial(election, raftos)
+    assert len(seeds_that_fail(scenario, "vote == none", 2_500, samples=2_000, **ELECTION_OPTIONS)) >= 4
 
 
 def test_raftos_passes_if_it_keeps_its_vote_for_the_term(raftos, monkeypatch):
@@ -169,5 +170,5 @@ def test_raftos_passes_if_it_keeps_its_vote_for_the_term(raftos, monkeypatch):
         raftos.storage.FileDict.update(storage, {**values, "voted_for": None} if is_new_term else values)
 
     monkeypatch.setattr(raftos.storage.FileStorage, "update", update)
-    result = dscheck.assert_explored(partial(election, raftos), settings={"TERMS": 4}, **ELECTION_OPTIONS)
+    result = dscheck.assert_explored(partial(election, raftos), settings={"TERMS": 4}, samples=300, **ELECTION_OPTIONS)
     assert result.checks == ("conformance",)
