@@ -416,7 +416,8 @@ class _RunningCheck:
         return guarded(with_headroom(replace(limits, timeout=max(limits.timeout, _MIN_SECONDS_FOR_TIMES))))
 
     def search_again(self, variant: System) -> Exploration:
-        """Search a variant of the system, to which no reduction applies, for the same properties."""
+        """Search a variant of the system, for the same properties. No reduction applies to the observers of drift."""
+        has_clocks = variant.timing is not None and variant.timing.clocks
         return explore_system(
             constrained(variant),
             self.options.engine,
@@ -424,7 +425,7 @@ class _RunningCheck:
             self.stops_at(),
             self.observer,
             replace(self.options.native, checkpoint=None),
-            "none",
+            self.options.reduce if has_clocks else "none",
             search=replace(self.options.search, needs_shortest=expected_steps(self.plan.expectation) is not None),
         )
 

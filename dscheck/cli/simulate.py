@@ -20,6 +20,7 @@ from dscheck.cli.console import reading, write_stderr
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import open_output, path_relative_to, write_output
 from dscheck.language.analysis import read_spec
+from dscheck.model.durations import refuse_physical_clocks
 from dscheck.options import CheckOptions, Limits, RandomRuns
 from dscheck.results.verdict import EXIT_MET
 from dscheck.source import SourceFile
@@ -113,6 +114,7 @@ def simulate(
         raise click.UsageError(
             "a report format, --open and --timeout require --judge; to draw a trace, use `dscheck verify --format`"
         )
+    refuse_physical_clocks(checked, "without --judge, runs cannot be simulated for a spec")
     spec = file if output is None else path_relative_to(Path(output).parent, file)
     with open_output(output, [file]) as target, interrupts():
         traces = list(walks(system, runs or 1, steps, seed, make=STEPPER))

@@ -68,6 +68,7 @@ def _name(system: System, variable: Variable) -> str:
     durations = system.timing.durations
     names = [f"`{process}.{timer}`" for process, timer in durations.timers]
     names += ["messages"] * bool(durations.delay) + ["pauses"] * bool(durations.pauses)
+    names += ["stored times"] * bool(durations.offsets)
     return f"the remaining times ({', '.join(names or ['deadlines'])})"
 
 

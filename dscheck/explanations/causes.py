@@ -10,7 +10,9 @@ from dataclasses import replace
 from functools import cache
 
 from dscheck.explanations.descriptions import Describer
+from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import layout_of
+from dscheck.model.physical_time import holds_times
 from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.results.blame import blamed_steps, blamed_variables, blamed_writes
@@ -85,7 +87,11 @@ def branch_of(decision: Decision, process: str) -> Branch:
     """Describe a decision of a process by its condition and the values that determined it."""
     system = decision.scope.system
     test = decision.statement.test
-    values = [value.removeprefix(f"{process}.") for value in values_read(test, decision.scope)]
+    read = (system.variable(name) for name in read_by(system, (test,)))
+    has_times = any(
+        variable.role == "time" or holds_times(variable.domain) for variable in read
+    )  # They have no values yet.
+    values = [] if has_times else [value.removeprefix(f"{process}.") for value in values_read(test, decision.scope)]
     span = source_of(test)
     text = "the condition" if span is None else system.source.words(span)
     return Branch(system.source.line_of(span), text, decision.truth, tuple(_informative(values, text)))
@@ -115,7 +121,9 @@ class _Slicer:
         self._states = run.states
         self._described = described
         invariants = (prop for prop in system.properties if prop.kind == "invariant" and prop.origin is None)
-        self._formula = next((prop.condition for prop in invariants if prop.name == described.property), None)
+        self._formula = next(
+            (one.declared or one.condition for one in invariants if one.name == described.property), None
+        )
         self._names = {slot: name for slot, name, _ in Describer(system, layout_of(system)).shown_slots()}
         self._send_steps = match_messages(described)[0]
         self._flow = cache(self._flow_of)
@@ -180,4 +188,6 @@ class _Slicer:
                 yield _Link(step, self._flow(step).writes.get(slot), f"sets {name}", depth)
 
     def _changes(self, step: int, slot: int) -> bool:
+        if holds_times(layout_of(self._system).slots[slot][0].domain):  # Any step may renumber it.
+            return slot in self._flow(step).writes
         return bool(self._states[step][slot] != self._states[step + 1][slot])

@@ -53,7 +53,8 @@ def timer_of(system: System, key: Value) -> str:
 
 def started_timers(changes: Iterable[Value]) -> Iterator[ZoneChange]:
     """Yield the last start of each timer among these `ZoneChange`s, unless the timer is stopped afterwards."""
-    last = {change.key: change for change in map(ZoneChange._make, changes) if change.key[0].startswith("timer ")}
+    of_timers = (change for change in map(ZoneChange._make, changes) if change.key[0].startswith("timer "))
+    last = {change.key: change for change in of_timers if change.operation != Operation.LIMIT}
     return (change for change in last.values() if change.operation == Operation.START)
 
 
@@ -233,6 +234,8 @@ class Describer:
                 return f"{bindings['message']} from {bindings['sender']} to {bindings['receiver']} arrives and waits"
             case "expiry":
                 return f"{process} timer {rule.about} expires and waits{shown}"
+            case "observation":
+                return f"{rule.about} is evaluated"
             case "pause" | "resume":
                 return f"{process} {rule.kind}s"
             case "discard":

@@ -13,6 +13,7 @@ from dscheck.model.domains import Value
 from dscheck.model.layout import layout_of
 from dscheck.model.real_time import NOW
 from dscheck.model.system import Property, System
+from dscheck.model.values import time_text
 from dscheck.results.counterexample import Counterexample, Reason
 from dscheck.semantics.explain import explain_formula
 from dscheck.timing.runs.confirm import Times
@@ -22,22 +23,12 @@ from dscheck.timing.runs.thresholds import Threshold, Thresholds, WrittenBound, 
 from dscheck.timing.runs.times import MAX_ROUNDED_STEPS
 
 _MAX_LIMITS = 8
-_MAX_DECIMALS = 6
 _COMPARISONS = {
     ("low", True): "at least", ("low", False): "more than", ("high", True): "at most", ("high", False): "less than",
 }  # fmt: skip
 
 
-def time_text(time: Fraction) -> str:
-    """Format a time exactly: `120`, `11881.2`, or `1188000/101` if it has no short decimal form."""
-    millionths = time * 10**_MAX_DECIMALS
-    if millionths.denominator != 1:
-        return str(time)
-    whole, rest = divmod(abs(millionths.numerator), 10**_MAX_DECIMALS)
-    return f"{'-' * (time < 0)}{whole}.{rest:0{_MAX_DECIMALS}}".rstrip("0").removesuffix(".")
-
-
-def _amount_text(time: Fraction) -> str:
+def amount_text(time: Fraction) -> str:
     """Format a time exactly, and a fraction also approximately: `1188000/101 ≈ 11,762.4`."""
     text = time_text(time)
     if "/" not in text:
@@ -71,14 +62,14 @@ def with_times(described: Counterexample, times: Times, start: int) -> Counterex
 def _expiries(times: Times, instants: Iterable[int]) -> dict[str, str]:
     """Return when each timer can expire in real time, after its last start at one of these instants."""
     run = times.run
-    return {
-        timer_of(run.system, start.key): gap_text(
-            times.real[instant] + start.low / run.timing.ticks,
-            None if start.high is None else times.real[instant] + start.high / run.timing.ticks,
-        )
-        for instant in instants
-        for start in started_timers(run.history.changes[instant])
-    }
+    result = {}
+    for instant in instants:
+        for start in started_timers(run.history.changes[instant]):
+            now, ticks = times.real[instant], run.timing.ticks
+            earliest, latest = times.expiries.get((instant, start.key), (now + start.low / ticks, None))
+            latest = latest if start.high is None else now + start.high / ticks
+            result[timer_of(run.system, start.key)] = gap_text(max(now, earliest), latest)
+    return result
 
 
 def explain_lateness(prop: Property, times: Times, start: int) -> tuple[Reason, ...]:
@@ -96,7 +87,7 @@ def explain_lateness(prop: Property, times: Times, start: int) -> tuple[Reason, 
         *(Reason(f"for {name} = {value}", "") for name, value in wait.instance.bindings.items()),
         *([] if left == "true" else [Reason(left, f"true {place}")]),
         Reason(right, f"false from time {time_text(since)} to {time_text(until)}", deeper),
-        Reason(f"the wait lasts {_amount_text(until - since)}, but the limit is {limit}", ""),
+        Reason(f"the wait lasts {amount_text(until - since)}, but the limit is {limit}", ""),
     )
 
 
@@ -147,7 +138,7 @@ def _repetition_text(times: Times, begins: int, length: int) -> str:
     rounds, skipped = (times.run.last - first) // length, (first - begins) // length
     each = "each round of the cycle takes" if rounds == 1 else f"every {rounds} rounds of the cycle take"
     later = f"from round {skipped + 1} on, " if skipped else ""
-    return f"{later}{each} {_amount_text(times.real[-1] - times.real[first])}"
+    return f"{later}{each} {amount_text(times.real[-1] - times.real[first])}"
 
 
 class _Wording:
@@ -159,9 +150,9 @@ class _Wording:
         self._length = length
 
     def condition(self, ends: Sequence[Threshold]) -> str:
-        bound = " and ".join(f"{_COMPARISONS[end.side, end.is_included]} {_amount_text(end.value)}" for end in ends)
+        bound = " and ".join(f"{_COMPARISONS[end.side, end.is_included]} {amount_text(end.value)}" for end in ends)
         if len(ends) == 2 and ends[0].value == ends[1].value:
-            bound = f"exactly {_amount_text(ends[0].value)}"
+            bound = f"exactly {amount_text(ends[0].value)}"
         parameter = ends[0].parameter
         if isinstance(parameter, str):
             return f"possible only if {parameter} is {bound}"
@@ -184,10 +175,14 @@ class _Wording:
         return f"{span}, {_subject(self._run.system, countdown.key)} {bound} {amount}"
 
     def _instant(self, instant: int) -> str:
-        step = instant - self._start
-        if step > self._length:
-            return "the end"
-        return f"step {step}" if step > 0 else f"step {instant} of the scenario" if instant else "the start"
+        return "the end" if instant - self._start > self._length else instant_text(instant, self._start)
+
+
+def instant_text(instant: int, start: int) -> str:
+    """Name an instant of a run that is shown from the instant `start`."""
+    return (
+        f"step {instant - start}" if instant > start else f"step {instant} of the scenario" if instant else "the start"
+    )
 
 
 def _setting(key_kind: str) -> str:

@@ -45,7 +45,10 @@ def values_along(position: Position, text: str) -> list[str]:
     text = " ".join(text.split())
     # A property must be Boolean, so compare the expression with itself and take one side.
     system = with_formula(position, f"({text}) == ({text})")
-    comparison = next(prop.condition for prop in system.properties if prop.name == FORMULA)
+    asked = next(prop for prop in system.properties if prop.name == FORMULA)
+    if asked.declared is not None:
+        raise UserError("a time has no single value in a state", "the steps show one possible value for each")
+    comparison = asked.condition
     if not (isinstance(comparison, Apply) and comparison.operator == "=="):
         raise UserError("this is not a single expression", "check its parentheses")
     expression = comparison.arguments[0]

@@ -217,6 +217,7 @@ class Position:
         for number, rule in enumerate(() if self.failed else self.system.rules):
             for index, step in enumerate(islice(rule_transitions(self.system, number, self.state), MAX_OFFERED)):
                 group = "without effect" if step.successor == self.state else "faults" if rule.is_fault else "steps"
+                group = "steps" if rule.kind == "observation" else group
                 described = describe_step(self.system, self.state, step)
                 if (window := when(step)) is None:
                     early.append(DisabledStep(rule, described.process, f"{described.label} needs {NOT_DUE}", 0.5))
@@ -233,7 +234,8 @@ class Position:
 
         def when(step: Transition) -> str | None:
             longer = extended(run, step)
-            passing = longer.history.changes[-1][:1]  # Only this change decides when a step happens.
+            # Only the first change decides when a step happens, unless the step compares times.
+            passing = longer.history.changes[-1][: None if run.timing.clocks else 1]
             if passing not in gaps:
                 gaps[passing] = last_gap(longer)
             gap = gaps[passing]

@@ -103,7 +103,7 @@ NameMeaning = (
 
 @record
 class RemoteVariableMeaning:
-    """A variable of a given process, such as `p.mode` in a property."""
+    """A variable of a given process, such as `p.mode` in a property, or its physical clock `p.now`."""
 
     process: str
     name: str
@@ -201,6 +201,7 @@ class Tables:
         core: For each derived form, such as `get(m, k, d)`, the expression that it abbreviates. Later stages
             translate that expression instead. It shares the operands of the derived form.
         ghost_updates: The assignments, branches, loops and helper calls that do nothing but change ghost variables.
+        compared: The operands of comparisons, which alone may be the difference of two times.
     """
 
     type_of: dict[int, types.Type] = field(default_factory=dict)
@@ -212,6 +213,7 @@ class Tables:
     event: dict[int, EventMeaning] = field(default_factory=dict)
     core: dict[int, syntax.Expression] = field(default_factory=dict)
     ghost_updates: set[int] = field(default_factory=set)
+    compared: set[int] = field(default_factory=set)
 
 
 def walk_with_callees(root: object, tables: Tables) -> Iterator[tuple[object, Tables]]:
@@ -259,6 +261,7 @@ class ProcessInfo:
     timeouts: tuple[syntax.Timeout, ...]
     hooks: Mapping[str, syntax.Hook]
     drift: syntax.Expression | None = None
+    physical_clock: syntax.Clock | None = None
 
 
 @record

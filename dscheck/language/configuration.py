@@ -295,9 +295,9 @@ def _is_timing_parameter(ctx: Context, name: str) -> bool:
 
 
 def sets_time(key: Sequence[str]) -> bool:
-    """Return whether a setting with this key gives a duration or a drift."""
+    """Return whether a setting with this key gives a duration, a drift or an offset."""
     match key:
-        case ("network", "delay") | ("faults", "pause_for", *_) | ("clock", "drift", *_) | ("within", _):
+        case ("network", "delay") | ("faults", "pause_for", *_) | ("clock", "drift" | "offset", *_) | ("within", _):
             return True
         case ("timers", *rest):
             return rest != ["early"]
@@ -309,6 +309,7 @@ def time_setting_hint(key: Sequence[str], processes: Mapping[str, ProcessInfo]) 
     """Name the setting of real time that an unknown key such as `drift` or `Client.lease` means, or return ""."""
     owner = f".{key[0]}" if key[0] in processes else ""
     meant = {"delay": "network.delay", "drift": f"clock.drift{owner}", "pause": f"faults.pause{owner}"}
+    meant["offset"] = f"clock.offset{owner}"
     meant |= {timer: f"timers{owner}.{timer}" for process in processes.values() for timer in process.timers}
     return f"did you mean `{meant[key[-1]]}`?" if key[-1] in meant else ""
 

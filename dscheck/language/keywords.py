@@ -114,7 +114,8 @@ _EXPECTATION_WORDS = frozenset(
 )
 CONTEXTUAL_KEYWORDS = {
     "process": frozenset({"ordered", "ring"}),
-    "clock": frozenset({"lamport", "vector", "drift"}),
+    "clock": frozenset({"lamport", "vector", "physical", "drift", "offset"}),
+    "start": frozenset({"until"}),
     "timer": frozenset({"anytime", "after"}),
     "on": frozenset({"start", "recover", "crash", "in", "each"}),
     "choose": frozenset({"by", "chance"}),

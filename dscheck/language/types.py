@@ -80,6 +80,11 @@ class Stamp:
 
 
 @record
+class Time:
+    """An instant of dense time, such as a reading of a physical clock."""
+
+
+@record
 class Vector:
     """A vector timestamp over a process set."""
 
@@ -103,7 +108,7 @@ class Unknown:
 
 Type = (
     Bool | Int | Enumeration | Id | Optional | Set | Map | List | Record | Tuple | Stamp | Vector | Nothing | Empty
-    | Unknown
+    | Time | Unknown
 )  # fmt: skip
 
 
@@ -132,6 +137,8 @@ def describe(a_type: Type) -> str:
             return f"({', '.join(describe(item) for item in items)})"
         case Stamp():
             return "stamp"
+        case Time():
+            return "time"
         case Vector(process):
             return f"vector[{process}]"
         case Nothing():

@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from typing import TYPE_CHECKING
 
-from dscheck.diagnostics import Diagnostic
+from dscheck.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
@@ -43,6 +43,7 @@ class Durations:
         timers: The duration of a plain `start`, by process set and timer, for each timer that has any duration.
             It is `ANY_TIME` for a timer that has only those of `start … for`.
         drift: The drift of each process set whose clocks are not perfect.
+        offsets: How far each physical clock can be from real time, by process set.
         delay: The delay of every message, or None if messages take any time.
         pauses: The length of a pause, for each process set whose pauses have one.
         within: The deadline of each `~> … within` property.
@@ -57,6 +58,7 @@ class Durations:
 
     timers: Mapping[tuple[str, str], Duration] = field(default_factory=dict)
     drift: Mapping[str, "Fraction"] = field(default_factory=dict)
+    offsets: Mapping[str, int] = field(default_factory=dict)
     delay: Duration | None = None
     pauses: Mapping[str, Duration] = field(default_factory=dict)
     within: Mapping[str, int] = field(default_factory=dict)
@@ -71,7 +73,7 @@ class Durations:
     @property
     def restricts_runs(self) -> bool:
         """Whether time excludes some interleavings."""
-        return bool(self.timers or self.delay or self.pauses)
+        return bool(self.timers or self.delay or self.pauses or self.offsets)
 
     @property
     def is_timed(self) -> bool:
@@ -120,6 +122,17 @@ def resolve_durations(
     return durations, list(dict.fromkeys(resolver.errors))
 
 
+def refuse_physical_clocks(checked: CheckedSpec, what: str) -> None:
+    """Raise a `SpecError` if the spec has a physical clock. `what` is the start of a sentence that ends in a spec."""
+    for info in checked.processes.values():
+        if info.physical_clock:
+            advice = (
+                "use a variant of the spec with timers or integer timestamps for this; `dscheck check` takes clocks"
+            )
+            message = f"{what} that has `clock physical`"
+            raise SpecError(checked.source, (Diagnostic("DS0513", message, info.physical_clock.span, help=advice),))
+
+
 def duration_problem(low: int, high: int | None) -> tuple[str, str] | None:
     """Return what is wrong with the bounds of a duration and a remedy, or None if they are valid."""
     if low < 0:
@@ -139,6 +152,8 @@ def _declared(checked: CheckedSpec, paused: Collection[str]) -> Iterator[tuple[_
     for name, info in checked.processes.items():
         if info.drift is not None:
             yield ("clock", "drift", name), info.drift
+        if info.physical_clock and info.physical_clock.offset is not None:
+            yield ("clock", "offset", name), info.physical_clock.offset
         yield from ((("timers", name, timer), node.duration) for timer, node in info.timers.items() if node.duration)
     for option in checked.network.options if checked.network else ():
         if option.duration is not None:
@@ -168,6 +183,7 @@ class _Resolver:
         known: list[_Key] = [
             ("network", "delay"),
             *(("clock", "drift", name) for name in processes),
+            *(("clock", "offset", name) for name, info in processes.items() if info.physical_clock),
             *(("faults", "pause_for", name) for name in processes),
             *(("timers", name, timer) for name, timer in timers if processes[name].timers[timer].after is None),
             *(key for key in self.written if key[0] == "within"),
@@ -175,7 +191,7 @@ class _Resolver:
         match override.key:
             case ("timers", timer):
                 keys = [key for key in known if key[0] == "timers" and key[2] == timer]
-            case ("clock", "drift") | ("faults", "pause_for"):
+            case ("clock", "drift" | "offset") | ("faults", "pause_for"):
                 keys = [key for key in known if key[:2] == override.key and (key[0] == "clock" or key[2] in paused)]
             case _:
                 keys = [key for key in known if key == override.key]
@@ -184,6 +200,7 @@ class _Resolver:
             advice = {
                 "timers": "set `timers.early`, or the duration of a timer that has no `after` clause",
                 "faults": "allow a pause first, as in `faults.pause = 1`",
+                "clock": "only a process with `clock physical` has an offset" if "offset" in override.key else "",
                 "within": "name a property of the form `P ~> Q within D`",
             }.get(override.key[0], "")
             help_text = hint(override.name, [*names, "timers.early"], advice)
@@ -197,9 +214,10 @@ class _Resolver:
             (name, node.timer.name): ANY_TIME
             for name, info in self.checked.processes.items()
             for node in walk(info.declaration)
-            if isinstance(node, syntax.StartTimer) and node.duration is not None
+            if isinstance(node, syntax.StartTimer) and (node.duration or node.until)
         }
         drift, pauses, within, overridden = {}, {}, {}, {}
+        offsets = {name: 0 for name, info in self.checked.processes.items() if info.physical_clock}
         delay = None
         for key, (expression, override) in self.written.items():
             try:
@@ -211,6 +229,8 @@ class _Resolver:
             if override is not None and key[0] in {"timers", "clock", "within"}:
                 overridden[".".join(key)] = str(value)
             match key, value:
+                case ("clock", "offset", name), Duration(low):
+                    offsets[name] = low
                 case ("clock", _, name), _ if value and not isinstance(value, Duration):
                     drift[name] = value
                 case ("within", name), Duration(low):
@@ -222,7 +242,7 @@ class _Resolver:
                 case ("faults", _, name), Duration() if value != ANY_TIME and name in paused:
                     pauses[name] = value
         written = {key: expression for key, (expression, _) in self.written.items()}
-        return Durations(timers, drift, delay, pauses, within, overridden=overridden, written=written)
+        return Durations(timers, drift, offsets, delay, pauses, within, overridden=overridden, written=written)
 
     def refuse_unused(self, durations: Durations, paused: Collection[str]) -> None:
         """Report each override of which no step uses any part, since the check would pass without it."""
@@ -238,27 +258,30 @@ class _Resolver:
             case ("timers", name, timer):
                 nodes = walk(self.checked.processes[name].declaration)
                 starts = (node for node in nodes if isinstance(node, syntax.StartTimer) and node.timer.name == timer)
-                if all(start.duration is not None for start in starts):
+                if all(start.duration or start.until for start in starts):
                     advice = f"write a plain `start {timer}`, or a constant after `for` and set that"
                     return f"there is no `start {timer}` without a duration of its own", advice
             case ("faults", _, name) if name not in paused:
                 return f"{name} never pauses", f"allow a pause, as in `faults.pause.{name} = 1`"
-            case ("clock", _, name) if name in durations.drift and all(name != own for own, _ in durations.timers):
+            case ("clock", "drift", name) if name in durations.drift and all(
+                name != own for own, _ in durations.timers
+            ):
                 return "no timer on such a clock has a duration", "give one a duration, as in `timer t = 100`"
         return None
 
     def _value(self, key: _Key, expression: syntax.Expression) -> "Duration | Fraction":
         subject = {
-            "clock": f"the drift of `{key[-1]}`",
+            "clock": f"the {key[1]} of `{key[-1]}`",
             "timers": f"the duration of `{key[-1]}`",
             "network": "the delay",
             "faults": f"the length of a pause of `{key[-1]}`",
             "within": f"the deadline of `{key[-1]}`",
         }[key[0]]
+        is_drift = key[:2] == ("clock", "drift")
         try:
-            return self._drift(subject, expression) if key[0] == "clock" else self._duration(subject, key, expression)
+            return self._drift(subject, expression) if is_drift else self._duration(subject, key, expression)
         except NotConstantError as error:
-            example = "a fraction, such as `0.01`" if key[0] == "clock" else "an integer, in a smaller unit if need be"
+            example = "a fraction, such as `0.01`" if is_drift else "an integer, in a smaller unit if need be"
             raise _InvalidError(f"{subject} cannot be computed: {error}", f"write {example}") from None
 
     def _duration(self, subject: str, key: _Key, expression: syntax.Expression) -> Duration:
@@ -266,9 +289,11 @@ class _Resolver:
             None if bound is None else evaluate_constant(bound, self.constants)
             for bound in duration_bounds(expression, self.constants)
         )
-        if low is None or isinstance(low, bool) or isinstance(high, bool) or (key[0] == "within" and low != high):
+        is_single = key[0] in {"within", "clock"}
+        if low is None or isinstance(low, bool) or isinstance(high, bool) or (is_single and low != high):
             raise _InvalidError(f"{subject} must be an integer", "write a number in the unit of the other durations")
-        is_instant = key[0] == "network" and low == high == 0  # The lowering checks that it cannot stop time.
+        # The lowering checks that a delay of zero cannot stop time.
+        is_instant = key[0] in {"network", "clock"} and low == high == 0
         if not is_instant and (problem := duration_problem(low, high)):
             written = low if low == high else f"{low}..{'inf' if high is None else high}"
             raise _InvalidError(f"{subject}, {written}, {problem[0]}", problem[1])

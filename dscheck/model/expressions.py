@@ -77,6 +77,8 @@ OPERATORS: dict[str, str] = {
     "positions": "the list of the indices of a list or bag",
     "is_due": "in a zone, a key can have the earliest deadline, apart from those of a list of keys; see `real_time`",
     "advance": "a zone after a list of changes",
+    "is_possible": "a zone with physical clocks allows a list of changes; the third argument is the key of the present",
+    "advance_clocks": "that zone after changes that it allows; see `physical_time`",
 }
 
 

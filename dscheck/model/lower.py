@@ -57,6 +57,7 @@ from dscheck.model.lowering.timed_settings import (
     validate_real_time,
 )
 from dscheck.model.lowering.timers import epoch_name
+from dscheck.model.physical_time import TIME, reading_variable
 from dscheck.model.range_checks import fit
 from dscheck.model.settings import Configuration, referenced_configuration
 from dscheck.model.system import Rule, System, Variable
@@ -90,6 +91,10 @@ def lower(
     lowering.tracking = tracking_of(comparisons_of(lowering), traffic)
     lowering.message_domains.clear()  # Tracked events add fields to messages.
     lowering.counters = counters_of(lowering)
+    if configuration.durations.offsets:
+        from dscheck.model.lowering.physical_clocks import validate_physical_clocks
+
+        validate_physical_clocks(lowering)
     validate_persistent_messages(lowering)
     validate_byzantine_faults(lowering)
     validate_connection_resets(lowering)
@@ -115,6 +120,7 @@ def lower(
     initial, hooks = _initial_values(lowering), _start_hooks(lowering)
     rules = with_pauses(lowering, rules)
     timing = has_come = None
+    bodies = [hooks, *(rule.body for rule in rules)]
     if deadlines:
         from dscheck.model.lowering.real_time import RealTime
 
@@ -154,6 +160,10 @@ def lower(
         receipts=tuple(tally_only_deliveries(lowering)),
         timing=timing,
     )
+    if deadlines and configuration.durations.offsets:
+        from dscheck.model.lowering.physical_clocks import with_physical_clocks
+
+        system = with_physical_clocks(lowering, deadlines, system, bodies)
     return with_initial_counts(system)
 
 
@@ -193,6 +203,7 @@ def _variables(lowering: Lowering) -> list[Variable]:
         if name in lowering.live_clocks and (clash := info.variables.get("clock") or info.timers.get("clock")):
             raise lowering.refuse("DS0202", f"`{name}.clock` is its logical clock", clash.span, "rename this one")
         variables += [Variable(held, ids, clock, "clock") for clock, held in lowering.held_clocks(name).items()]
+        variables += [Variable(reading_variable(name), ids, TIME, "reading")] if info.physical_clock else []
         for variable, item in info.variables.items():
             ghost = item.kind == "ghost"
             variables.append(

@@ -90,7 +90,10 @@ def plans_of(
             if configuration is not None:
                 plan = Plan(member.name.name, configuration, member.expectation, line, opened, given)
                 plans.append(_steered(checked, check, plan))
-                if opened and (configuration.durations.restricts_runs or configuration.pause):
+                if opened and configuration.durations.offsets:
+                    message = f"`{opened[0]} = every` cannot be combined with `clock physical`"
+                    errors.append(Diagnostic("DS0513", message, check.name.span, help="give the constant a value"))
+                elif opened and (configuration.durations.restricts_runs or configuration.pause):
                     message = f"`{opened[0]} = every` cannot be combined with durations, delays or pauses"
                     advice = "give the constant a value, or set `timed = false` and `faults.pause = 0`"
                     errors.append(Diagnostic("DS0512", message, check.name.span, help=advice))

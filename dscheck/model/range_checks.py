@@ -145,7 +145,7 @@ def format_domain(domain: Domain) -> str:
         case domains.List(element, capacity):
             return f"list[{format_domain(element)}, {capacity}]"
         case domains.Record(name, _):
-            return name
+            return name.removesuffix("·")
         case domains.Tuple(items):
             return f"({', '.join(map(format_domain, items))})"
         case domains.Stamp():

@@ -50,13 +50,19 @@ EMPTY_ZONE: Value = ((), (0,))
 
 
 class Operation(IntEnum):
-    """The kinds of `ZoneChange`, numbered as in `zones.c`. Every step begins with `WAIT` or `REACH`."""
+    """The kinds of `ZoneChange`, numbered as in `zones.h`. Every step begins with `WAIT` or `REACH`."""
 
     WAIT = 0  # Any time passes, up to the earliest deadline.
     REACH = 1  # Time passes until the first deadline with this key, which must be the earliest of all.
     START = 2  # A deadline is added, `low` to `high` from now, and not before those with the same key or in `after`.
     STOP = 3  # The deadline with this key and `number` is removed, if there is one.
     COPY = 4  # That deadline gets a twin with the same bounds, which follows it by at most `high`.
+    # The others occur only with physical clocks; see `physical_time.py`. The *other* key is the one in `after`.
+    READ = 5  # This clock moves forward by any amount, to within `low` of the present.
+    LIMIT = 6  # This variable minus the other is within the strict or weak bound `high`, if both exist.
+    ASSIGN = 7  # A variable with this key is added. It is the other plus `high`.
+    RENAME = 8  # At `SETTLE`, these deadlines get the other key. For a time, a new variable that is `high` later does.
+    SETTLE = 9  # The other stored times are removed, and bounds beyond `high` are widened.
 
 
 class ZoneChange(NamedTuple):
@@ -116,6 +122,7 @@ class Timing:
         sources: The duration of each `START` as it is written, or None if it has none.
         monitors: The kind of the keys of each `within` property. Such a deadline never holds time back, and lies
             one tick after the limit.
+        clocks: The variable of the zone that holds the reading of each physical clock, by process set and ID.
         lead_ins: If the system starts midway, the run that leads to each of its initial states.
     """
 
@@ -124,6 +131,7 @@ class Timing:
     keys: Message
     sources: tuple[syntax.Expression | None, ...]
     monitors: Mapping[str, str]
+    clocks: Mapping[tuple[str, int], int] = field(default_factory=dict)
     lead_ins: Mapping[tuple[Value, ...], History] = field(default_factory=dict, compare=False, repr=False)
 
     @property
@@ -131,6 +139,9 @@ class Timing:
         """Whether every run of the system is possible in real time.
 
         The timers of a drifting clock are bounded one by one, as if each had a clock of its own. That allows more
-        runs, so a property that holds does hold, but a counterexample or witness needs confirmation.
+        runs, so a property that holds does hold, but a counterexample or witness needs confirmation. So does the
+        widening of zones with physical clocks.
         """
-        return not any(process in self.durations.drift for process, _ in self.durations.timers)
+        return not self.durations.offsets and not any(
+            process in self.durations.drift for process, _ in self.durations.timers
+        )

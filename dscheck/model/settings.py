@@ -461,6 +461,7 @@ class _ConfigurationBuilder:
             "timers.early",
             "timed",
             "clock.drift",
+            "clock.offset",
             "faults.pause_for",
             "faults.torn",
             "faults.total",

@@ -37,6 +37,7 @@ VariableRole = OneOf[
     "honest",
     "counter",
     "paused",
+    "reading",
     "time",
 ]
 BYZANTINE_CHOICE = "liars of "  # Followed by a process set, this names the initial choice of Byzantine processes.
@@ -79,7 +80,7 @@ class Variable:
 
 RuleKind = OneOf[
     "action", "arrival", "quorum", "timeout", "crash", "recover", "loss", "duplicate", "cut", "heal", "discard", "fade",
-    "pause", "resume", "expiry", "hold",
+    "pause", "resume", "expiry", "hold", "observation",
 ]  # fmt: skip
 WAITING_KINDS = frozenset({"expiry", "hold"})  # A deadline passes, but its timeout or message is not handled yet.
 UNOBSERVED_KINDS = WAITING_KINDS | {"pause", "resume"}  # No process does anything in these steps, so none logs them.
@@ -174,9 +175,9 @@ class Rule:
 
     @property
     def is_fault(self) -> bool:
-        """Whether the rule is a fault. An enabled fault does not prevent a state from being final."""
+        """Whether the rule is a fault or an observation. Neither prevents a state from being final."""
         return (
-            self.kind in {"crash", "recover", "loss", "duplicate", "cut", "heal", "fade", "pause"}
+            self.kind in {"crash", "recover", "loss", "duplicate", "cut", "heal", "fade", "pause", "observation"}
             or self.torn
             or self.forges
             or bool(self.fault_variant)
@@ -274,6 +275,7 @@ class Property:
         text: The formula as written.
         instances: For liveness, one instance for each binding of the parameters. All must hold.
         declared: For a step property whose `condition` exempts internal steps, the formula without that exemption.
+            For a property that compares times, its formula; `condition` then reads the result of an observation.
         origin: For `refines`, `linearizable` and `within`, what is needed to explain a violation.
     """
 

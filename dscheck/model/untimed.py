@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.analysis.rewriting import map_effects
+from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.effects import Effect, Effects, Write
 from dscheck.model.lower import lower
 from dscheck.model.lowering.context import Lowering, conjunction, disjunction, negation
@@ -26,6 +27,7 @@ def lower_without_time(checked: CheckedSpec, configuration: Configuration, *, ke
         SpecError: The spec is invalid under this configuration.
     """
     durations = configuration.durations
+    refuse_physical_clocks(checked, "a recorded trace cannot be compared with a spec")
     if not (durations.is_timed or configuration.pause):
         return lower(checked, configuration, for_traces=True)
     only = configuration.only

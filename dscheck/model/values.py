@@ -1,9 +1,31 @@
 """Formats values as text and as JSON, according to their domain."""
 
-from typing import Any, assert_never
+from typing import TYPE_CHECKING, Any, assert_never
 
 from dscheck.model import domains
 from dscheck.model.domains import Domain, Value, order_key
+from dscheck.model.physical_time import KNOWN, TIME
+
+if TYPE_CHECKING:
+    from fractions import Fraction
+
+_MAX_DECIMALS = 6
+
+
+def time_text(time: "Fraction") -> str:
+    """Format a time exactly: `120`, `11881.2`, or `1188000/101` if it has no short decimal form."""
+    millionths = time * 10**_MAX_DECIMALS
+    if millionths.denominator != 1:
+        return str(time)
+    whole, rest = divmod(abs(millionths.numerator), 10**_MAX_DECIMALS)
+    return f"{'-' * (time < 0)}{whole}.{rest:0{_MAX_DECIMALS}}".rstrip("0").removesuffix(".")
+
+
+def _show_time(variable: int, shift: Value) -> str:
+    """Format a value of the type `time`: as a number once a run has its times, and before that as `now` or `t1+5`."""
+    if variable == KNOWN:
+        return time_text(shift)
+    return (f"t{variable}" if variable > 0 else "now") + (f"{shift:+}" if shift else "")
 
 
 def show(value: Value, domain: Domain, singletons: frozenset[str] = frozenset()) -> str:
@@ -29,6 +51,8 @@ def show(value: Value, domain: Domain, singletons: frozenset[str] = frozenset())
             return "[" + ", ".join(text(item, element) for item in value) + "]"
         case domains.Map(key, inner):
             return "{" + ", ".join(f"{text(k, key)}: {text(v, inner)}" for k, v in value) + "}"
+        case domains.Record() if domain == TIME:
+            return _show_time(*value)
         case domains.Record(name, fields):
             return f"{name}({', '.join(text(v, d) for (_, d), v in zip(fields, value, strict=True))})"
         case domains.Tuple(items):
@@ -86,7 +110,7 @@ def as_json(
             return list(value)
         case domains.Map(key, inner):
             return [[part(k, key), part(v, inner)] for k, v in value]
-        case domains.Record(_, fields) if named_fields:
+        case domains.Record(_, fields) if named_fields and domain != TIME:
             return {name: part(item, of) for (name, of), item in zip(fields, value, strict=True)}
         case _:
             return show(value, domain, singletons)

@@ -12,6 +12,7 @@ from dscheck.explanations.descriptions import describe_step
 from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
 from dscheck.model.domains import Domain, Record, Value
+from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.layout import State, layout_of
 from dscheck.model.plans import plans_of
 from dscheck.model.system import RuleKind, System
@@ -121,6 +122,7 @@ class SpecRuns:
             OSError: the spec cannot be read.
         """
         checked = read_spec(SourceFile.read(Path(path)))
+        refuse_physical_clocks(checked, "tests cannot be derived from a spec")
         texts = dict(constants or {})
         system = system_as_declared(checked, texts) if check is None else system_of(checked, check, texts)[1]
         runs = cls(system, path, check, texts)

@@ -13,6 +13,7 @@ from dscheck.model.domains import Value
 from dscheck.model.effects import Assert, Choose, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Bound, Expression
 from dscheck.model.layout import State
+from dscheck.model.physical_time import NUMBERS
 from dscheck.model.system import System
 from dscheck.record import mutable, record
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements_of, evaluate, scope_of
@@ -108,7 +109,7 @@ def flow_of(system: System, before: State, transition: Transition) -> Flow:
 
 
 class _Stopped(Exception):
-    """The step ended at a false assertion or an empty choice."""
+    """The step ended at a false assertion or an empty choice, or its statements are over."""
 
 
 @record
@@ -154,6 +155,8 @@ class _Tracer:
     def run(self, effects: Effects, block: _Block) -> None:
         for effect in effects:
             match effect:
+                case Write(NUMBERS.variable):  # What follows changes only the names of times.
+                    raise _Stopped
                 case Write():
                     self._write(effect, block)
                 case If():

@@ -9,7 +9,7 @@ from operator import floordiv, le, mod
 
 from dscheck.model.domains import Bag, Domain, Map, Value, Vector, order_key
 from dscheck.model.expressions import Apply, Collected
-from dscheck.semantics import zones
+from dscheck.semantics import clock_zones, zones
 
 
 class Undefined(Exception):
@@ -110,6 +110,12 @@ def _replaced(items: Value, index: int, *new: Value) -> Value:
     return (*items[:index], *new, *items[index + 1 :])
 
 
+def _advance_clocks(application: Apply, zone: Value, changes: Value, _present: Value) -> Value:
+    after = clock_zones.advanced(zone, changes)
+    assert after is not None, "guards and requirements keep every zone non-empty"
+    return zones.reordered(application.domain, *after)
+
+
 MEANINGS: dict[str, Operator] = {
     # truth and order
     "not": lambda _, value: not value,
@@ -163,4 +169,6 @@ MEANINGS: dict[str, Operator] = {
     # real time
     "is_due": lambda _, zone, key, ignored: zones.is_due(zone, key, ignored),
     "advance": lambda application, zone, changes: zones.reordered(application.domain, *zones.advanced(zone, changes)),
+    "is_possible": lambda _, zone, changes, _present: clock_zones.advanced(zone, changes) is not None,
+    "advance_clocks": _advance_clocks,
 }

@@ -9,6 +9,7 @@ from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.checked import CheckedSpec, CounterMeaning
 from dscheck.model.constants import Constant, EnumValue
+from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.plans import Plan
 from dscheck.model.settings import referenced_configuration
 from dscheck.record import record
@@ -95,6 +96,7 @@ def export_check(spec: CheckedSpec, plan: Plan, *, name: str = "", notes: Sequen
         SpecError: a liveness condition ranges over a set for which no constant bound is known, or ticks cannot express
             a timed check.
     """
+    refuse_physical_clocks(spec, "TLA+ cannot be exported from a spec")
     if plan.prefix:
         message = f"check `{plan.name}` starts from a scenario, which cannot be exported"
         remedy = "select another check with --check"

@@ -62,7 +62,8 @@ def result_of(
     if may_be_vacuous and exploration.end is not SearchEnd.EXHAUSTED:
         notes += (f"not checked: {VACUITY}, which need a complete search",)
     elif rests_on_premises and system.timing is not None and not system.timing.is_exact:
-        notes += ("not checked: vacuity in real time, as with drift the search may include impossible runs",)
+        cause = "physical clocks" if system.timing.clocks else "drift"
+        notes += (f"not checked: vacuity in real time, as with {cause} the search may include impossible runs",)
     if verdict.met is None and exploration.end is not SearchEnd.EXHAUSTED and options.at_random is None:
         from dscheck.engines.growth import growth_of
 
@@ -144,6 +145,7 @@ def _what_never_happens(
     violated = {result.name for result in verdict.properties if result.outcome is Outcome.VIOLATED}
     is_printed = verdict.met is not True or options.witnesses
     goals = [prop for prop in system.properties if is_printed and prop.method is Method.GOAL and prop.name in violated]
+    goals = [goal for goal in goals if goal.declared is None]  # No state alone is close to one that compares times.
 
     @cache
     def near_misses() -> "NearMisses":

@@ -137,7 +137,8 @@ class NearMisses:
         for index, rule in enumerate(system.rules):
             effects = list(effects_in(rule.body))
             formulas = [effect.test for effect in effects if isinstance(effect, If) and effect.branch == branch]
-            if not formulas or rule.torn or rule.process is None:
+            compares_times = any(system.variable(name).role == "time" for name in read_by(system, tuple(formulas)))
+            if not formulas or rule.torn or rule.process is None or compares_times:
                 continue
             formulas += [effect.value for effect in effects if isinstance(effect, LetIn)]
             formulas += [parameter.over for parameter in rule.parameters]

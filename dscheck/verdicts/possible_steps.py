@@ -22,6 +22,7 @@ from dscheck.model.domains import Domain, Value, element_of
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note
 from dscheck.model.expressions import Expression, Literal
 from dscheck.model.layout import State, layout_of
+from dscheck.model.physical_time import TIME
 from dscheck.model.system import Parameter, Rule, System
 from dscheck.model.values import show
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of
@@ -114,6 +115,8 @@ def _member(domain: Domain, read: Any = _OMITTED) -> Value:
         case domains.Vector(_, size):
             counts = read if isinstance(read, tuple) and len(read) == size else (0,) * size
             return tuple(max(count, 0) for count in counts)
+        case domains.Record() if domain == TIME:
+            return 0, 0
         case domains.Record(_, fields):
             given = dict(read if is_given else ())
             clocks = {name: f"@{at}" for at, name in enumerate(name for name, _ in fields if name.startswith("@"))}

@@ -9,6 +9,7 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 
 from dscheck.model import domains
 from dscheck.model.domains import Domain
+from dscheck.model.physical_time import TIME
 from dscheck.model.system import System
 from dscheck.spelling import hint
 
@@ -116,6 +117,10 @@ class ValueReader:
                 if index is None:
                     raise self.unexpected("`[`")
                 return index
+            case domains.Record() if domain == TIME:  # A scenario fixes no times, so all match.
+                while self.peek() not in {"", ",", ")", "]", "}"}:
+                    self.position += 1
+                return TIME.name
             case domains.Record(name, fields):
                 self.accept(*split(name))
                 return self._all_fields(name, fields)

@@ -84,6 +84,16 @@ def _is_violated(system: System, prop: Property, run: Run) -> bool:
     match prop.method, prop.claim:
         case Method.STATES, Claim.SAFETY if isinstance(prop.origin, TimeLimit):
             return not evaluate(prop.condition, scope) and shows_in_real_time(system, run, prop)
+        case Method.STATES, Claim.SAFETY if prop.declared is not None:  # It compares times.
+            rules = (
+                at for at, rule in enumerate(system.rules) if (rule.kind, rule.about) == ("observation", prop.name)
+            )
+            observations = rule_transitions(system, next(rules), states[-1])
+            possible = (step for step in observations if shows_in_real_time(system, _longer(run, step)))
+            observed = next(possible, None)
+            if observed is not None and observed.failed is not None:
+                raise StepFailed(*observed.failed)
+            return observed is not None or not evaluate(prop.condition, scope)
         case Method.STATES, Claim.SAFETY:
             return not evaluate(prop.condition, scope)
         case Method.STEPS, Claim.SAFETY:

@@ -7,14 +7,21 @@ If that finds no other, the property is unknown.
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
+from dscheck.explanations.clock_readings import explain_skew, readings_in, with_numbers
+from dscheck.explanations.descriptions import describe_run
 from dscheck.explanations.real_time import explain_lateness, explain_times, with_times
 from dscheck.internal_errors import NotConfirmed
 from dscheck.limits import SearchEnd, end_of
+from dscheck.model.expressions import Literal
 from dscheck.model.layout import layout_of
+from dscheck.model.lowering.deadlines import number
+from dscheck.model.physical_time import HORIZON
 from dscheck.model.system import Property, System
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, Violation
+from dscheck.semantics.evaluate import evaluate, scope_of
+from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.fairness import is_fair_cycle, passed_over
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import Run, Schedule, replay
@@ -24,6 +31,8 @@ from dscheck.timing.runs.patterns import Pattern, excluding, pattern_of
 from dscheck.timing.runs.times import claims_of, times_of, unrolled
 
 MAX_SEARCHES = 30
+MAX_DOUBLINGS = 3
+_WIDENED = "the search forgets the exact distance of times that are far apart"
 _ONE_CLOCK = "the search lets the timers of a process drift separately, but they share one clock"
 _REPEATED = "the search was repeated without runs that are impossible in real time; the counts are those of the first"
 
@@ -42,6 +51,8 @@ def in_real_time(
         stops_at: whether a violation of the named property decides the check.
         search: searches a variant of the system in the same way.
     """
+    if system.timing is not None and system.timing.clocks:
+        return _with_larger_horizons(system, exploration, stops_at, search)
     result = replace(exploration, violations={}, witnesses={})
     doubtful = {*exploration.violations, *exploration.witnesses}
     patterns: list[Pattern] = []
@@ -73,6 +84,42 @@ def in_real_time(
         end=found.end if found.end is SearchEnd.INTERRUPTED else result.end,
         outcomes={**result.outcomes, **dict.fromkeys(missing, Outcome.UNKNOWN)},
         unconfirmed={name: result.unconfirmed.get(name, _ONE_CLOCK) for name in result.outcomes if name in missing},
+    )
+
+
+def _with_larger_horizons(
+    system: System, first: Exploration, stops_at: Callable[[str], bool], search: Callable[[System], Exploration]
+) -> Exploration:
+    """Search again with twice the horizon while a run needs the widening. Each such search contains all real runs."""
+    searched, found, seconds = system, first, first.statistics.seconds
+    doublings = 0
+    while True:
+        violations = {name: one for name, one in found.violations.items() if has_times(searched, one)}
+        witnesses = {
+            name: one for name, one in found.witnesses.items() if shows_in_real_time(searched, replay(searched, one))
+        }
+        missing = {*found.violations, *found.witnesses} - {*violations, *witnesses}
+        is_decided = not missing or any(map(stops_at, violations))
+        if is_decided or doublings == MAX_DOUBLINGS or found.end is SearchEnd.INTERRUPTED:
+            break
+        horizon = searched.definitions[HORIZON]
+        assert isinstance(horizon.body, Literal)
+        larger = replace(horizon, body=number(2 * horizon.body.value))
+        searched = replace(system, definitions={**system.definitions, HORIZON: larger})
+        found = search(searched)
+        seconds += found.statistics.seconds
+        doublings += 1
+    assert system.timing is not None
+    doubt = f"{_WIDENED}, or {_ONE_CLOCK}" if system.timing.durations.drift else _WIDENED
+    return replace(
+        found,
+        statistics=replace(found.statistics, seconds=seconds),
+        violations={
+            name: replace(one, schedule=_translated(system, searched, one.schedule)) for name, one in violations.items()
+        },
+        witnesses={name: _translated(system, searched, one) for name, one in witnesses.items()},
+        outcomes={**found.outcomes, **dict.fromkeys(missing, Outcome.UNKNOWN)},
+        unconfirmed=dict.fromkeys(sorted(missing), doubt),
     )
 
 
@@ -214,9 +261,27 @@ def _timed(
     if times is None:
         raise NotConfirmed(f"the run reported for {described.property} is impossible in real time")
     start = timed_run(system, Run(run.initial, ())).last
+    if system.timing.clocks:
+        described = _with_readings(system, with_numbers(run, times, start), described, explained=explained)
     why = described.why
     if times.run.wait is not None and (prop := _property(system, times.run.wait.name)):
         why = (*explain_lateness(prop, times, start), *why)
     if explained:
-        why += tuple(explain_times(described, times, start))
+        why += (*explain_skew(run, times, start), *explain_times(described, times, start))
     return replace(with_times(described, times, start), why=why)
+
+
+def _with_readings(system: System, run: Run, described: Counterexample, *, explained: bool) -> Counterexample:
+    """Describe a run again, whose times are numbers. With `explained`, confirm and explain its property with them."""
+    shown, why = describe_run(system, described.property, run), described.why
+    prop = _property(system, described.property) if explained else None
+    if prop is not None and prop.origin is None and prop.kind in {"invariant", "reachable", "step"}:
+        formula, last = prop.declared or prop.condition, run.states[-1]
+        before = run.states[-2] if prop.kind == "step" else last
+        if evaluate(formula, scope_of(system, last, before)) != (prop.kind == "reachable"):
+            raise NotConfirmed(f"the readings of the clocks do not show what the run claims about {prop.name}")
+        why = explain_formula(system, formula, last, before)
+        why += tuple(readings_in(system, formula, last, why))
+    return replace(
+        described, initial=shown.initial, initial_json=shown.initial_json, steps=shown.steps, sent=shown.sent, why=why
+    )

@@ -123,7 +123,7 @@ def _unused_rules(system: System, exploration: Exploration, near_misses: _Detail
         if (
             rule.span is None
             or rule.torn
-            or rule.kind == "recover"
+            or rule.kind in {"recover", "observation"}
             or id(rule) not in enabled
             or _is_assumed_away(system, rule)
         ):

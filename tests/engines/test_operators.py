@@ -100,6 +100,17 @@ def values(domain: Domain) -> tuple[Value, ...]:
 KEYS = Message((Record("timer", (("owner", NODE),)),))
 ZONE = Literal(((("timer", 0), ("timer", 1)), (0, -1, -4, 2, 0, -2, None, None, 0)), zone_domain(KEYS))
 CHANGES = Literal(((1, ("timer", 0), 0, 0, 0, ()), (2, ("timer", 0), 0, 3, 5, ())), List(change_domain(KEYS), None))
+CLOCK_KEYS = Message((*KEYS.kinds, Record("time", (("variable", Int(-1, 1)),))))
+PRESENT = Literal(("time", 0), CLOCK_KEYS)
+CLOCK_ZONE = Literal(((), (1,)), zone_domain(CLOCK_KEYS))
+
+
+def clock_changes(bound: int) -> Literal:
+    """Read a clock with offset 2, limit its error, store the reading plus 3, and widen to 4."""
+    clock, stored = ("time", -1), ("time", 1)
+    changes = (5, clock, 0, 2, 0, ()), (6, clock, 0, 0, bound, (PRESENT.value,)), (8, clock, 0, 0, 3, (stored,))
+    return Literal((*changes, (9, clock, 0, 0, 4, ())), List(change_domain(CLOCK_KEYS), None))
+
 
 # operator: domains of the arguments, domain of the result. A literal argument stands as an expression.
 SIGNATURES: dict[str, list[tuple[tuple[Domain | Literal, ...], Domain]]] = {
@@ -156,6 +167,8 @@ SIGNATURES: dict[str, list[tuple[tuple[Domain | Literal, ...], Domain]]] = {
     "positions": [((LIST,), LIST), ((BAG,), LIST)],
     "is_due": [((ZONE, Literal(("timer", node), KEYS), Literal((), List(KEYS, 0))), BOOL) for node in range(3)],
     "advance": [((ZONE, CHANGES), ZONE.domain)],
+    "is_possible": [((CLOCK_ZONE, clock_changes(bound), PRESENT), BOOL) for bound in (-4, -3)],
+    "advance_clocks": [((CLOCK_ZONE, clock_changes(2), PRESENT), CLOCK_ZONE.domain)],
 }
 
 

@@ -16,6 +16,7 @@ from dscheck.language.formatting.formatter import format_syntax
 from dscheck.language.syntax.traversal import walk
 from tests.support.agreement import agrees_with_oracle
 from tests.support.generator import EVERYTHING, FEATURE_SETS, random_liveness_spec, random_spec, random_timed_spec
+from tests.support.generator.clocks import random_protocol, spec_of
 from tests.support.generator.properties import random_clients, random_refinement, random_trap_spec
 from tests.support.generator.temporal import random_cyclic_spec
 from tests.support.parsing import parse_text
@@ -68,7 +69,8 @@ def test_the_oracle_agrees_on_the_catalogue():
     for path in sorted((ROOT / "specs").glob("*.dsc")):
         spec = parse_text(path.read_text("utf-8"))
         declarations = tuple(node for node in spec.declarations if not isinstance(node, syntax.Check))
-        if any(isinstance(node, syntax.Process) for node in declarations):
+        has_clocks = any(isinstance(node, syntax.Clock) and node.kind == "physical" for node in walk(spec))
+        if any(isinstance(node, syntax.Process) for node in declarations) and not has_clocks:  # They have their own.
             complete += agrees_with_oracle(format_syntax(syntax.Spec(declarations)), 500)
     assert complete >= 10
 
@@ -97,12 +99,12 @@ def never_generated(wanted, texts):
 
 @pytest.mark.second_tier
 def test_every_expression_and_statement_is_generated():
-    """The specs are among those that `test_generated_specs.py` compares with the oracle."""
+    """The specs are among those that `test_generated_specs.py` and `test_physical_clocks.py` compare with an oracle."""
     node_types = set(get_args(syntax.Expression | syntax.Statement | syntax.Member | syntax.Type)) - NEVER_LOWERED
     wanted = [variant for node_type in node_types for variant in variants_of(node_type)]
     wanted += [(syntax.Call, "function", syntax.Identifier(name)) for name in BUILTINS]
     temporal = (random_cyclic_spec(seed, 8) for seed in range(30))
-    timed = map(random_timed_spec, range(10))
+    timed = (*map(random_timed_spec, range(10)), spec_of(random_protocol(0)))
     texts = (
         random_spec(seed, FEATURE_SETS[name])
         for seed in range(200)

@@ -30,6 +30,7 @@ def symmetric_sets(system: System, least: int) -> tuple[str, ...]:
     Raises:
         Refused: There are fewer than `least` permutations, the system has timestamps, or a property is not preserved.
     """
+    _refuse_physical_clocks(system)
     orders = {
         name: size if name in system.rings else factorial(size)
         for name, size in system.processes.items()
@@ -47,6 +48,11 @@ def symmetric_sets(system: System, least: int) -> tuple[str, ...]:
         if not _are_instances_symmetric(system, prop, orders):
             raise Refused(f"the instances of `{prop.name}` are not symmetric")
     return tuple(orders)
+
+
+def _refuse_physical_clocks(system: System) -> None:
+    if system.timing is not None and system.timing.clocks:
+        raise Refused("the spec has physical clocks")
 
 
 def _are_instances_symmetric(system: System, prop: Property, sets: Collection[str]) -> bool:
@@ -147,6 +153,7 @@ def _with_highest_byzantine_ids(system: System, effect: Effect) -> Effect:
 
 def describe_sets(system: System, why_ordered: Callable[[str], str]) -> Iterator[str]:
     """Yield a sentence about the symmetry of each process set with several members, or raise `Refused`."""
+    _refuse_physical_clocks(system)
     several = [name for name, size in system.processes.items() if size > 1]
     symmetric = (
         symmetric_sets(system, 2) if (system.symmetric | system.rings).intersection(several) or not several else ()

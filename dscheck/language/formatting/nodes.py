@@ -193,7 +193,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.ExpectDeadlock: "deadlock{steps: in · steps}",
     syntax.ExpectViolates: _either("tight", "violates tight ", "violates ", "{property}{steps: in · steps}"),
     # members of a process, without their bodies
-    syntax.Clock: "clock{kind: ·}{drift: drift ·}",
+    syntax.Clock: "clock{kind: ·}{drift: drift ·}{offset: offset ·}",
     syntax.Timer: "timer {name}{index:[·]}{duration: = ·}{after: after ·}",
     syntax.Variable: _variable,
     syntax.Action: "{fairness:· }action {name}{parameters:(·)}{when: when ·}:",
@@ -205,7 +205,7 @@ TEMPLATES: Mapping[type, str | Callable[[Any], str]] = {
     syntax.Assignments: "{items}",
     syntax.Assign: "{target} {operator} {value}",
     syntax.Send: "send {message}{arguments:(·)} to {target}",
-    syntax.StartTimer: "start {timer}{index:[·]}{duration: for ·}",
+    syntax.StartTimer: "start {timer}{index:[·]}{duration: for ·}{until: until ·}",
     syntax.StopTimer: "stop {timer}{index:[·]}",
     syntax.EmitEvent: "event {label}",
     syntax.Assert: 'assert {condition}{message:, "·"}',

@@ -233,6 +233,11 @@ def _start(tree: Tree) -> syntax.StartTimer:
     return syntax.StartTimer(identifier(name), _node(duration), _node(index), span=span_of(tree))
 
 
+def _start_until(tree: Tree) -> syntax.StartTimer:
+    name, index, until = children_of(tree)
+    return syntax.StartTimer(identifier(name), None, _node(index), _node(until), span=span_of(tree))
+
+
 def _option(tree: Tree) -> syntax.Option:
     name, value, full, process = children_of(tree)
     option: syntax.Identifier = identifier(name)
@@ -379,6 +384,7 @@ BUILDERS: dict[str, Builder] = {
     "expect_not_tight": build(syntax.ExpectViolates, identifier, True, integer),
     # members of a process
     "clock": build(syntax.Clock, _node, _node),
+    "physical_clock": build(syntax.Clock, "physical", _node, _node),
     "clock_drift": build(syntax.Clock, "", _node),
     "timer": _timer,
     "timer_anytime": build(syntax.Timer, identifier, None, None, _node),
@@ -395,6 +401,7 @@ BUILDERS: dict[str, Builder] = {
     "assignment": build(syntax.Assign, _node, str, _node),
     "send": build(syntax.Send, identifier, _optional_list, _node),
     "start": _start,
+    "start_until": _start_until,
     "stop": build(syntax.StopTimer, identifier, _node),
     "event": build(syntax.EmitEvent, identifier),
     "assert": build(syntax.Assert, _node, quoted),

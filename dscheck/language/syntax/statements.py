@@ -33,11 +33,12 @@ class Send(Node):
 
 @record
 class StartTimer(Node):
-    """`start lease`, or `start retry[p] for 100 * tries`; the duration is an integer or an `Interval`"""
+    """`start t`, `start t until x` or `start t[p] for 100 * tries`; the duration is an integer or an `Interval`"""
 
     timer: Identifier
     duration: Expression | None = None
     index: Expression | None = None
+    until: Expression | None = None
 
 
 @record
@@ -158,10 +159,11 @@ class Parameter(Node):
 
 @record
 class Clock(Node):
-    """`clock lamport`, `clock drift 0.01`, or both in one line; `kind` is empty without a logical clock"""
+    """`clock lamport`, `clock physical offset 5`, `clock drift 0.01`, or a kind and a drift in one line"""
 
-    kind: Literal["", "lamport", "vector"]
+    kind: Literal["", "lamport", "vector", "physical"]
     drift: Expression | None = None
+    offset: Expression | None = None
 
 
 @record

@@ -38,6 +38,10 @@ def _form(
 _FUNCTION_BLOCK = "end the line after `=`, and indent lines such as `let y = …` and then the result below it"
 _FORMS = (
     _form(
+        r"\s*(?P<it>clock )$", r"offset\b", "only a physical clock has an offset", "the kind of clock is missing",
+        "write `clock physical offset …`; to compute an error bound instead, use a `timing` block",
+    ),
+    _form(
         r"\s*(?P<it>else )$", r"if\b", "write `elif` instead of `else if`", "`else` has no condition",
         suggestion="elif",
     ),

@@ -8,7 +8,7 @@ from dscheck.language.scopes import Context
 from dscheck.language.typechecking.expectations import infer_unwrapped
 from dscheck.language.typechecking.names import check_ghost, report_locality
 from dscheck.language.typechecking.type_rules import phrase
-from dscheck.language.types import Id, Record, Set, Type, Unknown
+from dscheck.language.types import Id, Record, Set, Time, Type, Unknown
 
 
 def infer_attribute(ctx: Context, node: syntax.Attribute) -> Type:
@@ -81,6 +81,13 @@ def field_type(ctx: Context, node: syntax.Attribute, base: Type) -> Type:
 
 def _variable_of(ctx: Context, node: syntax.Attribute, process: ProcessInfo) -> Type:
     name = node.name.name
+    if name == "now" and process.physical_clock and ctx.scope.sees_everything:
+        ctx.tables.attribute[id(node)] = RemoteVariableMeaning(process.name, name)
+        return Time()
+    if name == "now" and name not in process.variables:
+        advice = f"a property can read it if `{process.name}` has `clock physical`; a process reads only its own `now`"
+        ctx.findings.error("DS0211", f"`{ctx.text(node)}` is not available here", node.span, "a clock", advice=advice)
+        return Unknown()
     if name not in process.variables:
         label, fix = did_you_mean(name, node.name.span, process.variables)
         if name in process.timers:

@@ -180,7 +180,7 @@ def _collect_statement(ctx: Context, node: syntax.Statement, frame: _Frame, effe
             effects.writes.setdefault(f"timer {node.timer.name}", []).append(Write("own", node.span))
         case syntax.StartTimer(timer, duration):
             _collect_reads(node.index or (), frame, effects)
-            if duration is not None:
+            if duration is not None or node.until is not None:
                 why = f"the last iteration would decide the duration of `{timer.name}`"
                 effects.fault = effects.fault or (node.span, why)
             effects.writes.setdefault(f"timer {timer.name}", []).append(Write("start", node.span))

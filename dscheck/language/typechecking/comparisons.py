@@ -34,6 +34,7 @@ from dscheck.language.types import (
     Record,
     Set,
     Stamp,
+    Time,
     Tuple,
     Type,
     Vector,
@@ -42,6 +43,7 @@ from dscheck.language.types import (
 
 def infer_comparison(ctx: Context, node: syntax.Comparison) -> Type:
     """The type of `a < b <= c`, which is bool."""
+    ctx.tables.compared.update(map(id, node.operands))
     operand_types = [_operand(ctx, operand) for operand in node.operands]
     widest: Type | None = operand_types[0]
     for operand_type in operand_types[1:]:
@@ -54,11 +56,32 @@ def infer_comparison(ctx: Context, node: syntax.Comparison) -> Type:
     for position, operator in enumerate(node.operators):
         left = operand_types[position]
         right = operand_types[position + 1]
+        if _misuses_time(ctx, node.operands[position : position + 2], {plain(left), plain(right)}):
+            continue
         if operator in ("==", "!="):
             _check_equality(ctx, node, position, left, right)
         else:
             _check_order(ctx, node, position, left, right)
     return Bool()
+
+
+def _misuses_time(ctx: Context, operands: tuple[syntax.Expression, ...], kinds: set[Type]) -> bool:
+    """Report a comparison of a time with a number, or of a difference of times with anything but a number."""
+    differences = [
+        isinstance(operand, syntax.Binary)
+        and all(plain(ctx.tables.type_of.get(id(side), Int())) == Time() for side in (operand.left, operand.right))
+        for operand in operands
+    ]
+    if kinds == {Time(), Int()}:
+        advice = "compare two times, or their difference with a number; a time that is not set yet is `none` in `time?`"
+    elif all(differences) or (any(differences) and any(isinstance(kind, Nothing) for kind in kinds)):
+        advice = "compare a difference of times with an integer, as in `now - since > LIMIT`"
+    else:
+        return False
+    one, other = operands
+    message = f"`{ctx.text(one)}` and `{ctx.text(other)}` cannot be compared"
+    ctx.findings.error("DS0322", message, one.span.to(other.span), "times are not numbers", advice=advice)
+    return True
 
 
 def _operand(ctx: Context, node: syntax.Expression) -> Type:

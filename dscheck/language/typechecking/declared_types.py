@@ -20,6 +20,7 @@ from dscheck.language.types import (
     Record,
     Set,
     Stamp,
+    Time,
     Type,
     Unknown,
     Vector,
@@ -260,6 +261,15 @@ def _vector(ctx: Context, name: syntax.Identifier) -> Type:
     return Unknown()
 
 
+def _time(ctx: Context, written: syntax.NamedType) -> Type:
+    if any(process.physical_clock for process in ctx.declarations.processes.values()):
+        return Time()
+    message = "the type `time` needs a physical clock"
+    advice = "add `clock physical` to the processes that read `now`"
+    ctx.findings.error("DS0322", message, written.span, "no process has one", advice=advice)
+    return Unknown()
+
+
 def _named(ctx: Context, name: str, written: syntax.NamedType, allow_unbounded: bool) -> Type:
     known = ctx.declarations
     match name:
@@ -286,17 +296,19 @@ def _named(ctx: Context, name: str, written: syntax.NamedType, allow_unbounded: 
             return Record(name)
         case _ if name in known.processes:
             return Id(name)
+        case "time":
+            return _time(ctx, written)
     other_declaration = known.named.get(name)
     ctx.findings.unknown(
         "DS0204",
         f"there is no type `{name}`",
         name,
         written.span,
-        [*SIMPLE_TYPES, *known.enums, *known.records, *known.processes, *known.aliases],
+        [*SIMPLE_TYPES, "time", *known.enums, *known.records, *known.processes, *known.aliases],
         f"`{name}` is {other_declaration[0]}" if other_declaration else "unknown type",
         related=() if other_declaration is None else (Label(other_declaration[1], "declared here"),),
         advice="types are `bool`, `0..N`, `a | b`, processes, records, `T?`, `set[T]`, `map[K, V]`, "
-        "`list[T, max]`, `stamp`, `vector[P]`",
+        "`list[T, max]`, `time`, `stamp`, `vector[P]`",
     )
     return Unknown()
 

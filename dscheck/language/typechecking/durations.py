@@ -8,7 +8,7 @@ from dscheck.language.checked import Tables
 from dscheck.language.scopes import CONSTANT, Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.expectations import check
-from dscheck.language.types import Bool, Int
+from dscheck.language.types import Bool, Int, Time
 
 
 def duration_bounds(
@@ -52,10 +52,18 @@ def check_duration(ctx: Context, duration: syntax.Expression) -> None:
 
 
 def check_start_duration(ctx: Context, node: syntax.StartTimer) -> None:
-    """Check the duration in `start t for e`, which may depend on the state."""
+    """Check the duration in `start t for e` or the time in `start t until x`, which may depend on the state."""
+    process = ctx.declarations.processes[ctx.scope.process]
+    if node.until is not None:
+        _refuse_after(ctx, process.timers[node.timer.name], node.until)
+        if process.physical_clock is None:
+            message, advice = "`until` needs a physical clock", f"add `clock physical` to `{process.name}`"
+            ctx.findings.error("DS0322", message, node.span, "this process has none", advice=advice)
+        else:
+            check(ctx, node.until, Time())
     if node.duration is not None:
         check_duration(ctx, node.duration)
-        _refuse_after(ctx, ctx.declarations.processes[ctx.scope.process].timers[node.timer.name], node.duration)
+        _refuse_after(ctx, process.timers[node.timer.name], node.duration)
 
 
 def check_declared_durations(ctx: Context) -> None:
@@ -64,6 +72,8 @@ def check_declared_durations(ctx: Context) -> None:
     for process in ctx.declarations.processes.values():
         if process.drift is not None:
             _check_drift(constant, process.drift)
+        if process.physical_clock and process.physical_clock.offset is not None:
+            check(constant, process.physical_clock.offset, Int())
         for timer in process.timers.values():
             if timer.duration is not None:
                 check_duration(constant, timer.duration)

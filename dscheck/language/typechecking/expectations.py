@@ -16,6 +16,7 @@ from dscheck.language.types import (
     Optional,
     Set,
     Stamp,
+    Time,
     Type,
     Unknown,
     describe,
@@ -113,7 +114,10 @@ def report_mismatch(
         case Stamp(), Int():
             code = "DS0306"
             needed = "an int"
-            advice = "store the timestamp as `stamp?`, or model the clock as an integer variable"
+            advice = "store the timestamp as `stamp?`; for real time, use `clock physical` and the type `time`"
+        case (Int(), Time()) | (Time(), Int()):
+            code = "DS0322"
+            advice = "keep times in the type `time`, and get them from `now`; an initial value can also be `0`"
         case _ if isinstance(node, syntax.Interval):
             advice = "a range is already a set; write it without braces or brackets"
         case _:

@@ -27,12 +27,14 @@ from dscheck.language.typechecking.expectations import bind_all, check
 from dscheck.language.typechecking.names import infer_name
 from dscheck.language.typechecking.operators import infer_binary, infer_if_else
 from dscheck.language.typechecking.temporal import refuse_action_call, refuse_temporal
-from dscheck.language.types import Bool, Int, Type, Unknown
+from dscheck.language.types import Bool, Int, Optional, Time, Type, Unknown
 
 
 def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | None) -> Type:
     """Infer the type of `node`. `expected` is a hint for literals and is not enforced."""
     match node:
+        case syntax.Number(0) if ctx.scope.kind == "initial" and expected in (Time(), Optional(Time())):
+            return Time()
         case syntax.Number():
             return Int()
         case syntax.Text():

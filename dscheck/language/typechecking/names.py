@@ -19,7 +19,20 @@ from dscheck.language.findings import did_you_mean
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.derived_forms import infer_alias_values
 from dscheck.language.typechecking.type_rules import fits, parts_of, plain
-from dscheck.language.types import Bool, Enumeration, Id, Nothing, Optional, Record, Set, Stamp, Type, Unknown, Vector
+from dscheck.language.types import (
+    Bool,
+    Enumeration,
+    Id,
+    Nothing,
+    Optional,
+    Record,
+    Set,
+    Stamp,
+    Time,
+    Type,
+    Unknown,
+    Vector,
+)
 
 WORDS = ("true", "false", "none", "self", "others", "now", "quiet", "silence")
 
@@ -70,7 +83,7 @@ def _record_set(ctx: Context, node: syntax.Name) -> Type:
     """Return the type of a record type that is used as the set of its values, which must be finite."""
     fields = ctx.declarations.records[node.name].fields
     for field, field_type in zip(fields, ctx.types.records.get(node.name, ()), strict=False):
-        if any(isinstance(part, Stamp | Vector) for part in parts_of(field_type, ctx.types.records)):
+        if any(isinstance(part, Stamp | Time | Vector) for part in parts_of(field_type, ctx.types.records)):
             ctx.findings.error(
                 "DS0310",
                 f"`{node.name}` cannot be used as a set, because it has infinitely many values",
@@ -140,6 +153,9 @@ def _builtin_value(ctx: Context, node: syntax.Name, expected: Type | None) -> Ty
         case "now" if inside is not None and scope.kind == "body" and inside.clock:
             ctx.tables.name[id(node)] = WordMeaning("now")
             return Stamp() if inside.clock == "lamport" else Vector(inside.name)
+        case "now" if inside is not None and scope.kind == "body" and inside.physical_clock:
+            ctx.tables.name[id(node)] = WordMeaning("now")
+            return Time()
         case "quiet" | "silence" if scope.sees_everything:
             ctx.tables.name[id(node)] = WordMeaning("quiet" if name == "quiet" else "silence")
             return Bool()
@@ -160,8 +176,12 @@ def _report_word(ctx: Context, node: syntax.Name, inside: ProcessInfo | None) ->
         case "now":
             label = "there is no clock to read here"
             advice = "store `now` in a variable in an action or handler"
+            if any(process.physical_clock for process in ctx.declarations.processes.values()):
+                advice += "; a property reads `p.now`, and an initial `0` means the start"
             if inside is not None and ctx.scope.kind == "body":
-                advice = f"add `clock lamport` or `clock vector` to `{inside.name}`"
+                advice = (
+                    f"add `clock physical` to `{inside.name}`, or for logical time `clock lamport` or `clock vector`"
+                )
                 related = (Label(inside.declaration.name.span, "this process declares no clock"),)
         case _:
             label = "no process can observe this"

@@ -17,6 +17,7 @@ from dscheck.language.types import (
     Optional,
     Set,
     Stamp,
+    Time,
     Type,
     Unknown,
     Vector,
@@ -86,6 +87,8 @@ def combine(
     if isinstance(one, Unknown) or isinstance(other, Unknown):
         return one if isinstance(one, Set | List | Map) else Unknown()
     result = _arithmetic_type(operator, one, other, ctx.declarations.ordered)
+    if (one, operator, other) == (Time(), "-", Time()) and id(whole) in ctx.tables.compared:
+        result = Int()
     if result is None:
         _report_arithmetic(ctx, operator, left, one, right, other, whole)
         return Unknown()
@@ -106,6 +109,10 @@ def _collection(expected: Type | None) -> Type | None:
 
 def _arithmetic_type(operator: str, one: Type, other: Type, ordered: frozenset[str]) -> Type | None:
     match one, other:
+        case Time(), Int() if operator in {"+", "-"}:
+            return one
+        case Int(), Time() if operator == "+":
+            return other
         case (Set() | Empty(), Set() | Empty()) if operator == "&":
             return join(one, other, ordered)
         case (Int() | Id(), Int() | Id()) if (
@@ -140,7 +147,7 @@ def _report_arithmetic(
                 f"`{operator}` needs numbers, but `{ctx.text(node)}` is {phrase(actual)}",
                 node.span,
                 "timestamps do not support arithmetic",
-                advice="if the numeric value matters, model the clock as an integer variable",
+                advice="for real time, use `clock physical` and the type `time`; for a counter, an integer variable",
                 note="only the order of timestamps is visible, which keeps the state space finite as clocks grow",
             )
             return
@@ -149,6 +156,10 @@ def _report_arithmetic(
             return
     sides = f"{phrase(one)} and {phrase(other)}"
     match one, other:
+        case Time(), Time() if operator == "-":
+            advice = "a difference of times can only be compared with an integer, as in `now - since > LIMIT`"
+        case (Time(), Time() | Int()) | (Int(), Time()):
+            advice = "add an integer to a time or subtract one from it, as in `now + TTL`"
         case Set(element), _ if operator in "+-" and fits(other, element, ctx.declarations.ordered):
             advice = f"put it into a set: `{{{ctx.text(right)}}}`"
         case List(element), _ if operator == "+" and fits(other, element, ctx.declarations.ordered):

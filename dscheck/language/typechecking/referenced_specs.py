@@ -51,7 +51,7 @@ def describe_error(error: SpecError) -> str:
 
 def _unsupported(spec: CheckedSpec, *, is_object: bool) -> str:
     processes = spec.processes.values()
-    if spec.messages or spec.faults or any(process.timers or process.clock for process in processes):
+    if spec.messages or spec.faults or any(one.timers or one.clock or one.physical_clock for one in processes):
         return "it has messages, timers, clocks or faults"
     if not spec.variable_types:
         return "it has no variables"

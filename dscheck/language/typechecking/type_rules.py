@@ -18,6 +18,7 @@ from dscheck.language.types import (
     Record,
     Set,
     Stamp,
+    Time,
     Tuple,
     Type,
     Unknown,
@@ -116,7 +117,7 @@ def plain(a_type: Type) -> Type:
 def has_order(a_type: Type, ordered: frozenset[str]) -> bool:
     """Return whether the type supports `<`. `ordered` has the names of the ordered process sets and records."""
     match plain(a_type):
-        case Int() | Stamp() | Vector() | Unknown():
+        case Int() | Stamp() | Time() | Vector() | Unknown():
             return True
         case Id(name) | Record(name):
             return name in ordered
@@ -183,7 +184,7 @@ def phrase(a_type: Type) -> str:
     match a_type:
         case Int():
             return "an int"
-        case Bool() | Stamp():
+        case Bool() | Stamp() | Time():
             return f"a {describe(a_type)}"
         case Enumeration((literal,)):
             return f"the enum value `{literal}`"

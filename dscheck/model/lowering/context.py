@@ -14,6 +14,7 @@ from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.domains import Domain, Id
 from dscheck.model.expressions import Apply, Connective, Expression, Failure, Literal, Narrow, Quantified, Read
 from dscheck.model.lowering.event_tracking import Tracking
+from dscheck.model.physical_time import TIME
 from dscheck.model.settings import Configuration
 from dscheck.model.system import Rule, System, Variable
 from dscheck.property_kinds import Method
@@ -181,6 +182,8 @@ class Lowering:
                 return self.id_domain(name)
             case syntax.NamedType(name) if name in self.checked.enumerations:
                 return domains.Enum(self.checked.enumerations[name])
+            case syntax.NamedType("time") if "time" not in self.checked.records:
+                return TIME
             case syntax.NamedType(name):
                 return self.record(name)
 
@@ -213,6 +216,8 @@ class Lowering:
                 return domains.Tuple(tuple(map(self.domain_of_static, items)))
             case types.Stamp():
                 return domains.Stamp()
+            case types.Time():
+                return TIME
             case types.Vector(process):
                 return domains.Vector(process, self.sizes[process])
             case types.Int():

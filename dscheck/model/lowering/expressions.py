@@ -42,8 +42,11 @@ from dscheck.model.lowering.repeated_calls import repeated_calls, should_hoist
 from dscheck.model.lowering.scope import LoweringScope, internal
 from dscheck.model.lowering.sets import all_records, in_interval, included, intersection, lower_range, lower_slice
 from dscheck.model.lowering.symmetry_whitelist import audit_expression
+from dscheck.model.physical_time import START, TIME, later, reading_variable
 from dscheck.model.range_checks import as_member, fit, unified, unwrap, with_typed_elements, with_typed_empties
 from dscheck.source import Span
+
+_DIFFERENCE = domains.Record("difference·", (("left", TIME), ("right", TIME)))  # Only a comparison takes one.
 
 
 def lower_expression(lowering: Lowering, expression: syntax.Expression, scope: LoweringScope) -> Expression:
@@ -69,6 +72,8 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
         return lower_expression(lowering, part, scope)
 
     match expression:
+        case syntax.Number() if isinstance(scope.tables.type_of.get(id(expression)), types.Time):
+            return replace(START, span=span)
         case syntax.Number(value):
             return Literal(value, Int(value, value), span)
         case syntax.Name():
@@ -283,6 +288,8 @@ def _word(lowering: Lowering, word: str, expression: syntax.Name, scope: Lowerin
             return Apply("difference", (everyone, own), everyone.domain, span=span)
         case "now":
             assert scope.process is not None
+            if lowering.checked.processes[scope.process].physical_clock:
+                return Read(reading_variable(scope.process), (scope.local["self"],), TIME, span=span)
             clock = lowering.live_clocks[scope.process]
             return Read(f"{scope.process}.clock", (scope.local["self"],), clock, span=span)
         case _ if scope.old:
@@ -314,6 +321,8 @@ def _attribute(lowering: Lowering, expression: syntax.Attribute, scope: Lowering
             base = fit(base, lowering.id_domain(process), text, expression.base.span)
             if base != scope.local.get("self"):
                 base = if_honest(lowering, base, text.strip("`"), expression.span)
+            if name == "now":
+                return Read(reading_variable(process), (base,), TIME, span=expression.span)
             return read_variable(lowering, process, name, (base,), scope, expression.span)
         case checked.FieldMeaning(_, position):
             base = lower_expression(lowering, expression.base, scope)
@@ -488,6 +497,12 @@ def lower_condition(lowering: Lowering, when: syntax.Expression | None, scope: L
 def _comparison(operator: str, left: Expression, right: Expression, span: Span) -> Expression:
     """Lower a comparison. On sets, the ordering operators test inclusion."""
     match left.domain:
+        case _ if _DIFFERENCE in (left.domain, right.domain):
+            difference, other = (left, right) if left.domain == _DIFFERENCE else (right, left)
+            assert isinstance(difference, Apply)
+            first, second = difference.arguments
+            pair = first, later(second, _as_integer(unwrap(other, "the limit", other.span)))
+            left, right = pair if difference is left else pair[::-1]
         case _ if operator in {"==", "!="}:
             pass
         case domains.Set():
@@ -495,6 +510,10 @@ def _comparison(operator: str, left: Expression, right: Expression, span: Span) 
         case domains.Tuple(items) if any(isinstance(item, domains.Vector) for item in items):
             return _field_by_field(operator, left, right, span)
     return Apply(operator, (left, right), BOOL, span=span)
+
+
+def _as_integer(number: Expression) -> Expression:
+    return as_member(number, as_interval(number.domain)) if isinstance(number.domain, domains.Id) else number
 
 
 def _field_by_field(operator: str, left: Expression, right: Expression, span: Span) -> Expression:
@@ -539,7 +558,13 @@ def _binary(left: Expression, right: Expression, expression: syntax.Binary, lowe
 
 
 def lower_additive(sign: str, left: Expression, right: Expression, span: Span) -> Expression:
-    """Lower `+` or `-` on integers, sets, maps or lists."""
+    """Lower `+` or `-` on integers, times, sets, maps or lists."""
+    if left.domain == right.domain == TIME:
+        return Apply("tuple", (left, right), _DIFFERENCE, span=span)
+    if TIME in (left.domain, right.domain):
+        time, amount = (left, right) if left.domain == TIME else (right, left)
+        negated = Apply("negate", (amount,), arithmetic("-", Int(0, 0), amount.domain))
+        return later(time, amount if sign == "+" else negated, span)
     if isinstance(left.domain, domains.Map) and sign == "-":
         right = with_typed_empties(right, domains.Set(left.domain.key))
     else:

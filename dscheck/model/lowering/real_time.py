@@ -42,6 +42,7 @@ from dscheck.model.expressions import (
     empty_collection,
 )
 from dscheck.model.lowering.calls import is_linked, links
+from dscheck.model.lowering.clock_deadlines import ClockDeadlines
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.deadlines import UNLIMITED, ZERO, Deadlines, kind_of_key, number, positions, timer_kind
 from dscheck.model.lowering.deliveries import deliverable, ends_of, is_kind
@@ -166,6 +167,8 @@ class RealTime:
     @cached_property
     def _ticks(self) -> Fraction:
         """The fewest ticks per unit that make all bounds integers. The choice of the unit thus costs nothing."""
+        if isinstance(self._deadlines, ClockDeadlines):
+            return Fraction(self._deadlines.ticks)
         durations = self._durations
         real = [*durations.pauses.values(), *filter(None, [durations.delay])]
         times = [Fraction(bound or 0) for duration in real for bound in (duration.low, duration.high)]

@@ -10,18 +10,20 @@ from dscheck.model.analysis.intervals import as_interval
 from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.domains import element_of
 from dscheck.model.durations import duration_problem
-from dscheck.model.effects import Assert, Effect, Effects, LetIn, Write
-from dscheck.model.expressions import Apply, Bound, Expression, Failure, tuple_of
+from dscheck.model.effects import Assert, Effect, Effects, If, LetIn, Write
+from dscheck.model.expressions import Apply, Bound, Expression, Failure, Read, tuple_of
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction
 from dscheck.model.lowering.deadlines import UNLIMITED, number
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.failure_conditions import compare
 from dscheck.model.lowering.scope import LoweringScope
+from dscheck.model.physical_time import TIME, reading_variable
 from dscheck.model.range_checks import fit, unwrap
-from dscheck.model.timer_entries import setting
+from dscheck.model.timer_entries import Entry, entry_set_by, setting
 from dscheck.record import record
 
 _DURATION = "duration!"
+_UNTIL = "until!"
 
 
 @record
@@ -72,13 +74,45 @@ def _with_duration(lowering: Lowering, statement: syntax.StartTimer, write: Writ
     declared = durations.timers.get((scope.process, statement.timer.name))
     if declared is None:
         return (write,)
+    if statement.until is not None:
+        return (_until(lowering, statement.until, write, scope),)
     checks: Effects = ()
     bounds: tuple[Expression, Expression] = number(declared.low), number(declared.high)
     if statement.duration is not None:
         checks, bounds = _given_duration(lowering, statement.duration, statement.timer.name, scope)
     written = statement.duration or durations.written.get(("timers", scope.process, statement.timer.name))
+    return (*checks, _start(lowering, write, bounds, written, scope))
+
+
+def _start(
+    lowering: Lowering,
+    write: Write,
+    bounds: tuple[Expression, Expression],
+    written: syntax.Expression | None,
+    scope: LoweringScope,
+) -> Effect:
     value = tuple_of((*bounds, number(lowering.duration_source(written))))
-    return (*checks, LetIn(scope.bind_statement(_DURATION, value.domain)[1], value, (write,)))
+    return LetIn(scope.bind_statement(_DURATION, value.domain)[1], value, (write,))
+
+
+def _until(lowering: Lowering, until: syntax.Expression, write: Write, scope: LoweringScope) -> Effect:
+    """Lower `start t until x`. If x has passed, a duration of zero would let a handler that restarts t stop time."""
+    assert scope.process is not None
+    time = Bound(scope.bind_statement("time!", TIME)[1], TIME)
+    now = Read(reading_variable(scope.process), write.indices, TIME)
+    soon, later = (_start(lowering, write, (number(0), high), None, scope) for high in (number(1), UNLIMITED))
+    aim = LetIn(f"{_UNTIL}{write.variable}", tuple_of((time, *(entry_set_by(write) or ()))), ())
+    has_passed = Apply("<=", (time, now), BOOL, span=until.span)
+    return LetIn(time.name, lower_expression(lowering, until, scope), (If(has_passed, (soon,), (later, aim)),))
+
+
+def until_in(effect: Effect) -> tuple[str, str, Entry, Expression] | None:
+    """Return the process set, the timer, its entry and the time, if an effect marks the end of `start … until`."""
+    match effect:
+        case LetIn(name, Apply("tuple", (time, *entry)), ()) if name.startswith(_UNTIL):
+            process, _, timer = name.removeprefix(_UNTIL).partition(".")
+            return process, timer, tuple(entry), time
+    return None
 
 
 def start_in(effect: Effect) -> Start | None:

@@ -103,6 +103,10 @@ def deadlines_of(lowering: Lowering) -> Deadlines | None:
     for pair in channels(lowering) if durations.delay else ():
         content = () if lowering.configuration.order == "fifo" else (("message", message_domain(lowering, *pair)),)
         kinds.append(Record(channel_kind(*pair), (("from", ids(pair[0])), ("to", ids(pair[1])), *content)))
+    if durations.offsets:
+        from dscheck.model.lowering.clock_deadlines import ClockDeadlines
+
+        return ClockDeadlines(lowering, kinds)
     return Deadlines([*kinds, *observer_kinds(lowering)])
 
 

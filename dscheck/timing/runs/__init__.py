@@ -8,5 +8,6 @@ imports only those after it:
     times         finds times with z3, in round numbers where possible
     confirm       checks them without z3 and without the constraints
     constraints   the linear constraints on the times of the steps
+    readings      those on what the physical clocks show
     history       what a run does to deadlines
 """

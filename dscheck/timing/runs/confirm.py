@@ -4,6 +4,7 @@ This module shares no code with `constraints`. Times that fail the check are an 
 """
 
 from collections.abc import Mapping
+from dataclasses import field
 from fractions import Fraction
 from itertools import pairwise
 from typing import NamedTuple
@@ -12,16 +13,23 @@ from dscheck.internal_errors import NotConfirmed
 from dscheck.model.domains import Value
 from dscheck.model.real_time import Operation, ZoneChange
 from dscheck.record import record
-from dscheck.timing.runs.history import Clock, TimedRun
+from dscheck.timing.runs.history import Clock, TimedRun, renamed
 
 
 @record
 class Times:
-    """The real time of each instant of a run, and what the drifting clocks show at some of them."""
+    """The real time of each instant of a run, and what the drifting clocks show at some of them.
+
+    Attributes:
+        values: All unknowns, which include the readings of the physical clocks.
+        expiries: By instant and key, the earliest and the latest time of a timer that is started with `until`.
+    """
 
     run: TimedRun
     real: tuple[Fraction, ...]
     readings: Mapping[Clock, Mapping[int, Fraction]]
+    values: Mapping[str, Fraction] = field(default_factory=dict)
+    expiries: Mapping[tuple[int, Value], tuple[Fraction, Fraction]] = field(default_factory=dict)
 
 
 class _Pending(NamedTuple):
@@ -45,6 +53,7 @@ def confirm(times: Times) -> None:
     first_round: list[_Pending] = []
     for instant in range(run.last + 1):
         _play(times, queues, instant)
+        queues = renamed(queues, run.history.changes[instant])
         if instant == run.repeats_from:
             first_round = _in_order(run, queues, instant)
     for queue in queues.values():

@@ -15,7 +15,8 @@ from dscheck.model.real_time import Operation, ZoneChange
 from dscheck.record import record
 from dscheck.timing.formulas import FALSE, Formula, compare
 from dscheck.timing.polynomial import Polynomial, number, scale, subtract, unknown
-from dscheck.timing.runs.history import Clock, TimedRun
+from dscheck.timing.runs.history import Clock, TimedRun, reading_name, renamed
+from dscheck.timing.runs.readings import Readings
 
 Side = Literal["low", "high"]
 
@@ -54,11 +55,6 @@ class Limit:
         return compare(passed, ">=" if self.side == "low" else "<=", amount or number(self.amount))
 
 
-def reading_name(clock: Clock | None, instant: int) -> str:
-    """Return the name of the unknown for what a clock shows at an instant. None stands for real time."""
-    return f"at {instant}" if clock is None else f"{clock[0]} {clock[1]} at {instant}"
-
-
 def elapsed(clock: Clock | None, start: int, end: int) -> Polynomial:
     """Return the time that passes on a clock between two instants."""
     return subtract(unknown(reading_name(clock, end)), unknown(reading_name(clock, start)))
@@ -70,10 +66,12 @@ class RunConstraints:
     Attributes:
         limits: What the durations require.
         readings: The instants at which each drifting clock is read, in order.
+        clocks: What the physical clocks add.
     """
 
     def __init__(self, run: TimedRun) -> None:
         self.run = run
+        self.clocks = Readings(run)
         self.limits: list[Limit] = []
         self._queues: dict[Value, list[Countdown]] = {}
         self._reached: dict[int, Countdown] = {}
@@ -82,6 +80,7 @@ class RunConstraints:
             for change in map(ZoneChange._make, changes):
                 if change.key[0] not in run.timing.monitors.values():
                     self._apply(change, instant)
+            self._queues = renamed(self._queues, changes)
             if instant == run.repeats_from:
                 self._first_round = self._pending(instant)
         pending = [countdown for queue in self._queues.values() for countdown in queue]
@@ -129,7 +128,8 @@ class RunConstraints:
         return earlier[-1] if countdown is None else max(earlier[-1], earlier[countdown.start] + countdown.low)
 
     def passage_of_time(self) -> Iterator[Formula]:
-        """Yield the constraints that do not depend on durations: the order of the steps and the rates of clocks."""
+        """Yield the constraints that do not depend on durations: the order of the steps and the rules of clocks."""
+        yield from (*self.clocks.comparisons, *self.clocks.within())
         yield compare(unknown(reading_name(None, 0)), "==", number(0))
         for instant in range(self.run.last):
             yield compare(elapsed(None, instant, instant + 1), ">=", number(0))

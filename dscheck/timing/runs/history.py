@@ -1,13 +1,14 @@
 """What a run does to deadlines, and what its times must show. *Instant* i is the time of step i, and 0 is the start."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
+from typing import TypeVar
 
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import TRUE
-from dscheck.model.real_time import ZONE, History, Timing
+from dscheck.model.real_time import ZONE, History, Operation, Timing, ZoneChange
 from dscheck.model.start_states import starting_in
 from dscheck.model.system import Instance, Property, System, TimeLimit
 from dscheck.record import record
@@ -16,6 +17,18 @@ from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_timing, rule_transitions
 
 Clock = tuple[str, int]  # A process set and the index of the process.
+_Queue = TypeVar("_Queue")
+
+
+def reading_name(clock: Clock | None, instant: int) -> str:
+    """Return the name of the unknown for what a clock shows at an instant. None stands for real time."""
+    return f"at {instant}" if clock is None else f"{clock[0]} {clock[1]} at {instant}"
+
+
+def renamed(queues: Mapping[Value, _Queue], changes: Sequence[Value]) -> dict[Value, _Queue]:
+    """Return the queues that are not empty, under the keys that they have after a step with these changes."""
+    keys = {one.key: one.after[0] for one in map(ZoneChange._make, changes) if one.operation == Operation.RENAME}
+    return {keys.get(key, key): queue for key, queue in queues.items() if queue}
 
 
 @record

@@ -87,6 +87,7 @@ class Thresholds:
         written += [] if run.wait is None else [self._durations.written["within", run.wait.name]]
         drifts = (expression for key, expression in self._durations.written.items() if key[0] == "clock")
         rates = {name for expression in drifts for name in self._constants_in(expression)}
+        rates |= self._constants_of_times() if run.timing.clocks else set()
         used = {name for expression in written if expression is not None for name in self._constants_in(expression)}
         for name, value in self._durations.constants.items():
             if name in used - rates and type(value) is int:
@@ -176,6 +177,17 @@ class Thresholds:
                 unseen = [one for one in unseen if one.name.name != part.function.name]
         names = {node.name for node in parts if isinstance(node, syntax.Name) and node.name in definitions}
         return names.union(*(self._constants_in(definitions[name]) for name in names))
+
+    def _constants_of_times(self) -> set[str]:
+        """Return the constants that bodies and properties use outside durations, since they may be added to times."""
+        settings = syntax.Constant | syntax.Check | syntax.Scenario | syntax.Timing
+        nodes = [node for one in self._durations.declarations if not isinstance(one, settings) for node in walk(one)]
+        written = [
+            node.duration for node in nodes if isinstance(node, syntax.Timer | syntax.StartTimer | syntax.Option)
+        ]
+        in_durations = {id(node) for node in walk(tuple(written))}
+        others = {node.name for node in nodes if isinstance(node, syntax.Name) and id(node) not in in_durations}
+        return {constant for name in others for constant in self._constants_in(syntax.Name(name))}
 
     def _is_constant(self, expression: syntax.Expression) -> bool:
         try:

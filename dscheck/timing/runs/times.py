@@ -1,18 +1,20 @@
 """Finds times for the steps of a run with z3. Every result is confirmed independently."""
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
 from math import ceil, floor
 
+from dscheck.internal_errors import NotConfirmed
 from dscheck.model.system import Property, System, TimeLimit
 from dscheck.semantics.replay import Run, Schedule, replay
 from dscheck.timing.formulas import Formula, atoms_of, compare, holds
-from dscheck.timing.polynomial import Polynomial, number, scale, unknown
+from dscheck.timing.polynomial import Polynomial, number, scale, unknown, value_at
 from dscheck.timing.runs.confirm import Times, confirm
-from dscheck.timing.runs.constraints import RunConstraints, elapsed, reading_name
-from dscheck.timing.runs.history import TimedRun, timed_run, with_waits
+from dscheck.timing.runs.constraints import RunConstraints, elapsed
+from dscheck.timing.runs.history import Clock, TimedRun, reading_name, timed_run, with_waits
+from dscheck.timing.runs.readings import now_name
 from dscheck.timing.solver import Extreme, Model, QueryDeadline, Solver, maximize
 
 MAX_ROUNDED_STEPS = 300  # Rounding takes a few queries for each step, so longer runs keep the times that z3 finds.
@@ -77,7 +79,15 @@ def times_of(runs: Iterable[TimedRun], *, rounded: bool = False) -> Times | None
             for clock, instants in constraints.readings.items()
         }
         real = tuple(values[reading_name(None, instant)] for instant in range(run.last + 1))
-        times = Times(run, real, readings)
+        clocks = constraints.clocks
+        if not all(holds(formula, values) for formula in (*clocks.comparisons, *clocks.within())):
+            raise NotConfirmed("the times that z3 found for a run violate the rules of physical clocks")
+        expiries = {
+            (instant, key): (value_at(earliest, values), value_at(latest, values))
+            for instant, started in enumerate(clocks.expiries)
+            for key, (earliest, latest) in started.items()
+        }
+        times = Times(run, real, readings, values, expiries)
         confirm(times)
         return times
     return None
@@ -91,6 +101,7 @@ def _solution(constraints: RunConstraints, *, rounded: bool) -> Mapping[str, Fra
         nominal.append(constraints.nominal_time(nominal))
     clocks = (None, *constraints.readings)
     values = {reading_name(clock, instant): time for clock in clocks for instant, time in enumerate(nominal)}
+    values |= {now_name(clock, instant): nominal[instant] for clock, instant, _ in constraints.clocks.errors()}
     if all(holds(formula, values) for formula in formulas):
         return values
     solver = solver_of(formulas)
@@ -118,7 +129,8 @@ class _Rounding:
     """Fixes the times one after the other. The result does not depend on the models that z3 picks.
 
     A step gets its nominal time if the rest of the run allows that, and otherwise the earliest of the possible times
-    that have the fewest significant digits.
+    that have the fewest significant digits. Physical clocks show real time if they all can. Otherwise they start at
+    zero or later, and each keeps its error, as far as that is possible.
     """
 
     def __init__(self, constraints: RunConstraints, solver: Solver, model: Model) -> None:
@@ -126,24 +138,54 @@ class _Rounding:
         self._solver = solver
         self._model = model  # It always satisfies the times that are fixed so far.
         amounts = [floor(limit.amount) for limit in constraints.limits]
-        longest = max([1, *amounts, *constraints.run.timing.durations.within.values()])
+        longest = max(
+            [1, *amounts, *constraints.clocks.offsets.values(), *constraints.run.timing.durations.within.values()]
+        )
         self._coarsest = Fraction(10 ** (len(str(longest)) - 1))
 
     def model(self) -> Model:
+        clocks = self._constraints.clocks
+        from_zero = [compare(unknown(now_name(clock, 0)), ">=", number(0)) for clock in clocks.offsets]
+        for preferred in (list(clocks.within(number(0))), from_zero):
+            for formula in preferred if preferred and self._allows_all(*preferred) else ():
+                self._solver.add(formula)
         fixed = [Fraction(0)]
         for instant in range(1, self._constraints.run.last + 1):
             nominal = self._constraints.nominal_time(fixed)
             name = reading_name(None, instant)
             fixed.append(nominal if self._allows(name, "==", nominal) else self._roundest(name, fixed[-1]))
             self._solver.add(compare(unknown(name), "==", number(fixed[-1])))
+        for clock, offset in clocks.offsets.items():
+            self._fix_readings(clock, offset, fixed)
         return self._model
+
+    def _fix_readings(self, clock: Clock, offset: int, real: Sequence[Fraction]) -> None:
+        """Prefer one error for the whole run, and then the error of the previous reading."""
+        names = [now_name(clock, instant) for instant in range(len(real))]
+        usual = [Fraction(0), Fraction(-offset), Fraction(offset)]
+
+        def is_steady(error: Fraction) -> bool:
+            pairs = zip(names, real, strict=True)
+            return self._allows_all(*(compare(unknown(name), "==", number(time + error)) for name, time in pairs))
+
+        error = next(filter(is_steady, usual), usual[0])
+        for name, time in zip(names, real, strict=True):
+            readings = (time + one for one in (error, *usual) if self._allows(name, "==", time + one))
+            reading = next(readings, None)
+            reading = self._roundest(name, time - offset) if reading is None else reading
+            self._solver.add(compare(unknown(name), "==", number(reading)))
+            error = reading - time
 
     def _allows(self, name: str, sign: str, value: Fraction) -> bool:
         """Return whether the comparison is possible, and if so move to a model of it."""
         if sign == "==" and self._values[name] == value:
             return True
+        return self._allows_all(compare(unknown(name), sign, number(value)))
+
+    def _allows_all(self, *formulas: Formula) -> bool:
         self._solver.push()
-        self._solver.add(compare(unknown(name), sign, number(value)))
+        for formula in formulas:
+            self._solver.add(formula)
         model = self._solver.check()
         self._solver.pop()
         self._model = model or self._model

@@ -96,7 +96,9 @@
     X(label)        /* an effect: counter, x, x; the counter becomes the value of the list (counter, x, x) */ \
     X(is_due)       /* failure, x, x, x */                                                                         \
     X(advance)      /* failure, x, x */                                                                            \
-    X(zone)         /* a shape: the shape of its keys */
+    X(zone)         /* a shape: the shape of its keys */                                                           \
+    X(is_possible)  /* failure, x, x, x */                                                                         \
+    X(advance_clocks) /* failure, x, x, x */
 
 #define NUMBERED(name) OPERATION_##name,
 enum operation { OPERATIONS(NUMBERED) OPERATION_COUNT };

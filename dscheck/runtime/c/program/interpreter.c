@@ -372,6 +372,10 @@ NOINLINE static value on_collections(struct vm *vm, const int32_t *code, value f
         return truth(is_due(vm, first, second, third));
     case OPERATION_advance:
         return advanced_zone(vm, first, second);
+    case OPERATION_is_possible:
+        return truth(clock_zone_after(vm, first, second, third, true) != NONE);
+    case OPERATION_advance_clocks:
+        return clock_zone_after(vm, first, second, third, false);
     case OPERATION_tick_vector: {
         uint32_t at = (uint32_t)number_of(vm, second);
         return spliced(vm, first, at, 1, 1, value_of(vm, number_of(vm, items_of(pool, first)[at]) + 1));
@@ -396,6 +400,8 @@ static int arguments_of(int32_t operation)
     case OPERATION_positions:
         return 1;
     case OPERATION_is_due:
+    case OPERATION_is_possible:
+    case OPERATION_advance_clocks:
     case OPERATION_put:
     case OPERATION_replace:
     case OPERATION_insert:

@@ -163,6 +163,8 @@ bool may_lower_clocks(struct vm *, const value *state, const struct change *chan
 /* The operators `is_due` and `advance` on zones. */
 bool is_due(const struct vm *, value zone, value key, value ignored);
 value advanced_zone(struct vm *, value zone, value changes);
+/* `advance_clocks`, or NONE if the changes are impossible. With `only_tests`, any other result is the given zone. */
+value clock_zone_after(struct vm *, value zone, value changes, value present, bool only_tests);
 /* The zone in which the keys are replaced, one by one, by those of a list. */
 value zone_with_keys(struct vm *, value zone, value keys);
 /* Write the keys of a zone, sorted by their numbers, and its matrix in that order. INT64_MAX stands for no bound. */

@@ -2,48 +2,13 @@
  *
  * The definition closes a matrix after each change. Here every change takes quadratic time, because its new constraints
  * share one variable, so that a shortest path uses at most one into it and one out of it. */
-#include "program/interpreter.h"
+#include "program/zones.h"
 
-#include <string.h>
-
-#define UNBOUNDED INT64_MAX
-#define MAX_DEADLINES 1000 /* keeps sizes from overflowing; the stack holds fewer */
 #define MAX_DURATION ((number)1 << 60) /* no entry is greater, so sums cannot overflow */
-
-/* `Operation` and `ZoneChange` of `model/real_time.py`. */
-enum zone_operation { ZONE_WAIT, ZONE_REACH, ZONE_START, ZONE_STOP, ZONE_COPY };
-struct zone_change {
-    value operation, key, number, low, high, after;
-};
-
-/* An unpacked zone. A variable keeps its row until the zone is packed, and `order` lists the rows that are in use. */
-struct zone {
-    uint32_t count;  /* of `order`, whose first item is row 0, the present */
-    uint32_t rows;   /* that were ever used */
-    uint32_t stride;
-    uint32_t *order;
-    value *keys;     /* per row */
-    number *bounds;
-};
-
-static inline number *at(const struct zone *zone, uint32_t row, uint32_t column)
-{
-    return zone->bounds + row * zone->stride + column;
-}
 
 static inline number sum(number left, number right)
 {
     return left == UNBOUNDED || right == UNBOUNDED ? UNBOUNDED : left + right;
-}
-
-static inline number lesser(number left, number right)
-{
-    return left < right ? left : right;
-}
-
-static inline number bound_of(const struct vm *vm, value bound)
-{
-    return bound == NONE ? UNBOUNDED : number_of(vm, bound);
 }
 
 static number duration_of(struct vm *vm, value bound)
@@ -51,34 +16,6 @@ static number duration_of(struct vm *vm, value bound)
     if (bound != NONE && number_of(vm, bound) > MAX_DURATION)
         give_up(vm, OVERFLOW_INTEGER);
     return bound_of(vm, bound);
-}
-
-static bool lists(const struct vm *vm, value keys, value key)
-{
-    for (uint32_t i = 0; i < length_of(&vm->pool, keys); i++)
-        if (items_of(&vm->pool, keys)[i] == key)
-            return true;
-    return false;
-}
-
-/* The position in `order` of the deadline with this key and number, or 0. */
-static uint32_t find(const struct zone *zone, value key, number skipped)
-{
-    for (uint32_t i = 1; i < zone->count; i++)
-        if (zone->keys[zone->order[i]] == key && skipped-- == 0)
-            return i;
-    return 0;
-}
-
-/* Give a new deadline a row, at this position of `order`. The caller fills its bounds. */
-static uint32_t insert(struct zone *zone, uint32_t position, value key)
-{
-    const uint32_t row = zone->rows++;
-    memmove(zone->order + position + 1, zone->order + position, (zone->count++ - position) * sizeof *zone->order);
-    zone->order[position] = row;
-    zone->keys[row] = key;
-    *at(zone, row, row) = 0;
-    return row;
 }
 
 /* Let time pass until the deadline in row `instant`, or for any time if that is 0. */
@@ -160,10 +97,12 @@ static void apply(struct vm *vm, struct zone *zone, const struct zone_change *ch
     case ZONE_STOP:
         position = find(zone, change->key, number_of(vm, change->number));
         if (position != 0)
-            memmove(zone->order + position, zone->order + position + 1, (--zone->count - position) * sizeof *zone->order);
+            drop(zone, position);
         break;
     case ZONE_COPY:
         copy(zone, find(zone, change->key, number_of(vm, change->number)), duration_of(vm, change->high));
+        break;
+    default:
         break;
     }
 }
@@ -212,7 +151,7 @@ static inline value value_of_bound(struct vm *vm, struct box *boxes, number boun
     return box->value;
 }
 
-static value packed(struct vm *vm, struct zone *zone)
+value packed_zone(struct vm *vm, struct zone *zone)
 {
     const uint32_t count = zone->count, *order = zone->order;
     value keys[count], bounds[count * count], *next = bounds;
@@ -228,34 +167,44 @@ static value packed(struct vm *vm, struct zone *zone)
     return collection_of(vm, parts, 2);
 }
 
-/* The zone with these keys and this matrix, after `count` changes. */
-static value changed(struct vm *vm, value keys, value matrix, const value *changes, uint32_t count)
+uint32_t stride_for(struct vm *vm, value keys, const value *changes, uint32_t count)
 {
-    const uint32_t size = length_of(&vm->pool, keys) + 1;
-    uint32_t stride = size;
+    uint32_t stride = length_of(&vm->pool, keys) + 1;
     for (uint32_t i = 0; i < count; i++) {
         const value operation = items_of(&vm->pool, changes[i])[0] - ZERO;
-        stride += operation == ZONE_START || operation == ZONE_COPY;
+        stride += operation >= ZONE_START && operation != ZONE_STOP && operation != ZONE_LIMIT;
     }
     if (stride > MAX_DEADLINES)
         give_up(vm, OVERFLOW_SIZE);
-    room_for(vm, 3 * stride * stride + 4 * stride); /* including the arrays of `packed` */
+    room_for(vm, 3 * stride * stride + 5 * stride); /* including the arrays of `packed_zone` */
+    return stride;
+}
+
+void load_zone(const struct vm *vm, struct zone *zone, value keys, value matrix)
+{
+    const uint32_t size = zone->count = zone->rows = length_of(&vm->pool, keys) + 1;
+    zone->keys[0] = NONE;
+    memcpy(zone->keys + 1, items_of(&vm->pool, keys), (size - 1) * sizeof *zone->keys);
+    const value *given = items_of(&vm->pool, matrix);
+    for (uint32_t i = 0; i < size; i++) {
+        zone->order[i] = i;
+        for (uint32_t j = 0; j < size; j++)
+            *at(zone, i, j) = bound_of(vm, *given++);
+    }
+}
+
+/* The zone with these keys and this matrix, after `count` changes. */
+static value changed(struct vm *vm, value keys, value matrix, const value *changes, uint32_t count)
+{
+    const uint32_t stride = stride_for(vm, keys, changes, count);
     uint32_t order[stride];
     value key_of_row[stride];
     number bounds[stride * stride];
-    struct zone zone = {size, size, stride, order, key_of_row, bounds};
-
-    key_of_row[0] = NONE;
-    memcpy(key_of_row + 1, items_of(&vm->pool, keys), (size - 1) * sizeof *key_of_row);
-    const value *given = items_of(&vm->pool, matrix);
-    for (uint32_t i = 0; i < size; i++) {
-        order[i] = i;
-        for (uint32_t j = 0; j < size; j++)
-            *at(&zone, i, j) = bound_of(vm, *given++);
-    }
+    struct zone zone = {.stride = stride, .order = order, .keys = key_of_row, .bounds = bounds};
+    load_zone(vm, &zone, keys, matrix);
     for (uint32_t i = 0; i < count; i++)
         apply(vm, &zone, (const struct zone_change *)items_of(&vm->pool, changes[i]));
-    return packed(vm, &zone);
+    return packed_zone(vm, &zone);
 }
 
 bool is_due(const struct vm *vm, value zone, value key, value ignored)
@@ -308,12 +257,12 @@ void unpack_zone(const struct vm *vm, value zone, value *keys, number *bounds)
 value zone_of(struct vm *vm, const value *keys, uint32_t deadlines, const number *bounds)
 {
     const uint32_t size = deadlines + 1;
-    room_for(vm, size * size + 4 * size); /* including the arrays of `packed` */
+    room_for(vm, size * size + 4 * size); /* including the arrays of `packed_zone` */
     uint32_t order[size];
     value key_of_row[size];
     for (uint32_t i = 0; i < size; i++) {
         order[i] = i;
         key_of_row[i] = i == 0 ? NONE : keys[i - 1];
     }
-    return packed(vm, &(struct zone){size, size, size, order, key_of_row, (number *)(uintptr_t)bounds});
+    return packed_zone(vm, &(struct zone){size, size, size, order, key_of_row, (number *)(uintptr_t)bounds});
 }

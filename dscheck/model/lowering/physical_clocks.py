@@ -1,0 +1,239 @@
+"""Adds physical clocks to a finished timed system, and refuses what cannot be combined with them.
+
+A property that compares times must hold between steps too. It gets an *observation*: a step in which time passes, the
+clocks are read, and a variable records that the invariant is false or the goal is true. The next step clears that.
+"""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from fractions import Fraction
+from itertools import takewhile
+from math import ceil
+
+from dscheck.language import syntax
+from dscheck.model.analysis.intervals import as_interval
+from dscheck.model.analysis.rewriting import map_effects, rewritten_in
+from dscheck.model.analysis.traversal import Tree, conjuncts, effects_in, parts_of
+from dscheck.model.domains import Domain, Enum, Map, Optional, Set, element_of, inner_domains
+from dscheck.model.effects import Effect, Effects, Require, Write
+from dscheck.model.expressions import Apply, Expression, Invoke, Literal, Read
+from dscheck.model.lowering.clock_deadlines import ClockDeadlines
+from dscheck.model.lowering.context import BOOL, Lowering, conjunction, disjunction, negation
+from dscheck.model.lowering.deadlines import UNLIMITED, ZERO, Deadlines, number
+from dscheck.model.lowering.renumbering import Renumbering
+from dscheck.model.lowering.starts import start_in, until_in
+from dscheck.model.lowering.time_comparisons import Comparisons, first_comparison, is_comparison
+from dscheck.model.physical_time import HORIZON, NUMBERS, START, TIME, amount_of, holds_times, reading_variable
+from dscheck.model.real_time import BOUND, CHANGES, OVERDUE, ZONE, Operation
+from dscheck.model.system import Definition, Property, Rule, System, Variable
+from dscheck.property_kinds import Claim, Method
+from dscheck.source import Span
+
+_OBSERVED = "observed·"
+_UNSUPPORTED = frozenset({Method.FAIR_CYCLES, Method.TRAPS, Method.PROBABILITIES})
+
+
+def validate_physical_clocks(lowering: Lowering) -> None:
+    """Raise a `SpecError` if the check has a setting, property or message that physical clocks exclude."""
+    checked, configuration = lowering.checked, lowering.configuration
+    if configuration.durations.ignored:
+        clock = next(info.physical_clock for info in checked.processes.values() if info.physical_clock)
+        message = "`timed = false` cannot be combined with `clock physical`"
+        raise lowering.refuse("DS0513", message, clock.span, "remove the setting; a large `clock.offset` comes closest")
+    for name, item in lowering.selected_properties.items():
+        is_deadline = isinstance(item, syntax.Progress) and item.within is not None
+        if is_deadline or isinstance(item, syntax.Refines) or syntax.described(item).method in _UNSUPPORTED:
+            advice = (
+                "leave it out with `only = {…}`; an invariant such as `p.done or p.now - p.since <= 100` is a deadline"
+            )
+            raise lowering.refuse("DS0513", f"`{name}` cannot be checked with `clock physical`", item.name.span, advice)
+    for kind, declared in checked.messages.items():
+        _refuse_unordered(lowering, lowering.kind_domain(kind), declared.span)
+        if holds_times(lowering.kind_domain(kind)) and lowering.is_persistent(kind):
+            advice = "use an ordinary message with `duplicate up to 1`, and count the replies in a variable"
+            raise lowering.refuse("DS0513", f"the persistent message `{kind}` contains a time", declared.span, advice)
+        if holds_times(lowering.kind_domain(kind)) and configuration.byzantine:
+            message = f"a Byzantine process could put any time into `{kind}`"
+            raise lowering.refuse("DS0513", message, declared.span, "model a wrong clock with a large `offset`")
+
+
+def _refuse_unordered(lowering: Lowering, domain: Domain, span: Span | None) -> None:
+    if isinstance(domain, Set | Map) and holds_times(element_of(domain)):
+        advice = "keep times in a list or as the values of a map, and aggregate them as in `max(m[k] for k in m)`"
+        raise lowering.refuse("DS0513", "a time cannot be an element of a set or a key of a map", span, advice)
+    for inner in inner_domains(domain):
+        _refuse_unordered(lowering, inner, span)
+
+
+def _longest_duration(lowering: Lowering, bodies: Sequence[Effects]) -> Fraction:
+    """Return the greatest finite bound of a delay, a pause or a timer that these bodies start, in real time."""
+    durations = lowering.configuration.durations
+    real = [*durations.pauses.values(), *filter(None, [durations.delay])]
+    starts = [start for body in bodies for effect in effects_in(body) if (start := start_in(effect))]
+    bounds = [as_interval((start.low if start.high == UNLIMITED else start.high).domain).high for start in starts]
+    slowest = 1 - max(durations.drift.values(), default=Fraction(0))
+    return max([Fraction(1), *(Fraction(one.high or one.low) for one in real), *(bound / slowest for bound in bounds)])
+
+
+def with_physical_clocks(lowering: Lowering, deadlines: Deadlines, system: System, bodies: Sequence[Effects]) -> System:
+    """Make the steps and properties of a system compare times by their zone. `bodies` still have their durations.
+
+    Raises:
+        SpecError: Times are compared or kept where that is not supported.
+    """
+    assert isinstance(deadlines, ClockDeadlines)
+    return _PhysicalClocks(lowering, deadlines, system).system(_longest_duration(lowering, bodies))
+
+
+class _PhysicalClocks:
+    def __init__(self, lowering: Lowering, deadlines: ClockDeadlines, system: System) -> None:
+        self._lowering = lowering
+        self._deadlines = deadlines
+        self._system = system
+        self._comparisons = Comparisons(lowering, deadlines)
+        self._observed = [
+            prop
+            for prop in system.properties
+            if prop.kind in {"invariant", "reachable"} and first_comparison(prop.condition)
+        ]
+        self._flag = Read(_OBSERVED, (), Optional(Enum(tuple(prop.name for prop in self._observed))))
+        self._none = Literal(None, self._flag.domain)
+
+    def system(self, longest: Fraction) -> System:
+        system, deadlines = self._system, self._deadlines
+        parts = parts_of((system.rules, system.initial, system.properties))
+        self._validate(parts)
+        amounts = [as_interval(amount.domain) for amount in map(amount_of, parts) if amount is not None]
+        greatest = max([longest, *(Fraction(max(amount.high, -amount.low)) for amount in amounts)])
+        offset = max(self._lowering.configuration.durations.offsets.values())
+        horizon = Definition(HORIZON, (), number(ceil((greatest + 2 * offset) * deadlines.ticks)))
+        rules = [*map(self._guard_in_body, system.rules), *map(self._observation, self._observed)]
+        rules = [replace(rule, body=self._comparisons.block(rule.body)) for rule in rules]
+        initial = self._comparisons.block((*self._constants(), *deadlines.initial(), *system.initial))
+        ending = self._ending()
+        # Initial states are not widened, so that they are the same for every horizon.
+        exact = rewritten_in(ending, lambda part: UNLIMITED if isinstance(part, Invoke) else None)
+        hidden = (
+            Variable(read.variable, (), read.domain, "time", hidden=True) for read in (START, NUMBERS, self._flag)
+        )
+        unchecked = self._unchecked_deadlock()
+        properties = (prop for prop in system.properties if not (unchecked and prop.kind == "final"))
+        assert system.timing is not None
+        return replace(
+            system,
+            variables=(*system.variables, *hidden, *self._comparisons.temporaries),
+            definitions={**system.definitions, HORIZON: horizon},
+            rules=tuple(replace(rule, body=self._finished(rule.body, ending)) for rule in rules),
+            initial=self._finished(initial, exact),
+            properties=tuple(map(self._property, properties)),
+            assumptions=(*system.assumptions, *unchecked),
+            symmetric=frozenset(),
+            rings=frozenset(),
+            asymmetric={},
+            timing=replace(system.timing, clocks=deadlines.clocks),
+        )
+
+    def _validate(self, parts: Sequence[Expression]) -> None:
+        system, lowering = self._system, self._lowering
+        for variable in system.variables:
+            _refuse_unordered(lowering, variable.domain, variable.span)
+        places = {part.domain: part.span for part in reversed(parts) if part.span}
+        for domain, span in (*places.items(), *((domain, None) for domain in {part.domain for part in parts})):
+            _refuse_unordered(lowering, domain, span)
+        for rule in system.rules:
+            ranges = tuple(parameter.over for parameter in rule.parameters)
+            self._refuse(ranges, "the range of a parameter", "move the comparison into the `when` clause")
+            if rule.kind != "action":
+                advice = (
+                    "use an `if` or `start t until x`; `require`, `defer` and a channel that blocks are conditions too"
+                )
+                self._refuse(rule.guard, "the condition under which a handler runs", advice, rule.span)
+        advice = "use an `invariant` or `reachable`, or record the result in a ghost variable"
+        for prop in system.properties:
+            if prop not in self._observed:
+                self._refuse((prop.condition, prop.limit), f"`{prop.name}`", advice)
+        formulas = (system.constraint, *system.expectations)
+        self._refuse(formulas, "a constraint or the `expect` of a scenario", advice)
+        invocations = [part for part in (*parts, *parts_of(formulas)) if isinstance(part, Invoke)]
+        for invocation in invocations:
+            body = system.definitions[invocation.definition].body
+            invocations += {part for part in parts_of(body) if isinstance(part, Invoke)}.difference(invocations)
+            where = "an action on which `quiet` or `enabled` depends"
+            self._refuse((body, *invocation.arguments), where, "compare them in an `if` instead")
+
+    def _refuse(self, tree: Tree, where: str, advice: str, span: Span | None = None) -> None:
+        if comparison := next(filter(is_comparison, parts_of(tree)), None):
+            raise self._lowering.refuse(
+                "DS0513", f"times cannot be compared in {where}", comparison.span or span, advice
+            )
+
+    def _unchecked_deadlock(self) -> tuple[str, ...]:
+        """Return the assumption that replaces the check for deadlock, if a zone may be stuck for only some times."""
+        waiting = next((rule for rule in self._system.rules if first_comparison(rule.guard)), None)
+        if waiting is None or not self._lowering.checks_deadlock:
+            return ()
+        return (f"deadlock is not checked, because whether `{waiting.name}` is enabled depends on the time",)
+
+    def _constants(self) -> Iterator[Effect]:
+        yield Write(START.variable, (), Literal((0, 0), TIME))
+        for (process, owner), clock in self._deadlines.clocks.items():
+            yield Write(
+                reading_variable(process), (self._lowering.id_literal(process, owner),), Literal((clock, 0), TIME)
+            )
+
+    def _guard_in_body(self, rule: Rule) -> Rule:
+        """Test the part of a guard that compares times after time has passed, which the first effect does."""
+        tests = conjuncts(rule.guard)
+        plain = list(takewhile(lambda test: first_comparison(test) is None, tests))
+        if len(plain) == len(tests):
+            return rule
+        body = (rule.body[0], Require(conjunction(*tests[len(plain) :])), *rule.body[1:])
+        return replace(rule, guard=conjunction(*plain), body=body)
+
+    def _observation(self, prop: Property) -> Rule:
+        deadlines = self._deadlines
+        body = (
+            deadlines.change(Operation.WAIT, deadlines.now),
+            Require(negation(prop.condition) if prop.claim is Claim.SAFETY else prop.condition),
+            *deadlines.commit(),
+            Write(_OBSERVED, (), Literal(prop.name, self._flag.domain)),
+        )
+        guard = Apply("==", (self._flag, self._none), BOOL)
+        return Rule(f"observe {prop.name}", "observation", None, (), guard, body, span=prop.span, about=prop.name)
+
+    def _property(self, prop: Property) -> Property:
+        antecedents = tuple((text, left) for text, left in prop.antecedents if first_comparison(left) is None)
+        condition, declared = prop.condition, prop.declared or prop.condition
+        if prop in self._observed:
+            operator = "!=" if prop.claim is Claim.SAFETY else "=="
+            condition = Apply(operator, (self._flag, Literal(prop.name, self._flag.domain)), BOOL)
+        elif prop.method is Method.STEPS and self._observed:
+            condition = disjunction(Apply("!=", (self._flag, self._none), BOOL), condition)
+        else:
+            return prop
+        return replace(prop, condition=condition, declared=declared, antecedents=antecedents)
+
+    def _ending(self) -> Effects:
+        """Return the effects that replace the update of the zone at the end of a step."""
+        system, deadlines = self._system, self._deadlines
+        fixed = {ZONE, CHANGES, OVERDUE, *(reading_variable(process) for process, _ in deadlines.clocks)}
+        stored = [one for one in system.variables if holds_times(one.domain) and one.name not in fixed]
+        if START in parts_of(system.rules):  # A recovery goes back to an initial value.
+            stored.append(Variable(START.variable, (), TIME))
+        return (
+            *(Write(one.name, (), Literal(None, one.domain)) for one in self._comparisons.temporaries),
+            Write(_OBSERVED, (), self._none),
+            *Renumbering(self._lowering, deadlines).effects(stored),
+            deadlines.read_clocks(),  # This allows no new run, but makes more zones include each other.
+            deadlines.change(Operation.SETTLE, deadlines.now, bounds=(ZERO, Invoke(HORIZON, (), BOUND))),
+            Write(ZONE, (), deadlines.advanced()),
+        )
+
+    def _finished(self, effects: Effects, ending: Effects) -> Effects:
+        def expand(effect: Effect) -> Effects | None:
+            if until := until_in(effect):
+                return tuple(self._deadlines.aim(*until))
+            is_commit = isinstance(effect, Write) and effect.variable == ZONE and isinstance(effect.value, Apply)
+            return ending if is_commit else None
+
+        return map_effects(effects, expand)

@@ -1,0 +1,66 @@
+"""How a transition system represents the times that physical clocks show. It extends `real_time.py`.
+
+A value of the type `time` is a pair: the number of a variable of the zone, and an integer that is added to it.
+
+    0           the real time of the latest step, which is also what a clock without an offset shows
+    negative    the latest reading of a clock, or the time for which a timer of `start … until` waits
+    positive    a stored time
+
+The key of variable n is `("time", n)`. It is no deadline, so it does not hold time back. After each step the stored
+times are numbered from 1 in the order in which they first occur in the state, and nothing is added to them.
+
+The bounds of these zones may be strict: 2c + 1 stands for "at most c", and 2c for "less than c" (J. Bengtsson and
+W. Yi, "Timed Automata: Semantics, Algorithms and Tools", 2004). `semantics/clock_zones.py` defines the operations.
+"""
+
+from dscheck.model.domains import Domain, Int, Map, Record, inner_domains
+from dscheck.model.expressions import Apply, Expression, Literal, Read, fields_of
+from dscheck.model.real_time import NATURAL
+from dscheck.source import Span
+
+INTEGER = Int(-NATURAL.high, NATURAL.high)
+TIME = Record("time·", (("variable", INTEGER), ("shift", INTEGER)))
+TIME_KEY = Record("time", (("variable", INTEGER),))
+PRESENT = (TIME_KEY.name, 0)
+KNOWN = INTEGER.high  # In a run that has been given times, the variable of all of them. It stands for real time 0.
+
+START = Read("start·", (), TIME)  # What an initial `0` stands for.
+NUMBERS = Read("numbers of times·", (), Map(TIME, INTEGER))  # Only the renumbering at the end of a step fills it.
+HORIZON = "horizon·"  # The definition of the greatest difference of two times, in ticks, that zones keep exactly.
+
+
+def reading_variable(process: str) -> str:
+    """Return the name of the constant variable that holds the `now` of each member of a process set."""
+    return f"{process}.now"
+
+
+def holds_times(domain: Domain) -> bool:
+    """Return whether values of the domain can contain times."""
+    return domain == TIME or any(map(holds_times, inner_domains(domain)))
+
+
+def later(time: Expression, amount: Expression, span: Span | None = None) -> Expression:
+    """Return `time + amount`. Successive amounts are added up first, so that `amount_of` finds their sum."""
+    variable, shift = fields_of(time)
+    if (earlier := amount_of(time)) is not None:
+        assert isinstance(time, Apply)
+        assert isinstance(time.arguments[1], Apply)
+        assert isinstance(earlier.domain, Int)
+        assert isinstance(amount.domain, Int)
+        variable, shift = time.arguments[0], time.arguments[1].arguments[0]
+        total = Int(earlier.domain.low + amount.domain.low, earlier.domain.high + amount.domain.high)
+        amount = Apply("+", (earlier, amount), total)
+    return Apply("tuple", (variable, Apply("+", (shift, amount), INTEGER)), TIME, span=span)
+
+
+def amount_of(time: Expression) -> Expression | None:
+    """Return what `later` has added, or None if the expression is not its result."""
+    match time:
+        case Apply("tuple", (_, Apply("+", (_, amount)))) if time.domain == TIME:
+            return amount
+    return None
+
+
+def variable_time(number: Expression) -> Expression:
+    """Return the time that a variable of the zone stands for."""
+    return Apply("tuple", (number, Literal(0, Int(0, 0))), TIME)

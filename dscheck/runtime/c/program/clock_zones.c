@@ -1,0 +1,212 @@
+/* The zones of a system with physical clocks, as defined in `semantics/clock_zones.py`. */
+#include "program/zones.h"
+
+#define MAX_TICKS ((number)1 << 50) /* a bound is the sum of fewer than MAX_DEADLINES such numbers, doubled */
+#define AT_MOST_0 1
+
+struct clock_zone {
+    struct vm *vm;
+    struct zone zone; /* the key of a row that ZONE_RENAME has added is NONE */
+    value *renamed;   /* per row, the key that it gets at ZONE_SETTLE, or NONE */
+    bool is_empty;
+};
+
+static inline number at_most(number ticks)
+{
+    return ticks == UNBOUNDED ? UNBOUNDED : 2 * ticks + 1;
+}
+
+static inline number strict_sum(number left, number right)
+{
+    return left == UNBOUNDED || right == UNBOUNDED ? UNBOUNDED : left + right - ((left | right) & 1);
+}
+
+static number ticks_of(struct vm *vm, value ticks)
+{
+    const number result = bound_of(vm, ticks);
+    if (ticks != NONE && (result > MAX_TICKS || result < -MAX_TICKS))
+        give_up(vm, OVERFLOW_INTEGER);
+    return result;
+}
+
+static bool is_time(const struct clock_zone *self, value key)
+{
+    return items_of(&self->vm->pool, key)[0] == items_of(&self->vm->pool, self->zone.keys[0])[0];
+}
+
+/* The row of the first variable with this key, or -1. */
+static int row_of(const struct zone *zone, value key)
+{
+    const uint32_t position = find(zone, key, 0);
+    return position != 0 || key == zone->keys[0] ? (int)zone->order[position] : -1;
+}
+
+/* Tighten a row by the paths through `middle`, which it reaches with the bound `first`. */
+static void tighten(struct zone *zone, uint32_t row, number first, uint32_t middle)
+{
+    for (uint32_t j = 0; first != UNBOUNDED && j < zone->count; j++) {
+        number *bound = at(zone, row, zone->order[j]);
+        *bound = lesser(*bound, strict_sum(first, *at(zone, middle, zone->order[j])));
+    }
+}
+
+static void limit(struct clock_zone *self, uint32_t left, uint32_t right, number bound)
+{
+    struct zone *zone = &self->zone;
+    self->is_empty |= strict_sum(bound, *at(zone, right, left)) < AT_MOST_0;
+    if (self->is_empty || bound >= *at(zone, left, right))
+        return;
+    for (uint32_t i = 0; i < zone->count; i++) {
+        const number first = strict_sum(*at(zone, zone->order[i], left), bound);
+        if (first < *at(zone, zone->order[i], right))
+            tighten(zone, zone->order[i], first, right);
+    }
+}
+
+/* Let a variable grow by any amount. */
+static void release(struct zone *zone, uint32_t row)
+{
+    for (uint32_t j = 0; j < zone->count; j++)
+        *at(zone, row, zone->order[j]) = zone->order[j] == row ? AT_MOST_0 : UNBOUNDED;
+}
+
+/* Insert a variable that exceeds `source` by `low` to `high`, and return its row. */
+static uint32_t add(struct clock_zone *self, uint32_t position, value key, uint32_t source, number low, number high)
+{
+    struct zone *zone = &self->zone;
+    const uint32_t row = insert(zone, position, key);
+    for (uint32_t i = 0; i < zone->count; i++) {
+        const uint32_t other = zone->order[i];
+        *at(zone, row, other) = other == row ? AT_MOST_0 : strict_sum(at_most(high), *at(zone, source, other));
+        *at(zone, other, row) = other == row ? AT_MOST_0 : strict_sum(*at(zone, other, source), at_most(-low));
+    }
+    self->renamed[row] = NONE;
+    return row;
+}
+
+static void pass_time(struct clock_zone *self)
+{
+    struct zone *zone = &self->zone;
+    release(zone, 0);
+    for (uint32_t i = 1; i < zone->count; i++)
+        if (!is_time(self, zone->keys[zone->order[i]]))
+            limit(self, 0, zone->order[i], AT_MOST_0);
+}
+
+static void start(struct clock_zone *self, const struct zone_change *change, number low, number high)
+{
+    struct zone *zone = &self->zone;
+    const uint32_t others = zone->count, row = add(self, others, change->key, 0, low, high);
+    for (uint32_t i = 1; i < others; i++)
+        if (zone->keys[zone->order[i]] == change->key || lists(self->vm, change->after, zone->keys[zone->order[i]]))
+            limit(self, zone->order[i], row, AT_MOST_0);
+}
+
+static void duplicate(struct clock_zone *self, uint32_t position, number spread)
+{
+    struct zone *zone = &self->zone;
+    const uint32_t original = zone->order[position], twin = add(self, position + 1, zone->keys[original], original, 0, 0);
+    number bound = at_most(spread);
+    for (uint32_t i = 0; i < zone->count; i++)
+        if (zone->order[i] != original && zone->order[i] != twin)
+            bound = lesser(bound, strict_sum(*at(zone, original, zone->order[i]), *at(zone, zone->order[i], original)));
+    *at(zone, twin, original) = bound;
+}
+
+static void settle(struct clock_zone *self, number horizon)
+{
+    struct zone *zone = &self->zone;
+    for (uint32_t i = zone->count - 1; i > 0; i--) {
+        const uint32_t row = zone->order[i];
+        if (self->renamed[row] != NONE)
+            zone->keys[row] = self->renamed[row];
+        else if (is_time(self, zone->keys[row]) && items_of(&self->vm->pool, zone->keys[row])[1] > ZERO)
+            drop(zone, i);
+    }
+    bool is_widened = false;
+    for (uint32_t i = 0; horizon != UNBOUNDED && i < zone->count; i++)
+        for (uint32_t j = 0; j < zone->count; j++) {
+            number *bound = at(zone, zone->order[i], zone->order[j]);
+            const number wider = *bound > at_most(horizon) ? UNBOUNDED : *bound < -2 * horizon ? -2 * horizon : *bound;
+            is_widened |= wider != *bound;
+            *bound = wider;
+        }
+    for (uint32_t k = 0; is_widened && k < zone->count; k++)
+        for (uint32_t i = 0; i < zone->count; i++)
+            tighten(zone, zone->order[i], *at(zone, zone->order[i], zone->order[k]), zone->order[k]);
+}
+
+static void apply(struct clock_zone *self, const struct zone_change *change)
+{
+    struct vm *vm = self->vm;
+    struct zone *zone = &self->zone;
+    const number low = ticks_of(vm, change->low), high = ticks_of(vm, change->high);
+    const value other = length_of(&vm->pool, change->after) > 0 ? items_of(&vm->pool, change->after)[0] : NONE;
+    const int row = row_of(zone, change->key);
+    uint32_t position;
+    switch ((enum zone_operation)(change->operation - ZERO)) {
+    case ZONE_WAIT:
+        pass_time(self);
+        break;
+    case ZONE_REACH:
+        self->is_empty = row < 0;
+        if (row >= 0) {
+            pass_time(self);
+            limit(self, (uint32_t)row, 0, AT_MOST_0);
+        }
+        break;
+    case ZONE_START:
+        start(self, change, low, high);
+        break;
+    case ZONE_STOP:
+        if ((position = find(zone, change->key, number_of(vm, change->number))) != 0)
+            drop(zone, position);
+        break;
+    case ZONE_COPY:
+        duplicate(self, find(zone, change->key, number_of(vm, change->number)), high);
+        break;
+    case ZONE_READ:
+        if (row < 0) {
+            add(self, zone->count, change->key, 0, -low, low);
+            break;
+        }
+        release(zone, (uint32_t)row);
+        limit(self, (uint32_t)row, 0, at_most(low));
+        limit(self, 0, (uint32_t)row, at_most(low));
+        break;
+    case ZONE_LIMIT:
+        if (row >= 0 && row_of(zone, other) >= 0)
+            limit(self, (uint32_t)row, (uint32_t)row_of(zone, other), high);
+        break;
+    case ZONE_ASSIGN:
+        add(self, zone->count, change->key, (uint32_t)row_of(zone, other), high, high);
+        break;
+    case ZONE_RENAME:
+        if (is_time(self, change->key))
+            self->renamed[add(self, zone->count, NONE, (uint32_t)row, high, high)] = other;
+        else
+            for (number i = 0; (position = find(zone, change->key, i)) != 0; i++)
+                self->renamed[zone->order[position]] = other;
+        break;
+    case ZONE_SETTLE:
+        settle(self, high);
+        break;
+    }
+}
+
+value clock_zone_after(struct vm *vm, value zone, value changes, value present, bool only_tests)
+{
+    const value *parts = items_of(&vm->pool, zone), *items = items_of(&vm->pool, changes);
+    const uint32_t count = length_of(&vm->pool, changes), stride = stride_for(vm, parts[0], items, count);
+    uint32_t order[stride];
+    value keys[stride], renamed[stride];
+    number bounds[stride * stride];
+    struct clock_zone self = {vm, {.stride = stride, .order = order, .keys = keys, .bounds = bounds}, renamed, false};
+    load_zone(vm, &self.zone, parts[0], parts[1]);
+    keys[0] = present;
+    for (uint32_t row = 0; row < stride; row++)
+        renamed[row] = NONE;
+    for (uint32_t i = 0; i < count && !self.is_empty; i++)
+        apply(&self, (const struct zone_change *)items_of(&vm->pool, items[i]));
+    return self.is_empty ? NONE : only_tests ? zone : packed_zone(vm, &self.zone);
+}

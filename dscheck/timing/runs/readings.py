@@ -1,0 +1,85 @@
+"""What the physical clocks of a run show, and what the comparisons of times in its steps require.
+
+Every time in a run is a reading plus a constant, so these constraints are exact, unlike the widened zones. A step that
+reads a clock twice gets one reading: the second only enlarges the zone.
+"""
+
+from collections.abc import Iterator, Mapping
+from fractions import Fraction
+
+from dscheck.model.domains import Value
+from dscheck.model.physical_time import PRESENT
+from dscheck.model.real_time import Operation, ZoneChange
+from dscheck.timing.formulas import Formula, compare
+from dscheck.timing.polynomial import Polynomial, add, number, scale, subtract, unknown
+from dscheck.timing.runs.history import Clock, TimedRun, reading_name
+
+
+def now_name(clock: Clock, instant: int) -> str:
+    """Return the name of the unknown for what a physical clock shows at an instant."""
+    return f"now of {reading_name(clock, instant)}"
+
+
+class Readings:
+    """The times of one run, in terms of real times and readings.
+
+    Attributes:
+        offsets: The offset of each clock that has one.
+        during: For each instant, the value of each variable of the zone in that step, by its key.
+        after: Likewise in the state after the step.
+        expiries: For each instant, the earliest and latest real time of the timers that it starts with `until`.
+        comparisons: The constraints that do not depend on the offsets.
+    """
+
+    def __init__(self, run: TimedRun) -> None:
+        self._run = run
+        offsets = run.timing.durations.offsets
+        self.offsets = {clock: offsets[clock[0]] for clock, variable in run.timing.clocks.items() if variable}
+        self.during: list[Mapping[Value, Polynomial]] = []
+        self.after: list[Mapping[Value, Polynomial]] = []
+        self.expiries: list[dict[Value, tuple[Polynomial, Polynomial]]] = []
+        self.comparisons: list[Formula] = []
+        for instant in range(run.last + 1 if run.timing.clocks else 0):
+            self._step(instant)
+
+    def _step(self, instant: int) -> None:
+        timing = self._run.timing
+        times = dict(self.after[-1]) if self.after else {}
+        times[PRESENT] = unknown(reading_name(None, instant))
+        for clock in self.offsets:
+            key, reading = (PRESENT[0], timing.clocks[clock]), unknown(now_name(clock, instant))
+            self.comparisons += [compare(times[key], "<=", reading)] if key in times else []
+            times[key] = reading
+        stored, expiries = {}, {}
+        for operation, key, _, _, high, others in map(ZoneChange._make, self._run.history.changes[instant]):
+            amount = high or 0
+            match operation:
+                case Operation.LIMIT if others[0] in times:
+                    bound = number(amount // 2 / timing.ticks)
+                    if key in times:
+                        sign = "<=" if amount % 2 else "<"
+                        self.comparisons.append(compare(subtract(times[key], times[others[0]]), sign, bound))
+                    elif key[0] != PRESENT[0]:  # The limits on the clock imply those on the deadline of `until`.
+                        expiries[key] = subtract(times[others[0]], bound), add(times[others[0]], bound)
+                case Operation.ASSIGN:
+                    times[key] = add(times[others[0]], number(amount / timing.ticks))
+                case Operation.RENAME if key in times:
+                    stored[others[0]] = add(times[key], number(amount / timing.ticks))
+                case Operation.STOP:
+                    times.pop(key, None)
+                    expiries.pop(key, None)
+        self.during.append(times)
+        self.after.append({key: time for key, time in times.items() if key[1] <= 0} | stored)
+        self.expiries.append(expiries)
+
+    def errors(self) -> Iterator[tuple[Clock, int, Polynomial]]:
+        """Yield how far each clock is ahead of real time at each instant."""
+        for instant in range(len(self.during)):
+            for clock in self.offsets:
+                yield clock, instant, subtract(unknown(now_name(clock, instant)), unknown(reading_name(None, instant)))
+
+    def within(self, offset: Polynomial | None = None) -> Iterator[Formula]:
+        """Yield the constraints that each clock stays within its own offset of real time, or within this one."""
+        for clock, _, error in self.errors():
+            limit = number(Fraction(self.offsets[clock])) if offset is None else offset
+            yield from (compare(error, "<=", limit), compare(scale(error, -1), "<=", limit))
