@@ -16,6 +16,7 @@ from dscheck.source import SourceFile
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, TraceHeader
 
 SPECS = Path(__file__).parents[2] / "specs"
+TRACEABLE = [path for path in sorted(SPECS.glob("*.dsc")) if "clock physical" not in path.read_text("utf-8")]
 CORPUS = os.environ.get("DSCHECK_TRACE_CORPUS", "")
 needs_corpus = pytest.mark.skipif(not CORPUS, reason="DSCHECK_TRACE_CORPUS does not name a folder with recorded traces")
 

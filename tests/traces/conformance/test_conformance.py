@@ -18,13 +18,13 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.simulation import simulate
 from tests.support.conformance_oracle import is_behaviour
-from tests.support.recorded import SPECS, delivers_before_sending, ordered_by_lines, system_of, systems_of
+from tests.support.recorded import SPECS, TRACEABLE, delivers_before_sending, ordered_by_lines, system_of, systems_of
 from tests.support.sweeps import one_in
 
 pytestmark = pytest.mark.second_tier
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
-NAMES = sorted(path.stem for path in SPECS.glob("*.dsc"))
+NAMES = [path.stem for path in TRACEABLE]
 SMALL = [
     ("ricart_agrawala", "lossy"),
     ("lamport_mutex", "lossy"),

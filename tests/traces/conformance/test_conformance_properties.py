@@ -14,7 +14,7 @@ from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.simulation import simulate
 from tests.support.conformance_oracle import is_behaviour
-from tests.support.recorded import SPECS, system_of, systems_of
+from tests.support.recorded import SPECS, TRACEABLE, system_of, systems_of
 from tests.support.sweeps import seed_blocks
 from tests.traces.conformance.test_properties_along_traces import FREE, keeps_all
 
@@ -397,7 +397,7 @@ def test_trace_of_bare_events_is_unknown(name):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("spec", sorted(path.stem for path in SPECS.glob("*.dsc")))
+@pytest.mark.parametrize("spec", [path.stem for path in TRACEABLE])
 def test_run_of_any_shipped_spec_without_one_id_is_accepted(spec):
     for number, system in enumerate(systems_of((SPECS / f"{spec}.dsc").read_text("utf-8"))[:3]):
         steps = Steps(system, GeneratedStepper)

@@ -16,6 +16,7 @@ from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.writers import WRITERS
 from dscheck.traces.runner.specs import STEPPER, system_of
 from dscheck.traces.simulation import simulate
+from tests.support.recorded import TRACEABLE
 
 SPECS = Path(__file__).parents[3] / "specs"
 OTHERS = [name for name in WRITERS if name != "native"]
@@ -55,7 +56,7 @@ def test_a_run_keeps_its_verdict(spec: str, check: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("path", sorted(SPECS.glob("*.dsc")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", TRACEABLE, ids=lambda path: path.stem)
 def test_a_run_of_every_check_of_every_spec_stays_the_same(path: Path) -> None:
     """A verdict is a function of the header and the events."""
     for plan in plans_of(read_spec(SourceFile.read(path)), {}):

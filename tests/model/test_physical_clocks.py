@@ -1,0 +1,193 @@
+"""Physical clocks, compared with brute force on a grid of time and across engines."""
+
+import pytest
+
+from dscheck.cli import commands
+from dscheck.diagnostics import SpecError
+from dscheck.engines.strategy import explore_system
+from dscheck.limits import SearchEnd
+from dscheck.options import CheckOptions, Limits
+from dscheck.pipeline import check_text
+from dscheck.results.run_as_diagram import diagram_of
+from dscheck.results.verdict import Outcome
+from dscheck.verdicts.timed_runs import in_real_time
+from tests.support.agreement import system_of
+from tests.support.generator.clocks import random_protocol, spec_of
+from tests.support.manual import ROOT
+from tests.support.native import same
+from tests.support.oracle.clocks import TooLarge, reached_goals
+
+
+def reached_by_zones(system, reduce):
+    """Return the numbers of the goals that confirmed runs reach, or None if the search is too large."""
+
+    def search(variant):
+        return explore_system(variant, limits=Limits(max_states=20_000), reduce=reduce)
+
+    result = in_real_time(system, search(system), lambda _: False, search)
+    if result.end is not SearchEnd.EXHAUSTED:
+        return None
+    assert Outcome.UNKNOWN not in result.outcomes.values()
+    return {int(name[1:]) for name in (*result.violations, *result.witnesses)}
+
+
+def agrees_with_brute_force(seed, max_states):
+    """Compare the verdicts on one protocol. Return False if it is too large."""
+    protocol = random_protocol(seed)
+    try:
+        on_grid = reached_goals(protocol, 2, max_states)
+        found = reached_by_zones(system_of(spec_of(protocol)), ("inclusion", "inclusion", "hull,inclusion")[seed % 3])
+        for grid in (3, 4, 6):
+            if found is not None and on_grid < found:
+                on_grid = reached_goals(protocol, grid, 20 * max_states)
+    except TooLarge:
+        return False
+    assert found in (None, on_grid), spec_of(protocol)
+    return found is not None
+
+
+@pytest.mark.parametrize(
+    ("seeds", "max_states", "least"),
+    [
+        pytest.param(range(4), 2_000, 2, id="few"),
+        *(
+            pytest.param(range(at, at + 260), 15_000, 200, marks=pytest.mark.slow, id=str(at))
+            for at in range(0, 1300, 260)
+        ),
+    ],
+)
+def test_verdicts_agree_with_brute_force(seeds, max_states, least):
+    assert sum(agrees_with_brute_force(seed, max_states) for seed in seeds) >= least
+
+
+@pytest.mark.parametrize("seeds", [range(1), pytest.param(range(1, 60), marks=pytest.mark.slow)], ids=["one", "many"])
+def test_engines_agree_with_the_reference_semantics(seeds):
+    for seed in seeds:
+        system = system_of(spec_of(random_protocol(seed)))
+        limits = Limits(max_depth=2 if seed == 0 else 4)
+        defined = explore_system(system, "definition", limits, reduce="none")
+        for engine in ("native", "reference"):
+            same(explore_system(system, engine, limits, reduce="none"), defined)
+
+
+SPEC = """
+protocol Example
+const N = 2
+message Put(ts: time)
+process Node[N]:
+    clock physical offset 1
+    timer t
+    var x: time? = none
+    action go when x == none:
+        x = now
+        send Put(now) to others
+        start t until now + 2
+    on timeout t:
+        pass
+    on Put(ts):
+        pass
+"""
+REFUSED = {
+    "handler guard": ("DS0513", "    on Put(ts) when ts > now:\n        pass"),
+    "timeout guard": ("DS0513", "    on timeout t when x == now:\n        pass"),
+    "require in a handler": ("DS0513", "    on Put(ts):\n        require now > ts"),
+    "parameter": ("DS0513", "    action a(i in {i for i in 0..1 if now + i > x}):\n        pass"),
+    "set variable": ("DS0513", "    var s: set[time] = {}"),
+    "map key": ("DS0513", "    var m: map[time, bool] = {}"),
+    "set expression": ("DS0513", "    action a when len({now, now + 0}) == 1:\n        pass"),
+    "values": ("DS0513", "    var m: map[Node, time] = {}\n    action a when len(values(m)) == 1:\n        pass"),
+    "whole maps": ("DS0513", "    var m: map[Node, time] = {}\n    action a when m == {self: now}:\n        pass"),
+    "difference as a value": ("DS0302", "    action a:\n        let d = now - x\n        assert d > 0"),
+    "sum of times": ("DS0302", "    action a:\n        x = now + now"),
+    "two differences": ("DS0322", "    action a when now - x > x - now:\n        pass"),
+    "time and number": ("DS0322", "    action a when now > 5:\n        pass"),
+    "number as a time": ("DS0322", "    action a:\n        x = 0"),
+    "two clocks": ("DS0202", "    clock lamport"),
+    "until without a clock": ("DS0322", "process Other:\n    timer u\n    on Put(ts):\n        start u until ts"),
+    "clock of another process": ("DS0211", "    action a(p in others):\n        x = p.now"),
+    "persistent": ("DS0513", "message Vote(ts: time) kept"),
+    "byzantine": ("DS0513", "faults:\n    byzantine up to 1 of Node"),
+    "liveness": ("DS0513", "eventually e: exists p in Node: p.x != none"),
+    "within": ("DS0513", "progress e: true ~> (exists p in Node: p.x != none) within 5"),
+    "always reachable": ("DS0513", "always reachable e: true"),
+    "untimed": ("DS0513", "check c: timed = false expect holds"),
+    "every size": ("DS0513", "check c: N = every expect holds"),
+    "step property": ("DS0513", "step s: forall p in Node: p.x == old(p.x)"),
+    "final": ("DS0513", "final: forall p in Node: p.x < p.now"),
+    "constraint": ("DS0513", "check c: constraint (forall p in Node: p.x == none or p.x < p.now) expect holds"),
+    "enabled": (
+        "DS0513",
+        "    action a when x != none and now > x:\n        pass\nreachable r: exists p in Node: enabled(p.a)",
+    ),
+    "quiet": ("DS0513", "    fair action a when x != none and now > x:\n        pass\nreachable r: quiet"),
+    "negative offset": ("DS0511", "check c: clock.offset = -1 expect holds"),
+}
+
+
+@pytest.mark.parametrize("case", REFUSED)
+def test_unsupported_form_is_refused_with_a_location(case):
+    code, addition = REFUSED[case]
+    with pytest.raises(SpecError) as refused:
+        system_of(f"{SPEC}{addition}\n")
+    errors = [one for one in refused.value.diagnostics if one.code == code]
+    assert errors, refused.value.diagnostics
+    assert errors[0].span
+
+
+def test_deadlock_is_not_checked_if_a_guard_compares_times():
+    waiting = "    action clear when x != none and now < x + 5:\n        x = none\nfinal: false\n"
+    (check,) = check_text(SPEC.replace("N = 2", "N = 1") + waiting, CheckOptions()).checks
+    assert "deadlock" not in {prop.name for prop in check.properties}
+    assert any("deadlock" in assumption for assumption in check.assumptions)
+
+
+def test_observation_hides_no_deadlock():
+    (check,) = check_text(
+        f"{SPEC}reachable r: exists p in Node: p.now > p.now - 1\nfinal: false\n", CheckOptions()
+    ).checks
+    assert [run.property for run in check.counterexamples] == ["deadlock"]
+
+
+def test_timer_that_is_restarted_in_the_past_lets_time_pass():
+    text = SPEC.replace("t:\n        pass", "t:\n        start t until x").replace("N = 2", "N = 1")
+    text += "invariant young: forall p in Node: p.x == none or p.now - p.x < 9\n"
+    assert [run.property for run in check_text(text, CheckOptions()).checks[0].counterexamples] == ["young"]
+
+
+@pytest.mark.parametrize(("rounds", "outcome"), [(3, Outcome.HOLDS), (20, Outcome.UNKNOWN)])
+def test_run_that_needs_the_widening_is_never_reported(rounds, outcome):
+    text = f"""
+protocol ThereAndBack
+process Node:
+    clock physical
+    var first: time = 0
+    var last: time = 0
+    var steps: 0..{2 * rounds} = 0
+    action move when steps < {2 * rounds}:
+        last = last + 10 if steps < {rounds} else last - 10
+        steps += 1
+invariant returns: Node.steps < {2 * rounds} or Node.last == Node.first
+final: true
+"""
+    assert check_text(text, CheckOptions()).checks[0].outcome is outcome
+
+
+def test_counterexample_shows_readings_and_timestamps():
+    text = (ROOT / "specs" / "last_writer_wins.dsc").read_text("utf-8")
+    (run,) = check_text(text, CheckOptions(checks=("too_soon",))).checks[0].counterexamples
+    readings, stamps = dict(run.initial), []
+    for step in run.steps:
+        readings |= {change.variable: change.after for change in step.changes}
+        assert all(abs(float(readings[f"Writer[{at}].now"]) - float(step.time)) <= 250 for at in range(2))
+        stamps += [sent.fields["ts"] for sent in step.sent if sent.fields["ts"] == readings[f"{step.process}.now"]]
+    assert float(stamps[1]) < float(stamps[0])
+    assert all(stamp in repr(diagram_of(run)) for stamp in stamps)
+    assert any("249.5" in reason.text for reason in run.why)
+
+
+@pytest.mark.parametrize("command", ["export SPEC -o OUT", "simulate SPEC", "generate SPEC", "verify LOG --spec SPEC"])
+def test_other_uses_of_a_spec_are_refused(command, tmp_path, capsys):
+    (tmp_path / "run.jsonl").write_text('{"node": "Store", "event": "think"}\n', "utf-8")
+    paths = {"SPEC": ROOT / "specs" / "last_writer_wins.dsc", "OUT": tmp_path, "LOG": tmp_path / "run.jsonl"}
+    assert commands.run([str(paths.get(word, word)) for word in command.split()]) == 2
+    assert "DS0513" in "".join(capsys.readouterr())
