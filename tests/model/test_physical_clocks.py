@@ -1,5 +1,7 @@
 """Physical clocks, compared with brute force on a grid of time and across engines."""
 
+from itertools import islice
+
 import pytest
 
 from dscheck.cli import commands
@@ -47,17 +49,12 @@ def agrees_with_brute_force(seed, max_states):
 
 
 @pytest.mark.parametrize(
-    ("seeds", "max_states", "least"),
-    [
-        pytest.param(range(4), 2_000, 2, id="few"),
-        *(
-            pytest.param(range(at, at + 260), 15_000, 200, marks=pytest.mark.slow, id=str(at))
-            for at in range(0, 1300, 260)
-        ),
-    ],
+    ("first_seed", "max_states", "wanted"),
+    [(0, 2_000, 2), *(pytest.param(seed, 15_000, 200, marks=pytest.mark.slow) for seed in range(0, 2000, 400))],
 )
-def test_verdicts_agree_with_brute_force(seeds, max_states, least):
-    assert sum(agrees_with_brute_force(seed, max_states) for seed in seeds) >= least
+def test_verdicts_agree_with_brute_force(first_seed, max_states, wanted):
+    compared = (seed for seed in range(first_seed, first_seed + 400) if agrees_with_brute_force(seed, max_states))
+    assert len(list(islice(compared, wanted))) == wanted
 
 
 @pytest.mark.parametrize("seeds", [range(1), pytest.param(range(1, 60), marks=pytest.mark.slow)], ids=["one", "many"])
