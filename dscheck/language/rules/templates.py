@@ -12,8 +12,11 @@ _QUOTED = r"""(?:"[^"]*+"|'[^']*+')"""
 _START_OF_VALUE = r"(?<!\S)(?:\S*?\b(?:DEBUG|INFO|WARNING|ERROR|CRITICAL)[:|](?:[A-Za-z_][\w.]*+[:|])?(?=\S))?"
 # A value keeps the brackets that it opens, as in `charge[8f2c]`, so that it equals its capture within a template.
 _LAST_VALUE = r"(?>\([^\s()]*+\)|\[[^\s\[\]]*+\]|\{[^\s{}]*+\}|<[^\s<>]*+>|\S)+?"
+_CLOSING = r"""[.,;:!?)\]}>"']*+(?:\s|\Z)"""
 # It ends before closing punctuation, or before the next pair of `id=7,took=3`.
-_END_OF_VALUE = r"""(?=[.,;:!?)\]}>"']*+(?:\s|\Z)|[,;](?:[A-Za-z_]\w*+=|["']\w++["']:))"""
+_END_OF_VALUE = rf"""(?={_CLOSING}|[,;](?:[A-Za-z_]\w*+=|["']\w++["']:))"""
+# One value may have several parts, as have `('10.0.0.1', 80)` and `cn=bob,ou=eu`.
+_COMPOUND = rf"\([^()]*+\)|\[[^\[\]]*+\]|<[^<>]*+>|[A-Za-z_][\w.:/-]*+=[^\s=,;]\S*?(?={_CLOSING})"
 
 
 @record
@@ -64,7 +67,8 @@ def template_of(event: str, text: str, line: int) -> Template:
             bare.append(exact[-1])
         elif HOLE.fullmatch(part):
             in_quotes = before.endswith("'") and after.startswith("'")
-            value = r"""[^"']+?|\S+?""" if in_quotes else rf"{_QUOTED}|{_LAST_VALUE}" if ends else rf"{_QUOTED}|\S+?"
+            unquoted = f"{_COMPOUND}|{_LAST_VALUE}" if ends else r"\S+?"
+            value = r"""[^"']+?|\S+?""" if in_quotes else f"{_QUOTED}|{unquoted}"
             group = f"(?:{value})" if part == _DISCARD else f"(?P<{part[1:-1]}>{value})"
             exact.append(_START_OF_VALUE * starts + group + _END_OF_VALUE * ends)
             bare.append(r"(?<!\S)" * (at == 0) + r"\S+?")

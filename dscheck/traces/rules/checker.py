@@ -75,7 +75,11 @@ class RuleChecker:
     @cached_property
     def log(self) -> Log:
         """The columns of the trace."""
-        return Log(self.trace, has_templates=bool(self.rules.templates), ends=self.surroundings.ends)
+        return self._log_of(self.trace)
+
+    def _log_of(self, trace: Trace) -> Log:
+        rules = self.rules
+        return Log(trace, has_templates=bool(rules.templates), ends=self.surroundings.ends, terms=rules.terms())
 
     @cached_property
     def counts(self) -> dict[str, int]:
@@ -132,10 +136,7 @@ class RuleChecker:
             own = own[np.argsort(seq[own], kind="stable")]
             backwards += own[1:][np.diff(times[own]) < 0][:1].tolist()
             seq[own[np.argsort(times[own], kind="stable")]] = seq[own]
-        if not backwards:
-            return None
-        trace = replace(self.trace, events=events)
-        return Log(trace, has_templates=bool(self.rules.templates), ends=self.surroundings.ends), backwards[0]
+        return (self._log_of(replace(self.trace, events=events)), backwards[0]) if backwards else None
 
 
 class _ClaimCheck:
@@ -351,6 +352,10 @@ class _ClaimCheck:
             yield Assumption(AssumptionKind.CLOCKS, f"The clocks of the nodes are assumed to agree. {DECLARE_SKEW}")
         if trace.header.gaps:
             yield Assumption(AssumptionKind.COMPLETENESS, "The trace declares gaps; missing events are not checked.")
+        if log.dotted_ids and uses(self._terms, "=="):
+            ids = listed(sorted(log.dotted_ids), _MAX_VALUES)
+            note = f"The values {ids} are taken to be different ids. Compare amounts as in `a.x - b.x == 0`."
+            yield Assumption(AssumptionKind.READING, note)
         for term in self._terms:
             match term:
                 case Operation("==", (Field() as field, Value() as value) | (Value() as value, Field() as field)):

@@ -5,13 +5,14 @@ Events are identified by their position in a linear extension of the known order
 
 import json
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from functools import cache, cached_property
 from typing import Any, NamedTuple
 
 from dscheck.language.rules.lowering import UNITS
-from dscheck.language.rules.terms import ALL_EVENTS, TIMESTAMP, Field
+from dscheck.language.rules.terms import ALL_EVENTS, TIMESTAMP, Field, Term, Value
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder
 from dscheck.traces.causality.known_order import KnownOrder, known_order
@@ -29,6 +30,7 @@ MISSING = 0  # the code of `none`, and of a field that an event lacks
 
 _NUMBER = re.compile(r"[-+]?\d{1,400}(?:\.(\d{1,400}))?(?:[eE]([-+]\d{1,2}))?", re.ASCII)
 _RESPELLED = re.compile(r"(-?(?:0|[1-9]\d*)\.\d*0)|(0x[\da-fA-F]{1,400})|True|False", re.ASCII)
+_DOTTED_ID = re.compile(r"\d+\.[1-9]\d*", re.ASCII)
 _DURATION = re.compile(r"(\d+(?:\.\d+)?) ?(ns|[uµμ]s|ms|s|min|m|h|d)")
 _UNITS = UNITS | {"µs": UNITS["us"], "μs": UNITS["us"], "m": UNITS["min"]}
 _MAX_DECIMALS = 30
@@ -44,14 +46,19 @@ def as_text(value: Any) -> str | None:
 
 
 class Values(dict[str | None, int]):
-    """Numbers the values of fields. `17`, `"17"`, `17.0` and `0x11` are one value, but `"017"` is another."""
+    """Numbers the values of fields. `17`, `"17"`, `17.0` and `0x11` are one value, but `"017"` is another.
 
-    def __init__(self) -> None:
+    Args:
+        ids: texts such as the version `1.10`, which keep their trailing zeros.
+    """
+
+    def __init__(self, ids: Collection[str] = ()) -> None:
         super().__init__({None: MISSING})
+        self._ids = ids
         self.texts: list[str] = ["none"]
 
     def __missing__(self, text: str) -> int:
-        if other := _RESPELLED.fullmatch(text):
+        if (other := _RESPELLED.fullmatch(text)) and text not in self._ids:
             usual = text.rstrip("0").removesuffix(".") if other[1] else str(int(text, 16)) if other[2] else text.lower()
             code = self[usual]
         else:
@@ -59,6 +66,13 @@ class Values(dict[str | None, int]):
             self.texts.append(text)
         self[text] = code
         return code
+
+
+def _dotted_ids(values: Iterable[Any]) -> set[str]:
+    """Return the texts of a field that differ only in trailing zeros. One format never prints a number both ways."""
+    texts = set(filter(_DOTTED_ID.fullmatch, (value for value in values if value.__class__ is str and "." in value)))
+    spellings = Counter(text.rstrip("0") for text in texts)
+    return {text for text in texts if spellings[text.rstrip("0")] > 1}
 
 
 def _number(text: str) -> tuple[float, int]:
@@ -81,12 +95,14 @@ class Log:
     Args:
         has_templates: events are the lines that match a template. Others are in the trace only to order them.
         ends: the timestamps, in nanoseconds, of lines that are not in the trace.
+        terms: those of the rules. Their strings and fields show which dotted values are ids.
 
     Attributes:
         no_order: why only the events of each node are ordered, or an empty string.
+        dotted_ids: the values that one field spells with and without trailing zeros.
     """
 
-    def __init__(self, trace: Trace, *, has_templates: bool, ends: Sequence[int] = ()) -> None:
+    def __init__(self, trace: Trace, *, has_templates: bool, ends: Sequence[int], terms: Sequence[Term]) -> None:
         self.trace = trace
         self.size = len(trace.events)
         self.values = Values()
@@ -103,6 +119,13 @@ class Log:
         self._attribute = cache(self._events.column)
         self.members, self.codes, self.numbers = cache(self._members), cache(self._codes), cache(self._numbers)
         self._order_column = cache(self._compute_order_column)
+        self.dotted_ids: set[str] = set()
+        for field in (term for term in terms if isinstance(term, Field)):
+            self.field_codes(field)
+        strings = (term.text or "" for term in terms if isinstance(term, Value) and not term.is_number)
+        if ids := self.dotted_ids.union(filter(_DOTTED_ID.fullmatch, strings)):  # They are ids in every field.
+            self.values = Values(ids)
+            self.codes.cache_clear()
 
     def event(self, position: int) -> Event:
         """Return the event at a position."""
@@ -152,6 +175,7 @@ class Log:
                 values = [_at_path(value, rest) for value in values] if rest else values
             else:
                 values = [_at_path(fields, name) for fields in values] if rest else [one.get(name) for one in values]
+            self.dotted_ids |= _dotted_ids(values)
             codes[members] = [self.values[value if value.__class__ is str else as_text(value)] for value in values]
             members = members[codes[members] == MISSING]
         return codes

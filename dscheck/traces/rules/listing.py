@@ -117,7 +117,7 @@ def _kinds(path: str, form: str | None, options: ReadOptions) -> Iterator[tuple[
                 action = event.action or event.other.get("event") or f"({event.function or event.kind})"
                 yield str(action), "", (*event.other, *event.arguments, *event.variables)
         return
-    for _, envelope, text in log_lines(source, name, options, SkippedLines(path, permitted=True), lambda: None):
+    for (_, envelope, text), _ in log_lines(source, name, options, SkippedLines(path, permitted=True), lambda: None):
         try:
             parsed = record_of(text)
         except DamagedLine:

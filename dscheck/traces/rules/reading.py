@@ -78,10 +78,11 @@ _RECORD = re.compile(r"""\s*(?:\{\s*["']|[\w.@-]+=)""")
 _LOGFMT = re.compile(r"""(?:\s*+[\w.@/-]++=(?:"(?:[^"\\]++|\\.)*+"|'[^']*+'|\S*+))++\s*+""")
 _ORDER_WORDS = ("send", "recv")
 _CLOCKS: tuple[str, ...] = ("ts_err", "vc", "seq")
-# The time of a line whose preamble is unusual: in brackets, as in an access log; before any word; or before a level.
-# Any other date is part of the message, as in `next run at …`.
+# The time of a line whose preamble is unusual: after `[` or `|`, as in an access log; before any word; or beside a
+# level. Any other date is part of the message, as in `next run at …`.
+_LEVEL = r"\b(?:DEBUG|INFO|WARN|ERROR)"
 _DATE = lazy_pattern(
-    rf"(?:(?<=\[)|\A[^a-z]*?(?<![\w.:-])|(?<![\w.:-])(?=.{{8,60}}?\b(?:DEBUG|INFO|WARN|ERROR)))({DATE_PATTERN})",
+    rf"(?:[\[|]|(?:\A[^a-z]*?|{_LEVEL}[^a-z]{{1,8}}?|(?=.{{8,60}}?{_LEVEL}))(?<![\w.:-]))({DATE_PATTERN})",
     re.ASCII,
 )
 _PRETTY_PRINTED = re.compile(r"[ \t]|\{'.*,\Z")  # a line of an object that spans several
@@ -93,8 +94,8 @@ _MAX_SEARCHED = 500_000  # lines of a file
 
 def log_lines(
     source: Source, form: str, options: ReadOptions, skipped: SkippedLines, relevance: Callable[[], Relevance | None]
-) -> Iterator[LoggedLine]:
-    """Yield the lines of a log without their envelopes, except blank ones and the frames of stack traces.
+) -> Iterator[tuple[LoggedLine, str]]:
+    """Yield each line of a log with the first line of its entry, except blank ones and the frames of stack traces.
 
     Args:
         relevance: returns the lines that the prefilter must let through, or None for all.
@@ -108,15 +109,19 @@ def log_lines(
     else:
         prefilter = Prefilter(relevance, skipped, lambda: stack_traces.is_open() or skipped.awaits_part())
         lines = unwrapped_lines(prefilter.lines(source.line_blocks(errors="backslashreplace")), skipped)
+    heading, following = "", (0, None)  # the number and the container of the line that may continue the entry
     for line in lines:
         number, envelope, text = line
-        if not text or text.isspace():  # It does not end a traceback, since loguru writes one between frames.
-            continue
+        if not text.startswith((" ", "\t")):
+            heading = text
+        elif following != (number, envelope.get(CONTAINER)):
+            heading = ""
+        following = number + 1, envelope.get(CONTAINER)
         # A frame quotes source code, which may be the very statement that logs an event.
-        if stack_traces.includes(text, envelope.get(CONTAINER)) and text[0] in " \t>│╰":
+        if stack_traces.is_frame(text, envelope.get(CONTAINER)):
             skipped.add(number)
-        else:
-            yield line
+        elif text and not text.isspace():
+            yield line, heading
 
 
 def record_of(text: str, parse: Callable[[str], LogRecord] = parse_line) -> LogRecord:
@@ -250,8 +255,6 @@ class RuleReader:
         entries = list(self._entries(source, form, options, skipped))
         skipped.settle()
         has_hosts = len({entry.host for entry in entries if "other" in entry.native} - {None}) > 1
-        numbers = [(entry.native.get("node"), entry.native.get("seq")) for entry in entries if "other" in entry.native]
-        is_numbered = all(seq is not None for _, seq in numbers) and len(set(numbers)) == len(numbers)
         times, builder, events = TimestampParser(".", options.times), EventBuilder(), EventList()
         written: dict[str, list[int]] = defaultdict(list)
         for line, native, host, time in entries:
@@ -263,13 +266,15 @@ class RuleReader:
                 native["ts"] = time
                 if self._needs_ends:
                     written[native["node"]].append(time)
+        entries = [entry for entry in entries if "other" in entry.native]
+        is_numbered, against = _numbering(entries, is_declared="seq" in mapping.fields)
+        for line, native, _, _ in entries:
             if not is_numbered:
                 native.pop("seq", None)
-            if "other" in native:
-                events.append(builder.event(native, place))
+            events.append(builder.event(native, Place(source.name, line)))
         timing = timing_of(events.events(), times, mapping.unit)
         self._ends[source.name] = list(_ends_of(written, times, timing.unit if timing.bases else options.times.unit))
-        if self._needs_order and is_numbered and (against := _first_against_seq(entries)):
+        if self._needs_order and against:
             note = f"The field `seq` is taken to order events, against the lines at {Place(source.name, against)}."
             skipped.assume(Assumption(AssumptionKind.READING, note, EVERY_SUBJECT))
         header = mapping.header(TraceHeader(options.order or "per-node", unit=timing.unit), None, options.order)
@@ -277,7 +282,7 @@ class RuleReader:
         ordered, notes = with_names(ordered, header.nodes, source.name, among_others=options.among_others)
         header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(ordered)))))
         trace = Trace(source.name, form, why, header, packed(ordered), (*timing.notes, *notes), time_bases=timing.bases)
-        lines = {entry.line for entry in entries if "other" in entry.native}
+        lines = {entry.line for entry in entries}
         counts = skipped.line_counts(len(lines), lines)
         edges = replace(skipped.edges(), is_mapped=True, numbered=builder.numbered_nodes, lines=counts)
         trace = skipped.attach_to(with_facts(replace(trace, edges=edges), *timing.facts, *facts))
@@ -292,14 +297,8 @@ class RuleReader:
         relevance = (lambda: None) if reads_all else partial(self._relevance, source.name)
         parse = partial(Plans().parse, envelope={})
         previous: Sequence[str] = ()
-        heading, following = "", (0, None)  # the first line of the entry; the number and container of its next line
-        for number, envelope, text in log_lines(source, form, options, skipped, relevance):
+        for (number, envelope, text), heading in log_lines(source, form, options, skipped, relevance):
             place = Place(source.name, number)
-            if text[0] not in " \t":
-                heading = text
-            elif following != (number, envelope.get(CONTAINER)):
-                heading = ""
-            following = number + 1, envelope.get(CONTAINER)
             skipped.watch_for_loss(number, text, envelope.get(CONTAINER, ""))
             if self.unmatched and len(self._examples) < _MAX_EXAMPLES:
                 self._examples.setdefault(text.translate(_VARYING), text)
@@ -331,6 +330,10 @@ class RuleReader:
             native = mapping.record(record, place, native_record(record))
             if has_own_time:  # A `time=` after the timestamp of the line is data.
                 native["timestamp"] = record[TIME]
+            # A rule about these numbers must not be made true by sorting, and in prose they number packets or jobs.
+            is_prose = self._templates and TEXT in record and "seq" not in mapping.fields
+            if "seq" in native and (self._is_about_seq or (is_prose and not _LOGFMT.fullmatch(text))):
+                record.setdefault("seq", native.pop("seq"))
             found = self._matches(templates, text, record, place, permitted=skipped.permitted)
             previous = list(found) if self._templates else _names_in(native, record)
             for name in (*repeated, *(previous if is_repetition else ())):
@@ -396,8 +399,6 @@ class RuleReader:
         if is_mapped:
             fields |= {key: value for key, value in native.items() if key != "other"} | native.get("other", {})
         order = {key: native[key] for key in _CLOCKS if key in native and is_valid(key, native[key])}
-        if self._is_about_seq:  # A rule about these numbers must not be made true by sorting.
-            order.pop("seq", None)
         if native.get("kind") in _ORDER_WORDS and is_valid("msg", native.get("msg")):
             order |= {key: native[key] for key in ("kind", "msg", "peer") if is_valid(key, native.get(key))}
         order |= {key: native[key] for key in ("args", "vars") if isinstance(native.get(key), dict)}
@@ -421,14 +422,24 @@ class RuleReader:
             )
 
 
-def _first_against_seq(entries: Iterable[_Entry]) -> int | None:
-    """Return the first line whose `seq` is less than the previous one of its node."""
-    last: dict[str, int] = {}
-    for line, native, _, _ in (entry for entry in entries if "seq" in entry.native):
-        if native["seq"] < last.get(native["node"], native["seq"]):
-            return line
-        last[native["node"]] = native["seq"]
-    return None
+def _numbering(entries: Iterable[_Entry], *, is_declared: bool) -> tuple[bool, int | None]:
+    """Return whether `seq` numbers the events of each node, and the first line that it then moves.
+
+    It is the application's if an event lacks it, if it repeats, or if it contradicts both the lines and their times.
+    """
+    last: dict[str, dict[str, Any]] = {}
+    seen, against = set(), None
+    for line, native, _, _ in entries:
+        node, seq = native["node"], native.get("seq")
+        if seq is None or (node, seq) in seen:
+            return False, None
+        previous, last[node] = last.get(node, native), native
+        seen.add((node, seq))
+        if seq < previous["seq"]:
+            if not is_declared and "ts" in native and native["ts"] > previous.get("ts", native["ts"]):
+                return False, None
+            against = against or line
+    return True, against
 
 
 def _ends_of(

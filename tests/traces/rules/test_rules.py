@@ -28,6 +28,11 @@ ASK = 'event ask = "ask {id}"\nevent reply = "reply {id}"\n'
 IN_TIME = ASK + ANSWERED.replace("exists", "remaining(q) > 5s implies exists")
 NEVER_SEEN = 'optional event bad = "{}"\nrule r: count(e in bad) == 0'
 GRANT = 'event grant = "granted {token}"\n'
+NUMBERED = 'msg="granted 2" seq=2 ; msg="granted 1" seq=1'
+GROUP = (
+    '  + Exception Group Traceback (most recent call last): ;   |     log("Task 7 succeeded") ;   | ExceptionGroup: x'
+    " ;   +-+---- 1 ---- ;     | Traceback (most recent call last): ;     |   File 'a.py' ;     | OSError: no disk"
+)
 
 
 def verified(folder: Path, rules: str, log: str, **options) -> TraceReport:
@@ -79,6 +84,28 @@ CASES = {
         'Task 7 succeeded ; ╭── Traceback (most recent call last) ──╮ ; │ 4 log("Task 7 succeeded") │ ; ╰──╯',
         "accepted",
     ),
+    "entry of RichHandler after a traceback": (
+        ASK + ANSWERED,
+        "@1 ask 1 ;     ╭─ Traceback (most recent call last) ─╮ ;     │ ask 2 │ ;     ╰─╯ ;     OSError ;   reply 1",
+        "accepted",
+    ),
+    "heading of an exception group": (NEVER_SEEN.format("Traceback"), GROUP, "rejected"),
+    "member of an exception group": (NEVER_SEEN.format("OSError"), GROUP, "rejected"),
+    "source in an exception group": (NEVER_SEEN.format("Task 7 succeeded"), GROUP, "accepted"),
+    "tuple": ('event done = "to {id}"\n' + ONCE, "to ('::1', 80) ; to ('::1', 81).", "accepted"),
+    "value of several pairs": ('event done = "as {id}"\n' + ONCE, "as cn=a,ou=x ; as cn=a,ou=y", "accepted"),
+    "padded value": ('event done = "id={id}"\n' + ONCE, "id=YQ==,took=3 ; id=YQ==,took=4", "rejected"),
+    "date after a level": (ASK + ANSWERED, "eu shop pid 7 INFO @1 ask 1 ; eu shop pid 7 INFO @9 reply 1", "rejected"),
+    "date between bars": (ASK + ANSWERED, "main|7|@1| ask 1 ; main|7|@9| reply 1", "rejected"),
+    "dotted ids": (DONE + ONCE, "Task 1.1 succeeded ; Task 1.10 succeeded", "accepted"),
+    "dotted id without a partner": (
+        ASK + "rule r: forall q in ask: exists r in reply: r.id == q.id",
+        "ask 1.1 ; ask 1.10 ; reply 1.10",
+        "rejected",
+    ),
+    "amounts as numbers": ("rule r: forall a, b in p: a.n - b.n == 0", "action=p n=1.5 ; action=p n=1.50", "accepted"),
+    "version in a string": ('rule r: forall e in up: e.v == "3.10"', "action=up v=3.1", "rejected"),
+    "amount in two formats": (ASK + ANSWERED, "@1 ask 12.50 ; @2 reply 12.5", "accepted"),
     "pretty-printed dict": (DONE + ONCE, "Task 7 succeeded ; {'a': 1, ;  'b': 2}", "accepted"),
     "indented lines of an entry": (IN_TIME, "@1 batch: ;   first ;   ask 1 ; @2 reply 1 ; @50 idle", "accepted"),
     "late indented line": (IN_TIME, "@1 ask 1 ; @9 batch: ;   first ;   reply 1 ; @50 idle", "rejected"),
@@ -157,7 +184,13 @@ CASES = {
         "b | kind=recv msg=m ; b | granted 2 ; a | granted 1 ; a | kind=send msg=m",
         "accepted",
     ),
-    "sequence numbers": (GRANT + INCREASE, "granted 2 seq=2 ; granted 1 seq=1", "accepted"),
+    "sequence numbers": (GRANT + INCREASE, NUMBERED, "accepted"),
+    "seq in prose": (GRANT + INCREASE, "granted 2 seq=2 ; granted 1 seq=1", "rejected"),
+    "seq against lines and times": (
+        GRANT + INCREASE,
+        'ts=@1 node=a msg="granted 2" seq=2 ; ts=@2 node=a msg="granted 1" seq=1',
+        "rejected",
+    ),
     "rule about seq": (
         "rule r: forall a, b in put: a -> b implies a.seq < b.seq",
         "action=put seq=2 ; action=put seq=1",
@@ -239,7 +272,11 @@ def test_file_without_events_shows_that_time_passed(tmp_path: Path) -> None:
 
 
 def test_order_by_seq_against_the_lines_is_stated(tmp_path: Path) -> None:
-    assert "`seq`" in str(verified(tmp_path, GRANT + INCREASE, "granted 2 seq=2 ; granted 1 seq=1"))
+    assert "`seq`" in str(verified(tmp_path, GRANT + INCREASE, NUMBERED))
+
+
+def test_mapping_makes_seq_order_prose(tmp_path: Path) -> None:
+    assert verified(tmp_path, GRANT + INCREASE, "granted 2 seq=2 ; granted 1 seq=1", mapping="seq = seq").ok
 
 
 def test_templates_on_a_recording_are_an_error(tmp_path: Path) -> None:

@@ -66,6 +66,7 @@ _MAY_BE_ROUNDED = lazy_pattern(r"[\d._]{16}|[\d.][eE][+-]?[\d_]{3}|0[xX]\w{16}")
 _MAX_BITS = 14_284  # Python reads a longer hexadecimal number, but refuses to print its more than 4,300 digits.
 TRACEBACK_START = "Traceback (most recent call last):"
 _EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
+_MARGIN = " \t+|│"  # Exception groups and Rich draw lines beside a traceback.
 _STACK_LINE = lazy_pattern(
     r"\s++(?:at \S|\.\.\. \d+ )|Caused by: |(?:\w++\.)++\w*(?:Exception|Error)\b"
     r"|During handling of the above exception|The above exception was the direct cause"
@@ -200,25 +201,32 @@ class StackTraces:
     """Recognizes the lines of Python tracebacks and JVM stack traces, whose source code may look like fields."""
 
     def __init__(self) -> None:
-        self._in_traceback: set[str | None] = set()
+        self._margins: dict[str | None, int] = {}  # of the first line of each container's open traceback
 
     def is_open(self) -> bool:
         """Return whether the next line of some container may continue a traceback."""
-        return bool(self._in_traceback)
+        return bool(self._margins)
 
     def includes(self, line: str, container: str | None = None) -> bool:
         """Return whether the next line of a container is part of a stack trace."""
-        # Rich draws a box around a traceback, and loguru marks one frame with `>`.
-        if line.lstrip(" +|╭─").removeprefix("Exception Group ").startswith(TRACEBACK_START.removesuffix(":")):
-            self._in_traceback.add(container)
+        was_open = container in self._margins
+        if self.is_frame(line, container) or container in self._margins:
             return True
-        if container in self._in_traceback:
-            if line.startswith(("  ", "\t", "> File ", "│", "╰")):
+        return bool(_STACK_LINE.match(line) or (was_open and _EXCEPTION.match(line.lstrip(_MARGIN)[:200])))
+
+    def is_frame(self, line: str, container: str | None = None) -> bool:
+        """Like `includes`, but without the lines that announce a traceback or name an exception."""
+        text = line.lstrip(_MARGIN)
+        margin = len(line) - len(text)
+        if text.lstrip("╭─ ").removeprefix("Exception Group ").startswith(TRACEBACK_START.removesuffix(":")):
+            self._margins[container] = margin
+            return False
+        if container in self._margins:
+            # loguru separates frames by blank lines, and marks one with `>`.
+            if margin > self._margins[container] or not text or text.startswith(("> File ", "╰")):
                 return True
-            self._in_traceback.remove(container)
-            if _EXCEPTION.match(line[:200]):
-                return True
-        return _STACK_LINE.match(line) is not None
+            del self._margins[container]
+        return margin > 0 and _STACK_LINE.match(line) is not None
 
 
 @cache
