@@ -172,6 +172,10 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     if fault is not None and fault.kind == TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
         clause, remedy = "but the trace records sends and no delivery", "Record them, or pass --sends-only."
         return _undecided(_doubtful(fault, TOO_MUCH, Cause.INCOMPLETE, clause, remedy), counts)
+    if fault is not None and fault.kind == GAP and trace.is_guessed and len(fault.core) == 1:
+        clause = "unless the log begins later or `seq` counts something else"
+        remedy = "In a mapping file, write `header.gaps = true` or `seq = null`."
+        return _undecided(_doubtful(fault, GAP, Cause.INCOMPLETE, clause, remedy), counts)
     if fault is not None:
         return rejected(CHECK, fault, counts, data)
     if not (subjects := tuple(name for name in _SUBJECTS if name in counts)):

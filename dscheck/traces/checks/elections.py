@@ -1,5 +1,6 @@
 """Recognises the roles of leaders, divides a trace into one election per group, and finds the leaderships in each."""
 
+import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
 from typing import NamedTuple
@@ -7,6 +8,7 @@ from typing import NamedTuple
 from dscheck.record import mutable, record
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.events.event import (
+    ENTRY_POSITIONS,
     GROUP_NAMES,
     GROUP_SYNONYMS,
     PEER_SYNONYMS,
@@ -22,6 +24,7 @@ from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.reading.detection.log_fields import is_role
 from dscheck.traces.reading.mapping.expressions import as_text
 
+_SOURCE_LINE = re.compile(r"\.(?:go|py|rs|java|[jt]s|cc?|cpp)\b")
 _NOBODY = frozenset({"none", "None", "null", "nil", "false", "False"})
 
 
@@ -54,7 +57,8 @@ class Status(NamedTuple):
         at: the index of the event.
         synonym: the field that the group was taken from; empty for `group` itself.
         reported: the node that the event names as the leader.
-        is_heard: the term is that of a message, because the event has no role and names another node.
+        is_heard: the term is that of a message or of a log entry: the event has no role, and names another node
+            or an index.
     """
 
     at: int
@@ -139,11 +143,14 @@ def _is_heard(event: Event) -> bool:
     if event.role is not None:
         return False
     peers = (event.peer, *map(event.other.get, PEER_SYNONYMS if event.other else ()))
-    # `from` may also be the previous term or role.
-    return any(
-        peer not in (None, "") and not isinstance(peer, bool) and str(peer) != event.node and not is_role(peer)
-        for peer in peers
-    )
+    has_position = not event.other.keys().isdisjoint(ENTRY_POSITIONS)
+    return has_position or any(_may_be_node(peer) and str(peer) != event.node for peer in peers)
+
+
+def _may_be_node(value: object) -> bool:
+    """Tell a name from a previous role in `from`, a flag in `leader` and a line of code in `source`."""
+    is_name = isinstance(value, str | int) and str(value) not in (*_NOBODY, "", "true", "True")
+    return is_name and not is_role(value) and not _SOURCE_LINE.search(str(value))
 
 
 def unrelated_roles(trace: Trace, words: Mapping[str, str]) -> set[str]:

@@ -6,6 +6,7 @@ timestamps that cannot be compared. A check that `--checks` excluded has no find
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from itertools import compress, repeat
 from typing import Literal
 
@@ -235,6 +236,9 @@ def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> Trac
     if is_required and not (omissions or only_allows) and (lack := _lack_of(trace, finding)):
         remedy = "Pass the logs of all nodes together, or those of a longer run."
         omissions.append(Omission(_NOTHING_CHECKED, f"There is nothing to compare: {lack}.", remedy, Cause.VACUOUS))
+    if is_required and not omissions and finding.outcome is TraceOutcome.NOT_ASKED:
+        remedy = "Log what it needs, name those fields with --mapping, or select other checks."
+        return replace(finding, reason=f"{finding.reason}\n{remedy}", cause=Cause.VACUOUS, remedy=remedy)
     return with_omissions(finding, *omissions) if omissions else _noting_missing_order(trace, finding)
 
 

@@ -32,8 +32,11 @@ GROUP_SYNONYMS = (
 # Fields of `Event.other` that name the other end of a message, as `peer` does.
 PEER_SYNONYMS = (
     "from", "sender", "sender_id", "senderId", "from_node", "from_id", "peer_id", "peerId", "remote", "remote_peer",
-    "candidate", "candidate_id", "candidateId",
+    "candidate", "candidate_id", "candidateId", "leader", "leader_id", "leaderId", "follower", "follower_id",
+    "followerId", "src", "source", "to", "dst", "dest", "target",
 )  # fmt: skip
+# Fields of `Event.other` that give a position in a replicated log. A term beside one is that of an entry.
+ENTRY_POSITIONS = ("index", "last_index", "lastIndex", "snapshot_index", "snapshotIndex")
 GROUP_NAMES = ("group", *GROUP_SYNONYMS)
 
 

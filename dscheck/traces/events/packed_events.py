@@ -20,6 +20,7 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import (
     ALIKE,
     CONFUSED,
+    ENTRY_POSITIONS,
     GROUP_SYNONYMS,
     LOSSY,
     NOTHING,
@@ -46,6 +47,7 @@ CHECKED_OTHER_FIELDS = (
     *RESULT_FIELDS,
     *GROUP_SYNONYMS,
     *PEER_SYNONYMS,
+    *ENTRY_POSITIONS,
     *REVISION_FIELDS,
     REPORTED_LEADER,
     "observes",

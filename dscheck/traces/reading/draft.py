@@ -153,8 +153,8 @@ class _Draft:
         self._add_roles()
         self._add_kinds()
         self._add_locks()
-        # Beside other events, an `action` is more likely the application's than a step of a spec.
-        unrelated = {"action"} if self._rules else set()
+        # Beside other events, an `action` or a `seq` is more likely the application's than a step or its number.
+        unrelated = {"action", "seq"} if self._rules else set()
         for field in sorted(EVENT_FIELDS - {"role", "term", "kind", "lock", *unrelated, *self._rules}):
             self._add(field, [path for path in self._named(normalized(field)) if path not in self._used])
         if not self._rules:

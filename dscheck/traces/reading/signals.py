@@ -22,6 +22,7 @@ _LEADER_WORD = f"(?:{'|'.join(_LEADER_WORDS)})"
 _MENTIONS_LEADER = lazy_pattern(_LEADER_WORD, re.IGNORECASE)
 # GELF puts an underscore before each name, and rsyslog writes a line end as `#012`.
 _FIELD_START = r"(?:(?<![^\W_])(?<!-)(?<!\w_)|(?<=\#012))"
+_NOT_SQL = r"(?!(?:(?<=where[ ])|(?<=and[ ])|(?<=set[ ]))\w++\s?=\s?')"  # as in a log of queries
 _LOSS_VERBS = ("dropped", "discarded", "suppressed", "lost", "missed")
 _LOST = f"(?:{'|'.join(_LOSS_VERBS)})"
 _COUNTED_LOSS = (
@@ -54,7 +55,7 @@ _KIND = Signal(
 )
 _LEADER = Signal(
     _LEADER_WORDS,
-    rf"""{_FIELD_START}(?:
+    rf"""{_FIELD_START}{_NOT_SQL}(?:
         (?:role|state){ASSIGNED}\s?(?:state)?{_LEADER_WORD}\b
         | (?:became|becomes|becoming|entering|promoted[ ]to)[ _](?:the[ ])?(?:leader|master|primary)\b
     )""",
@@ -89,7 +90,7 @@ STEP_KEY = Signal(
 # A claim to lead, in lower case. It is harmless if an event confirms it.
 _CLAIM = Signal(
     [*_LEADER_WORDS, "won"],
-    rf"""(?<![\w.-])(?<!not[ ])(?:
+    rf"""(?<![\w.-])(?<!not[ ]){_NOT_SQL}(?:
         (?:(?:new|next|to|raft|current|node|my|self)[_.-]?)?(?:role|state|status|mode){ASSIGNED}
           (?:some\()?{ROLE_PREFIX}{_LEADER_WORD}(?:_?state|_?role)?\b
         | (?:is[_-]?)?{_LEADER_WORD}{ASSIGNED}true\b | is[_-]?{_LEADER_WORD}{ASSIGNED}(?:1|yes)\b
@@ -119,7 +120,8 @@ _LOST_MESSAGES = Signal(
 )
 _OF_LOGGER = lazy_pattern(
     r"""(?:\blogger|\blogging|syslogd?|journald?|appender)\b(?!\\?["'=.])"""  # as a word, and not as a key
-    r"|suppressed|full event buffer|output buffer overflow"  # journald and printk; log4j; Heroku's Logplex
+    r"|suppressed \d+ messages from (?:/|\S+\.(?:service|scope|slice))|printk: "  # journald's output without its name
+    r"|full event buffer|output buffer overflow"  # log4j; Heroku's Logplex
 )
 # syslog's summary of identical lines
 REPETITION = Signal(

@@ -1,9 +1,10 @@
 """Tries the draft mapping files of a report, which offers one only if it would help."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from dscheck.traces.account import Cause
+from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.reading.draft import ADVICE, NO_DRAFT, rule_length, with_node_from_file
 from dscheck.traces.verdict import TraceReport, TraceResult
@@ -16,6 +17,10 @@ def is_uninterpreted(result: TraceResult) -> bool:
     """Whether the trace is unknown for a reason that a mapping file may fix."""
     causes = [finding.cause for finding in result.answered if finding.outcome is not TraceOutcome.ACCEPTED]
     return result.outcome is TraceOutcome.UNKNOWN and not (causes and all(cause in _NOT_OF_READING for cause in causes))
+
+
+def _checks_of(results: Iterable[TraceResult]) -> set[str]:
+    return {finding.check for result in results for finding in result.answered} - {INPUT}
 
 
 def with_tried_drafts(report: TraceReport, verify_with: Callable[[str], TraceReport]) -> TraceReport:
@@ -33,6 +38,8 @@ def with_tried_drafts(report: TraceReport, verify_with: Callable[[str], TraceRep
         if trial.interrupted:
             raise KeyboardInterrupt
         own = [result for result in trial.traces if not drafts.keys().isdisjoint((result.file, *result.files))]
+        if not _checks_of(report.traces) <= _checks_of(trial.traces):
+            return False  # It would hide the events that could not be interpreted.
         # One file of a run may test nothing until the user merges it with the others.
         return not all(map(is_uninterpreted, own)) and all(one.file not in drafts for one in trial.errors)
 

@@ -377,21 +377,21 @@ class MappedReader:
         is_checked = is_observation or is_report or is_sign_of_life
         return is_mapped_json or is_checked or ("node" in native and not message_text(logged))
 
+    def _is_checked(self, entry: Entry) -> bool:
+        """Return whether a check other than conformance reads more of a record than its `seq`."""
+        fields = {name: value for name, value in entry.native.items() if name != "seq"}
+        return is_checked_event(fields, has_spec=False, is_mapped="role" in self.mapping.fields)
+
     def _without_foreign_numbers(self, entries: Iterator[Entry]) -> Iterator[Entry]:
         """Skip the records that only `seq` makes events, if the first event has none. Packets have numbers too."""
-
-        def is_checked(entry: Entry) -> bool:
-            fields = {name: value for name, value in entry.native.items() if name != "seq"}
-            return is_checked_event(fields, has_spec=False, is_mapped="role" in self.mapping.fields)
-
         first = []
         for entry in entries:
             first.append(entry)
-            if is_checked(entry):
+            if self._is_checked(entry):
                 break
-        is_numbered = not first or "seq" in first[-1].native or not is_checked(first[-1])
+        is_numbered = not first or "seq" in first[-1].native or not self._is_checked(first[-1])
         for entry in chain(first, entries):
-            if is_numbered or "seq" not in entry.native or is_checked(entry):
+            if is_numbered or "seq" not in entry.native or self._is_checked(entry):
                 yield entry
             else:
                 self.skipped.add(entry.place.line)
@@ -438,6 +438,9 @@ class MappedReader:
             yield from chain(first, entries)
             return
         decisive = [entry for entry in first if not _DECISIVE_FIELDS.isdisjoint(entry.native)] or first
+        # An audit line or a user's role may name a node or a member that did not write the line.
+        has_unrelated = self._has_chatter and not self.skipped.has_spec and any(map(self._is_checked, decisive))
+        decisive = list(filter(self._is_checked, decisive)) if has_unrelated else decisive
         sample = [entry.native | dict(entry.logged) for entry in decisive]
         key = node_key(sample, among_others=self._options.among_others)
         is_meaningless = all(EVENT_FIELDS.isdisjoint(entry.native) for entry in first) and not self._has_chatter
@@ -457,7 +460,7 @@ class MappedReader:
         for entry in chain(first, entries):
             if self._constants and not self._constants.items() <= entry.logged.items():
                 self._constants = {name: one for name, one in self._constants.items() if entry.logged.get(name) == one}
-            for name, value in identity.items():
+            for name, value in identity.items() if not has_unrelated or self._is_checked(entry) else ():
                 if entry.logged.get(name, value) != value and not _DECISIVE_FIELDS.isdisjoint(entry.native):
                     self.skipped.doubt(
                         entry.place.line, f"has another `{name}`, so the file may hold several nodes", Cause.AMBIGUOUS

@@ -36,10 +36,10 @@ ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*"
 LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
 _NESTED_PATH = lazy_pattern(rf"\A(?:(?:{'|'.join(NESTED_FIELDS)})\.)++")
-TERM_ONLY_WITH_ROLE = ("epoch", "view", "ballot")
+TERM_ONLY_WITH_ROLE = ("leaderepoch", "epoch", "view", "ballot")  # Kafka's clients log the first too.
 ALIASES = {
     "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
-    "term": ("term", "newterm", "currentterm", "raftterm", "leaderepoch", *TERM_ONLY_WITH_ROLE),
+    "term": ("term", "newterm", "currentterm", "raftterm", *TERM_ONLY_WITH_ROLE),
     "timestamp": ("timestamp", "time", "asctime", "datetime", "@timestamp", "@t", "timemillis", "t", NESTED_TIME, TIME),
     "msg": ("msgid", "messageid"),
     "value": ("result",),
@@ -60,6 +60,7 @@ _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
 _INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*ALIASES.values()) - _COMMON_WORDS - {"time", "t"})
 _DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")
+_PROSE = lazy_pattern(r"[^\d ]+ \D+")
 _YEAR_LAST = lazy_pattern(r" \d{4}\Z")  # ctime
 _DURATION = lazy_pattern(r"0?0:\d\d:[\d.]+")  # Python's timedelta and .NET's TimeSpan, or a time just after midnight
 
@@ -159,7 +160,7 @@ class Mapped(str):
 def add_mapped_context(record: dict[str, Any], text_of: Callable[..., str], mapped_keys: Container[str]) -> None:
     """Add the mapped `call`, `f`, `kind` and `role` to a record if the meaning of its other keys depends on them."""
     terms = _alias_candidates(tuple(record)).get("term", ())
-    has_epoch = any(key.lower() in TERM_ONLY_WITH_ROLE for key in terms)
+    has_epoch = any(normalized(key) in TERM_ONLY_WITH_ROLE for key in terms)
     if has_epoch and "role" not in record:
         logged = kind if (kind := _kind_of(record)) in KINDS else "internal"
         if role := text_of("role", record, text_of("kind", record, logged).lower() or logged):
@@ -330,7 +331,7 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
         case "term":
             has_role = "role" in record or "role" in aliases
             is_number = is_term(record[key]) if key.lower() == "epoch" else whole_number(record[key]) is not None
-            return is_number and (has_role or key.lower() not in TERM_ONLY_WITH_ROLE)
+            return is_number and (has_role or normalized(key) not in TERM_ONLY_WITH_ROLE)
         case "timestamp":
             return key.lower() != "t" or resembles_time(record[key])
         case "msg":
@@ -359,6 +360,8 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
     kind = _kind_of(record)
     native_keys = _native_keys(tuple(renamed), kind)
+    if kind in _MESSAGE_KINDS and _has_level(record) and _PROSE.fullmatch(str(renamed.get("msg"))):
+        native_keys -= {"msg"}  # the logger's text, which is the same for many messages
     native: dict[str, Any] = {}
     other: dict[str, Any] = {}
     entries: dict[str, Any] = {}
@@ -406,7 +409,7 @@ def _is_foreign(key: str, value: Any, record: Mapping[str, Any]) -> bool:
     if isinstance(value, dict | list) or is_valid(key, value) or str(value).startswith(("[", "{")):
         return False
     if key == "term":
-        return not any(map(str.isdecimal, str(value))) and not is_role(record.get("role"))
+        return any(map(str.isalpha, str(value).removeprefix("0x"))) and not is_role(record.get("role"))
     is_flag = key == "hold" and str(value) in ("0", "1")  # as C prints a Boolean
     return not is_flag and EVENT_FIELDS.intersection(record) <= {key, "seq", "action"}
 

@@ -22,7 +22,7 @@ LOGGER_KEYS = ("logger", "name", LOGGER)
 SHARED_KEYS = (CONTAINER, FILE, *HOST_KEYS, *LOGGER_KEYS)  # Several threads or processes may write under one of these.
 _NEVER_THE_NODE = lazy_pattern(
     r"peer|leader|vote|remote|target|\A(?:to|from|key|value|lock|msg|op|ts|caller|@text|@file)\Z|term|time|epoch"
-    r"|(?i:thread|request|req_?id|trace|span|duration|latency|took|elapsed|\Apid\Z|message|event)"
+    r"|(?i:thread|request|req_?id|msg_?id|trace|span|duration|latency|took|elapsed|\Apid\Z|message|event)"
 )
 _SERIAL = lazy_pattern(r"\d+|(?<![A-Za-z\d])[A-Za-z]\Z")
 _NOT_A_NAME = lazy_pattern(r" |\d:\d\d:\d\d|\A[\d.]+[nµum]?s\Z|\.(?:go|py|rs|java):\d")  # prose, times, source lines

@@ -155,10 +155,24 @@ def test_translation_is_unused_only_if_no_file_uses_it(verify, more, unused):
 @pytest.mark.parametrize("node", ["node=a ", ""], ids=["of a node", "without a node"])
 @pytest.mark.parametrize(
     "pairs",
-    ["role=admin", "role=student term=fall", "term=shoes", "seq=17 topic=orders", "hold=pending", "lc=en_US", "vars=3"],
+    [
+        "role=admin",
+        "role=student term=fall",
+        "term=shoes",
+        "seq=17 topic=orders",
+        "hold=pending",
+        "lc=en_US",
+        "vars=3",
+        "term=ps5",
+        "kind=send to=+1555",
+        "leader_epoch=0 partition=0",
+        "sql=\"SELECT * FROM nodes WHERE role='leader'\"",
+        'note="suppressed 3 messages from muted user"',
+    ],
 )
 def test_keys_in_their_everyday_meaning_change_no_verdict(verify, node, pairs):
-    line = f'time=2026-03-14T10:00:00.100Z level=info msg="a request" {node}{pairs}\n'
+    node = "node=a " if "kind=" in pairs else node
+    line = f'time=2026-03-14T10:00:00.100Z level=info msg="a request" {node}{pairs}\n' * 2
     assert verify({"a.log": line + logfmt(HEALTHY)}).outcome == "accepted"
     assert verify({"a.log": line + logfmt(OVERLAP)}).outcome == "rejected"
 
@@ -167,3 +181,50 @@ def test_keys_in_their_everyday_meaning_change_no_verdict(verify, node, pairs):
 def test_other_lines_count_if_the_events_are_numbered(verify, last, outcome):
     lines = ["node=a seq=1", "node=a seq=2 role=leader term=1", f"node=a seq={last}", "node=b role=follower term=1"]
     assert verify({"a.log": "".join(f"level=info msg=step {line}\n" for line in lines)}).outcome == outcome
+
+
+ELECTION = "level=info node=a role=leader term=3\nlevel=info node=b role=follower term=3\n"
+
+
+@pytest.mark.parametrize(
+    ("pairs", "outcome"),
+    [
+        ("leader_id=c", "accepted"),
+        ("src=c", "accepted"),
+        ("index=100", "accepted"),
+        ("src=raft.go:7", "rejected"),
+        ("leader=false", "rejected"),
+        ("leader=b", "rejected"),
+    ],
+)
+def test_earlier_term_of_another_node_or_an_entry(verify, pairs, outcome):
+    assert verify({"a.log": f"{ELECTION}level=info node=b {pairs} term=2\n"}).outcome == outcome
+
+
+@pytest.mark.parametrize("pairs", ["member_id=17 role=member", "node=ip-10-0-0-1 action=cordon"])
+@pytest.mark.parametrize(("role", "outcome"), [("follower", "accepted"), ("leader", "rejected")])
+def test_unrelated_line_does_not_choose_the_node(verify, pairs, role, outcome):
+    files = {
+        "a.log": f"level=info role=leader term=1\nlevel=info {pairs}\n",
+        "b.log": f"level=info role={role} term=1\n",
+    }
+    assert verify(files).outcome == outcome
+
+
+@pytest.mark.parametrize(("last", "outcome"), [(2, "accepted"), (1, "rejected")])
+def test_message_ids_are_no_node_names(verify, last, outcome):
+    sends = "".join(f"level=info kind=send msg_id={number} peer=b\n" for number in (1, 2))
+    deliveries = "".join(f"level=info kind=recv msg_id={number} peer=a\n" for number in (1, last))
+    assert verify({"a.log": sends, "b.log": deliveries}).outcome == outcome
+
+
+def test_sequence_number_of_a_stream_is_no_gap(verify):
+    files = {"a.log": "level=info node=a kind=send msg_id=1 seq=100\nlevel=info node=b kind=recv msg_id=1 seq=100\n"}
+    assert verify(files).outcome == "unknown"
+    assert verify(files, "seq = null").outcome == "accepted"
+
+
+def test_no_draft_hides_an_undecided_election(verify):
+    leaders = "".join(f"level=info node={node} role=coordinator epoch=1\n" for node in "ab")
+    (result,) = verify({"a.log": leaders + logfmt(HEALTHY)}).traces
+    assert (result.outcome, result.advice) == ("unknown", "")
