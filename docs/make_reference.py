@@ -65,6 +65,8 @@ def docstring_as_markdown(value) -> str:
         if heading in {"Args:", "Attributes:", "Raises:"}:
             items = re.sub(r"(?m)^ {4}([*\w][*\w, .]*):", r"- `\1`:", entries)
             blocks += [heading, re.sub(r"(?m)^ +", "  ", items)]
+        elif heading == "Internal:":
+            blocks.append("Its other fields are internal and deprecated. They keep working.")
         elif ">>>" in block:
             blocks.append(f"```text\n{block}\n```")
         else:
@@ -77,7 +79,9 @@ def class_members(name: str, value: type) -> list[str]:
     if issubclass(value, Enum):
         return ["Values: " + ", ".join(f"`{member.name}`" for member in value) + "."]
     sections = []
-    fields = [field for field in getattr(value, "__dataclass_fields__", ()) if not field.startswith("_")]
+    internal = re.findall(r"(?m)^ +(\w+):", (value.__doc__ or "").partition("Internal:")[2])
+    declared = getattr(value, "__dataclass_fields__", ())
+    fields = [field for field in declared if not field.startswith("_") and field not in internal]
     if fields:
         sections.append("Fields: " + ", ".join(f"`{field}`" for field in fields) + ".")
     elif "__init__" in vars(value) and not issubclass(value, Exception):

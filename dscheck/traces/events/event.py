@@ -336,9 +336,11 @@ class Trace:
         events: the events in file order. They are a tuple for a caller of the API, and columns inside a verification.
         notes: sentences about assumptions made while reading.
         files: the input files, if the trace was merged from several.
-        spans: the tracing spans behind the events, kept until it is known whether other files continue the run.
         skipped: the number of input lines that did not become events.
         unparsed: one sentence for each group of skipped lines that may be events. Such a trace is never accepted.
+
+    Internal:
+        spans: the tracing spans behind the events, kept until it is known whether other files continue the run.
         advice: a draft mapping file, shown when the checks cannot interpret the trace.
         time_bases: the time base of each node. A node without an entry has `TimeBase()`.
         time_readings: accepted for compatibility, and not used.
