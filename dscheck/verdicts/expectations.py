@@ -1,4 +1,12 @@
-"""Comparison of a search result with the check's `expect` clause."""
+"""Comparison of a search result with the check's `expect` clause.
+
+`holds within k steps` is met only if every property was checked to depth k, so a formula without a value leaves it
+unknown. A run that stutters after k steps has k steps. If the search exhausts the state space first, all properties are
+decided, and a longer finite counterexample becomes a note.
+
+`in n steps` is unknown until the length is proved or refuted. After random simulation it fails on a shorter run, and is
+otherwise not judged.
+"""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace

@@ -2,6 +2,14 @@
 
 A scenario stands for every run that matches it, because there may be several initial states and a label need not
 determine the successor. Steps, `given` and `expect violates` select runs. `expect` and `refused` must hold in all.
+
+A line that is the whole label of a step does not match longer labels, such as its torn variant. A step that makes a
+choice several times lists the values in order, as in `(x = 0, x = 1)`, and a line may omit the first ones. Values are
+literals; the order within a set or map does not matter, and fields may be named, as in `Vote(term = 1)`.
+
+A `refused` line must be able to fail: it is an error if the spec has no such step, and vacuous if settings may rule the
+step out. `from OTHER` does not repeat the expectations of `OTHER`, but its `expect violates` still selects the runs
+that have that violation, if any do. Timing assumptions apply as in a check, and their proofs must be met.
 """
 
 import time

@@ -1,4 +1,10 @@
-"""Vacuity detection: steps and branches that never run, and implications whose antecedent is never true."""
+"""Vacuity detection: steps and branches that never run, and implications whose antecedent is never true.
+
+The implications tested are those that a property asserts, also under `forall`, `and` or a function call, but not those
+of `final`. If a limit stops the search for a true antecedent or a branch, the result has a note. If it stops the
+search for a fault, that is a warning. An unused fault is not reported if a fault that it needs has the budget 0, and
+neither is a channel that never fills.
+"""
 
 from collections.abc import Callable, Iterator
 from dataclasses import replace

@@ -2,6 +2,8 @@
 
 The runtime follows obligations and instances along the edges (`runtime/c/graph/threads.c` and `instances.c`). This
 module tells it what the permutations do to them, and turns the lassos that it finds into runs of the real processes.
+
+Following each process through the permutations is the method of Emerson and Sistla, TOPLAS 19(4), 1997.
 """
 
 from collections.abc import Iterator, Sequence

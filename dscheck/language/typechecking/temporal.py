@@ -1,4 +1,7 @@
-"""Typing rules for temporal formulas, and for the state predicate `enabled`."""
+"""Typing rules for temporal formulas, and for the state predicate `enabled`.
+
+If the spec declares a name `always`, `eventually` or `enabled`, that name wins wherever both readings are possible.
+"""
 
 from dataclasses import replace
 

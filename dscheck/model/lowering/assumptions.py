@@ -4,6 +4,10 @@ Two generated properties keep an assumption from hiding executions. It must not 
 timeout in a final state, since that would remove the timeout. And some execution must delay a timeout and then
 release it, or the assumption is vacuous. `verdicts.suppressed_timeouts` extends the first to cycles,
 and the second to a delay that pauses before it ends.
+
+A delay ends when the condition reads a variable of a crashed process, which cannot make it true. Evaluation
+short-circuits, so `not up(p) or not p.mine` never does. The condition must become true at the latest in the step that
+stops the timer.
 """
 
 from dscheck.language import syntax

@@ -3,6 +3,9 @@
 A step has an effect if it ends in another state of the protocol, or if it sends a persistent message again whose
 delivery would have an effect. Ghost variables are erased first. An action is a futile *retry* if each of its paths
 sends a persistent message and none has an effect. A retry neither masks a deadlock nor disturbs `quiet`.
+
+A FIFO network remembers no earlier sends, so there the first send is judged like a repeated one. Cyclic chains of
+replies are followed for three messages only, and the result lists that assumption.
 """
 
 from collections.abc import Callable, Iterator, Sequence

@@ -1,4 +1,7 @@
-"""Lowers crashes, recoveries, their hooks, message loss and duplication, and link failures and repairs."""
+"""Lowers crashes, recoveries, their hooks, message loss and duplication, and link failures and repairs.
+
+A message that a torn step does not send needs no room in its channel, so a process can crash inside a blocked step.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace

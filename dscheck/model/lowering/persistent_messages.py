@@ -9,6 +9,8 @@ as *spent* until it is sent again, so no fair execution redelivers one message f
 
 In a FIFO network the messages remain in the channel, whose head can be handled without being removed. A quorum
 then counts the messages that have been delivered.
+
+Unlike with `duplicate up to k`, one delivery can account for two equal sends.
 """
 
 from collections.abc import Iterable, Iterator

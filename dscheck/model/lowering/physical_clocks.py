@@ -2,6 +2,10 @@
 
 A property that compares times must hold between steps too. It gets an *observation*: a step in which time passes, the
 clocks are read, and a variable records that the invariant is false or the goal is true. The next step clears that.
+
+Zones forget the distance of two times beyond a *horizon*: the largest duration or amount that is added to a time, plus
+twice the largest offset. The cost grows with the horizon divided by the period of a repeating timer. If a run has no
+exact times, the search is repeated with twice the horizon, up to three times.
 """
 
 from collections.abc import Iterator, Sequence

@@ -15,6 +15,10 @@ never stops, and a state without a step has no deadline: deadlocks mean what the
 
 Equal messages in one channel are made to arrive in the order in which they were sent, as are all messages of a FIFO
 channel. That loses no run. All have the same delay, so the arrival times of two that overtake can be exchanged.
+
+A timeout that is restarted or stopped first has not expired, even if it was due at that instant. For fairness, a
+handler is enabled only while its timeout or message waits. If a cycle keeps giving another handler what a `strong fair`
+handler could take, the property is unknown.
 """
 
 from collections.abc import Callable, Iterator, Sequence

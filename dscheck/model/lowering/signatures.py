@@ -4,6 +4,9 @@ A Byzantine process may sign anything, or nothing. The protocol step therefore a
 those of honest senders, and Byzantine ones on which an honest process has already acted. The other step takes the
 paths on which a `when` or `require` needs more. It is a fault, like a quorum that needs a Byzantine vote, and it
 records a minimal set of the signatures that it needs.
+
+That step is not fair and hides no deadlock. If a guard may need over `MAX_BYZANTINE_CHOICES` different sets, none is
+recorded, and the result lists that assumption.
 """
 
 from collections import Counter

@@ -3,6 +3,10 @@
 It is not enough that they were sent. The search therefore remembers which message each recorded delivery stood for.
 The check applies only to message kinds whose deliveries the trace records. A node may count its own message without
 a delivery.
+
+A trace may have a `recv` for each message, with the handler's step recorded at the last of them or as an `on Vote`
+event. A `recv` needs an intact link and runs any ordinary handler that accepts it, unless its action is `tally Vote`.
+In a FIFO network, `on Vote` of the node `system` may also be a single delivery.
 """
 
 from collections.abc import Iterable, Iterator
