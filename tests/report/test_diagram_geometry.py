@@ -52,12 +52,13 @@ def test_the_rules_notice_a_label_on_an_arrow():
     assert "`m2` lies on arrow 0 (m1)" in broken_rules(replace(layout, routes=(through, layout.routes[1])))
 
 
-def test_a_stub_turns_away_from_a_passing_arrow():
+@pytest.mark.parametrize(("lanes", "turns"), [(("Client", "Bank"), False), (("Client", "Bank", "Shop"), True)])
+def test_a_stub_turns_away_from_a_passing_arrow_only_towards_another_lane(lanes, turns):
     events = tuple(DiagramEvent("step", lane, state=state) for state, lane in enumerate((0, 0, 1, 1), start=1))
     arrows = (Arrow("Pay", 0, 2), Arrow("Pay", 1, 3), Arrow("Paid", 2, to=0, under_way=True))
-    layout = layout_of(Diagram("", ("Client", "Bank"), events, arrows))
-    assert [len(route.points) for route in layout.routes] == [2, 2, 2]
-    assert layout.routes[2].points[-1].x > layout.lanes[1].x
+    layout = layout_of(Diagram("", lanes, events, arrows))
+    assert not broken_rules(layout)
+    assert (layout.routes[2].points[-1].x > layout.lanes[1].x) == turns
 
 
 def test_an_arrow_with_nothing_in_its_way_is_straight():

@@ -15,7 +15,6 @@ from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 _STUB_DOWN = 8.0  # Distance from an event to the label of its first stub.
 _LOOP, _NESTED_LOOP = 24.0, 7.0  # The width of a message from a process to itself, and what each one inside it adds.
 _MAX_NESTING = 6
-_MAX_LANES_WITH_OUTER_STUBS = 3
 
 RouteEnd = Literal["arrives", "lost", "refused", "under_way"]
 
@@ -102,7 +101,7 @@ def stub_directions(diagram: Diagram) -> dict[int, int]:
     """Map each arrow that is drawn as a stub to its direction: -1 for left and 1 for right.
 
     The stubs of an event share the side on which fewer arrows pass, so that those stay straight. If both sides are
-    equally free, they point to their first receiver. In a broad diagram, stubs stay between the outer lanes.
+    equally free, they point to their first receiver. Stubs never turn away from all other lanes.
     """
     stubs: dict[int, list[int]] = {}
     leaving: dict[int, list[Arrow]] = {}
@@ -121,7 +120,7 @@ def stub_directions(diagram: Diagram) -> dict[int, int]:
         offsets = [_position_below(diagram, arrow, index) - event.lane for arrow in passing]
         to = diagram.arrows[stubs[index][0]].to
         preferred = -1 if event.lane > 0 and (event.lane == last or (to is not None and to < event.lane)) else 1
-        may_turn = 0 <= event.lane - preferred <= last or last < _MAX_LANES_WITH_OUTER_STUBS
+        may_turn = 0 <= event.lane - preferred <= last
         ahead, behind = (sum(0 < offset * side <= 1 for offset in offsets) for side in (preferred, -preferred))
         directions |= dict.fromkeys(stubs[index], -preferred if may_turn and behind < ahead else preferred)
     return directions
