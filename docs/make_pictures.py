@@ -63,7 +63,7 @@ PICTURES = {
     "duel": from_spec("paxos_duel", "duel"),
     "stale_read": Recipe(
         (
-            f"verify {ROOT}/traces/logs/etcd_cas_register.jsonl --format json -o saved.json",
+            f"verify {ROOT}/traces/logs/etcd_serializable.jsonl --format json -o saved.json",
             "report saved.json --format svg",
         ),
         (1, 0),

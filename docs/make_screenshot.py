@@ -20,9 +20,9 @@ from dscheck.explorer.server import ExplorerServer  # noqa: E402
 from dscheck.options import Limits  # noqa: E402
 from tests.support.browser import chromium  # noqa: E402
 
-REPORTS = {  # The command and the height of the window.
-    "report.png": ("check specs/pbft.dsc --check no_commit", 900),
-    "history.png": ("verify traces/logs/etcd_cas_register.jsonl", 760),
+REPORTS = {  # The command, and the width and height of the window.
+    "report.png": ("check lock.dsc", 1100, 700),
+    "history.png": ("verify traces/logs/etcd_serializable.jsonl", 1100, 760),
 }
 
 
@@ -40,14 +40,18 @@ def open_explorer(page: Page) -> None:
 
 def main() -> None:
     """Write the screenshots."""
-    with tempfile.TemporaryDirectory() as folder, contextlib.chdir(ROOT), chromium() as browser:
+    tutorial = (ROOT / "docs" / "tutorial.md").read_text("utf-8")
+    with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder), chromium() as browser:
+        Path("lock.dsc").write_text(tutorial.split("```dsc\n")[1].split("```")[0], "utf-8")
+        for examples in ("specs", "traces"):
+            Path(examples).symlink_to(ROOT / examples)
         page = browser.new_page(viewport={"width": 1440, "height": 900})
         open_explorer(page)
         page.screenshot(path=FOLDER / "explore.png")
-        for name, (command, height) in REPORTS.items():
+        for name, (command, width, height) in REPORTS.items():
             report = Path(folder) / f"{name}.html"
             run([*command.split(), "--format", "html", "-o", str(report)])
-            page.set_viewport_size({"width": 1440, "height": height})
+            page.set_viewport_size({"width": width, "height": height})
             page.goto(report.as_uri())
             page.screenshot(path=FOLDER / name)
 
