@@ -1,4 +1,8 @@
-"""The standard library's ways to read a clock. Each one is simulated, or else the result says that it is not."""
+"""The standard library's ways to read a clock. Each one is simulated, or else the result says that it is not.
+
+Every run starts at 2023-11-14 22:13:20 UTC. Each host has its own monotonic origin, unless the scenario or a condition
+reads that clock; half of the samples share one too. Rounding may shorten a sleep by up to a microsecond.
+"""
 
 import os
 import sys

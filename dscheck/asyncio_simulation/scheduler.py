@@ -6,6 +6,12 @@ only for the node or packet that is next. tests/support/fault_oracle.py is the e
 
 Enabling a fault only adds options. Without a duration, `pause` and `delay` let everything else go first at the same
 instant. With one, `postpone` does that.
+
+The default order is: the node that last ran or got a job's packet unless it crashed, other ready nodes as added,
+packets by age, postponed or delayed packets, postponed or paused nodes, time. Age survives a cut, and restarts for a
+duplicate or a job that waits or leaves a queue. A deviation postpones the next node or packet, resumes a postponed
+node, delivers another packet (only to the next node, if one is ready), lets time pass within `delay` (if none is), or
+injects a fault. No fault begins halfway through a sleep, unless an event happens then.
 """
 
 import asyncio

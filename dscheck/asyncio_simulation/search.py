@@ -3,6 +3,10 @@
 A schedule is a seed and a list of deviations. These refer to nodes and packets by name, so most of them keep their
 meaning when others are removed.
 
+The exhaustive search uses one seed. Samples alternate between PCT and random walks; with `delay`, every third keeps the
+default order and delays some packets. Only failures and a sample of the other runs are repeated to detect
+nondeterminism.
+
 M. Emmi, S. Qadeer, Z. Rakamarić: Delay-bounded scheduling. POPL 2011.
 S. Burckhardt, P. Kothari, M. Musuvathi, S. Nagarakatte: A randomized scheduler with probabilistic guarantees of
 finding bugs. ASPLOS 2010. The priorities here follow its PCT algorithm, but its probability bound is not claimed.

@@ -4,6 +4,10 @@ Servers catch whatever their handlers raise, and asyncio keeps the exception of 
 collected when they are created, and their tracebacks show later where each one was caught. An assertion is *expected*
 if a handler that names it caught it, as `except AssertionError` and `pytest.raises(AssertionError)` do, or if
 pydantic's compiled validator consumed it. Any other one, and any that is logged, is a failure.
+
+The handler that names it must lie nearer than any that names `Exception`, and one with a conditional bare `raise`
+counts as passing it on. An assertion is missed if compiled code caught it, or if its constructor did not call that of
+`AssertionError`.
 """
 
 import ast

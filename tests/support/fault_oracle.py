@@ -1,4 +1,4 @@
-"""The model of schedules and faults in docs/asyncio.md, as a brute-force interpreter of scripted nodes.
+"""The schedules and faults of `asyncio_simulation.scheduler`, as a brute-force interpreter of scripted nodes.
 
 It imports nothing from dscheck. A script is a tuple of instructions, of which those in `WAITS` end a step. An outcome
 is the sequence of what all nodes recorded, each entry with the node's wall clock. Time is a whole number of ticks.

@@ -1,6 +1,6 @@
 """A reference interpreter of docs/mapping-files.md, which shares no code with dscheck.
 
-It reads records as JSON values. All that it knows of a format is a `Writing`: the differences that the manual states.
+It reads records as JSON values. All that it knows of a format is a `Writing`: how that format types its values.
 """
 
 import json

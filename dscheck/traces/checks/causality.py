@@ -2,6 +2,10 @@
 
 Even without clocks, it checks that messages form no cycle, that no sequence number is missing or repeated, and
 that the file has the order that its header declares.
+
+A vector clock may know more than its deliveries explain only with `gaps` or `--sends-only`, if no delivery is recorded,
+or at an invocation, a completion or a delivery without a known send. Only then, or after an ambiguous delivery, may
+clocks disagree about an event without one. A hybrid clock may differ from its `ts` only as much as two clocks can.
 """
 
 from collections.abc import Callable, Mapping

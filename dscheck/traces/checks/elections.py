@@ -1,4 +1,12 @@
-"""Recognises the roles of leaders, divides a trace into one election per group, and finds the leaderships in each."""
+"""Recognises the roles of leaders, divides a trace into one election per group, and finds the leaderships in each.
+
+A term without a role is the node's own, unless the event names another node or a log index. A term without a group
+applies to the groups in which its node records none.
+
+With `crashes`, a leadership lasts until `resigned`; or, if another role follows, until the last event with the leader's
+role; or else until the node's last event. Silence counts as a crash only if both the leader and its successor record
+their role more than once.
+"""
 
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence

@@ -1,6 +1,10 @@
 """The mutual-exclusion check: at most one node holds each lock at a time.
 
 With a lease, a lock also expires without a release, so the check uses the real-time bounds of the trace.
+
+Sections that only touch do not overlap. A `fail` event with `hold: false` releases nothing; an invocation with it does,
+whatever its outcome. An observation neither acquires nor releases. A release later than the lease allows is rejected,
+or unknown with `gaps`.
 """
 
 from collections.abc import Iterator, Mapping, Sequence

@@ -4,6 +4,9 @@ A trace conforms if some execution of the spec matches every recorded step, in a
 with only hidden steps in between. The caller names the hidden steps. Message loss, duplication and discarding are
 hidden too, unless the trace records them. If the header declares gaps and the caller names no hidden steps, any step
 may be hidden.
+
+A send without `step` or `step_of` shows the state at its own event, and one without `peer` may be a multicast. A
+delivery whose id no send has may consume any message that is `kept` or was not sent with another id.
 """
 
 from collections.abc import Collection, Iterator, Mapping, Sequence

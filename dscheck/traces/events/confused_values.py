@@ -2,6 +2,9 @@
 
 A history compares data classes by all their fields, enum members by their text and collections by their elements,
 without their classes.
+
+The test misses the values of other processes, `initial` against a file, subclasses of strings and numbers, and a plain
+list or set beside one with its own `__eq__`. It sees what a model class returns only if the trace is in memory.
 """
 
 import math

@@ -1,4 +1,8 @@
-"""Determines the unit of a trace and the time base of each node, and puts the files of one run on one time axis."""
+"""Determines the unit of a trace and the time base of each node, and puts the files of one run on one time axis.
+
+Merged files are converted to their finest unit, but headers with integer timestamps must agree on it. If only some
+nodes name their zone or year, or their times are as far apart as two zones, a check that compares them is unknown.
+"""
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace

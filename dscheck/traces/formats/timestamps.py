@@ -2,6 +2,11 @@
 
 A timestamp keeps its resolution and its scale, which says what it can be compared with. What a date omits is supplied
 by the user or else by a placeholder: UTC, a leap year, the first day. The scale then names the omission.
+
+In a file that omits the day or the year, a step back of more than half of one passes midnight or New Year. Of ambiguous
+dates such as 03/04/2025, only those of the first day are read, unless an earlier date shows the order. Many loggers
+omit trailing zeros, so the finest timestamp of a node sets the resolution of its others. Digits below a nanosecond are
+rounded away.
 """
 
 import re

@@ -1,4 +1,8 @@
-"""Implements `carry = node` of mapping files, for systems that name the node in only some of their lines."""
+"""Implements `carry = node` of mapping files, for systems that name the node in only some of their lines.
+
+A record without a node has the one that its file or container named last, or else names first; failing that, one that
+other rotations name, or the name of that file or container.
+"""
 
 import re
 from collections.abc import Iterator, Sequence

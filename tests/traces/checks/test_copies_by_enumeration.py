@@ -8,7 +8,7 @@ import dscheck
 from tests.support.retransmissions import has_valid_assignment, random_trace
 from tests.traces.checks.test_one_copy_for_all_rules import header, recv, send
 
-# After an ambiguous delivery, vector clocks may disagree about an event without one; docs/trace-checks.md says so.
+# After an ambiguous delivery, vector clocks may disagree about an event without one; see `checks.causality`.
 CLOCKS_DISAGREE = {64}
 
 

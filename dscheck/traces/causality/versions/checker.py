@@ -3,6 +3,10 @@
 Every write of a key must dominate what its writer had read, and no version may include a later write. A dot
 identifies a write by replica and number, separately from its context, which distinguishes concurrent writers at
 one replica. This module indexes the writes, and then applies each group of rules to the events of each node in turn.
+
+Without `f`, an event is a write if it increases its own entry or, except for a send, has a dot. The counters of a
+vector may skip numbers. A delivery carries the key and the versions of its send. Versions do not order events. With
+`gaps`, writes and merges may be missing.
 """
 
 from collections.abc import Mapping

@@ -3,6 +3,10 @@
 It reads the responses of FilterLogEvents, GetLogEvents and GetQueryResults
 (https://docs.aws.amazon.com/AmazonCloudWatchLogs/latest/APIReference/), the records that a subscription delivers, and
 bare events as JSON or CSV, which the console downloads.
+
+Events are sorted by time, and those that repeat an id count once. The next response in a file counts as the
+continuation of a page. A `nextToken` that is not continued, a truncated event or unordered events of one millisecond
+make the result unknown.
 """
 
 import csv

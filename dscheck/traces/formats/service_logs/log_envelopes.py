@@ -1,4 +1,8 @@
-"""Separates the text that a service wrote from what a container runtime or a log collector wrapped around it."""
+"""Separates the text that a service wrote from what a container runtime or a log collector wrapped around it.
+
+The timestamp of an envelope says when a line was collected, so an earlier one at the start of the line corrects it; by
+up to 14 minutes if a zone or date is missing.
+"""
 
 import re
 from collections.abc import Callable, Iterable, Iterator

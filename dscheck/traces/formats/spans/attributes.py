@@ -1,6 +1,10 @@
 """Recognizes the attributes of spans that name a lock, a role, a term or a group.
 
 OpenTelemetry has no convention for them, so they are recognized by the names of the native fields.
+
+A lock is `lock` or `mutex` after any prefix, alone or followed by `.name`, `.key`, `.resource`, `.path` or `.id`.
+`lock.held` and `lock.acquired` stand for `hold`, `is_leader` for a role and `epoch` for a term. The names of an
+election may follow `raft.`, `election.`, `leader.`, `node.` or `cluster.`.
 """
 
 from collections.abc import Mapping

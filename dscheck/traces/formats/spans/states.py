@@ -2,6 +2,10 @@
 
 A span is an interval, and its name decides which moment counts: a lock is held only after `acquire` has returned, and
 no longer once `release` has begun. Any other span with a lock is the critical section itself.
+
+A span named just `lock` acquires if the trace has releases, and may otherwise be the critical section. A nested span
+with the same lock extends the section of its ancestor. Ambiguous names, simultaneous roles without terms, and dropped
+events or attributes make the result unknown.
 """
 
 from bisect import bisect_left

@@ -2,6 +2,9 @@
 
 A counter that loses its updates also returns each amount, as its new count. Only a history that such a counter cannot
 produce tells the two apart.
+
+Outside Jepsen's formats, echoes must therefore also be right as counts, or a read must show that they are not counts.
+For `incr`, `decr`, `incrby` and `decrby`, a read is not enough, and `--ignore-result` is needed.
 """
 
 from bisect import bisect_left, bisect_right

@@ -1,4 +1,9 @@
-"""Uses a plain Python class as the sequential specification of a history. Its public methods are the operations."""
+"""Uses a plain Python class as the sequential specification of a history. Its public methods are the operations.
+
+Static and class methods, and those that are not plain functions, such as cached ones, are no operations. A null
+argument selects the defaults. A model's file must import its neighbours at its top, and they must not be named like
+standard modules.
+"""
 
 import inspect
 import sys

@@ -1,6 +1,9 @@
 """Sequential specifications of a register, a compare-and-set register and a key-value store.
 
 All three describe one cell per key, and differ only in the operations that they offer.
+
+An unwritten cell may be read as null, an empty string, list or set. Appended strings are concatenated, unless the key
+is used as a list.
 """
 
 from collections.abc import Hashable, Iterable, Sequence

@@ -2,6 +2,10 @@
 
 Each is parsed to a function that computes its value for a logged record. No expression knows the format of the log: a
 value that was logged without a type is a `Text`, and every other value has the type that it would have in JSON.
+
+In a translation, a `Text` that no other line names also matches without padding or quotes, `2.0` as `2`, and `TRUE` as
+`true`. In tables and groups, `null` is text to a concatenation. A concatenation has no type if one of its parts has
+none.
 """
 
 import json
