@@ -43,9 +43,10 @@ def readme_commands() -> list[Command]:
 
 
 def type_commands(commands: list[Command], clone: Path, environment: dict[str, str]) -> None:
-    """Save the example spec in the clone, run each command in a new shell, and check what it prints and writes."""
-    (spec,) = [text for _, language, text in BLOCK.findall(README) if language == "dsc"]
-    (clone / "payment.dsc").write_text(spec, "utf-8")
+    """Save the example files in the clone, run each command in a new shell, and check what it prints and writes."""
+    for name, kind in (("payment.dsc", "dsc"), ("test_payment.py", "python")):
+        (example,) = [text for _, language, text in BLOCK.findall(README) if language == kind]
+        (clone / name).write_text(example, "utf-8")
     for command in commands:
         run = subprocess.run(
             ["sh", "-c", command.line], cwd=clone, env={**environment, "NO_COLOR": "1"},
@@ -56,7 +57,7 @@ def type_commands(commands: list[Command], clone: Path, environment: dict[str, s
         if command.output is not None:  # Standard error has progress lines, which depend on timing.
             assert SECONDS.sub("… s", run.stdout) == SECONDS.sub("… s", command.output)
         if "/pytest " in command.line:
-            assert "2 passed" in run.stdout
+            assert "4 passed" in run.stdout
         for diagram in re.findall(r"-o (\S+\.svg)", command.line):
             assert "</svg>" in (clone / diagram).read_text("utf-8")
 
@@ -66,8 +67,10 @@ def without_installation(command: Command) -> Command:
     return Command(" && ".join(parts), command.output)
 
 
-def test_first_command_prints_at_most_20_lines():
-    assert 0 < len(readme_commands()[0].output.splitlines()) <= 20
+def test_first_command_prints_one_line_per_check():
+    report, _, summary = readme_commands()[0].output.partition("\n\n")
+    rows = report[report.index("\nMET ") + 1 :].splitlines()
+    assert summary.endswith(f"{len(rows)} checks: {len(rows)} met\n")
 
 
 @pytest.mark.second_tier
