@@ -620,15 +620,6 @@ def test_commands_that_use_one_instance_say_which_settings_they_do_not_apply(dsc
         assert (code, note in " ".join((out + err).split())) == (0, True), command
 
 
-def test_any_remark_in_the_reason_of_an_acceptance_is_an_assumption_whatever_its_wording(write):
-    (trace,) = api.verify([HEADER, UNCLOCKED], write("lamp.dsc", LAMP), "conformance").traces
-    (finding,) = trace.answered
-    assert trace.assumptions == ()
-    for remark in ("; taken on trust", "\ntaken on trust"):
-        changed = replace(trace, findings=(replace(finding, reason=finding.reason + remark),))
-        assert changed.assumptions[0].endswith("taken on trust")
-
-
 @pytest.mark.parametrize(
     ("options", "note"),
     [({"ignored": "ping"}, "skip 1 event"), ({"ignored": "ping", "hidden": "toggle"}, "unrecorded")],

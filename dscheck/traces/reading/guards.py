@@ -169,7 +169,8 @@ class Guards:
         rest = whole if is_partial else text
         has_detail = is_partial and not is_event and (has_event_detail(rest) or self._skipped.names_action(text))
         if has_detail or ((is_partial or "role" in self._mapping.names) and resembles_event(rest)):
-            return f"looks like an event but was not understood: {shortened(text if may_hold_event(text) else rest)}"
+            shown = text if may_hold_event(text) else rest.removeprefix(f"{TEXT}=")
+            return f"looks like an event but was not understood: {shortened(shown)}"
         kind = is_partial and unread_kind(logged, native)
         return f"may be an event, but its `kind` is {shortened(kind)}" if kind else ""
 
