@@ -85,8 +85,9 @@ def _scenario_lines(position: Position) -> Iterator[str]:
     """Yield the choice of the initial state, the steps, and an expectation where a property is first violated."""
     system = position.system
     run = position.described_run
-    starts = [describe_run(system, "", Run(state, ())).initial for state in position.initial]
-    for name, value in run.initial.items():
+    states = (position.run.initial, *position.initial)
+    chosen, *starts = (describe_run(system, "", Run(state, ())).initial for state in states)
+    for name, value in chosen.items():
         if any(start[name] != value for start in starts):
             yield f"given {name} = {value}"
     expected = set()

@@ -50,12 +50,14 @@ def _inlined(system: System, formula: Expression) -> Expression:
 
 
 def restricted_rules(system: System) -> tuple[Rule, ...]:
-    """Return the rules, disabled in pruned states."""
+    """Return the rules, disabled in pruned states. Observations remain, because they evaluate properties there."""
     constraint = system.constraint
     if constraint is None:
         return system.rules
     return tuple(
-        replace(
+        rule
+        if rule.kind == "observation"
+        else replace(
             rule,
             parameters=tuple(restricted_parameter(parameter, constraint) for parameter in rule.parameters),
             guard=Connective("and", constraint, rule.guard, BOOL),

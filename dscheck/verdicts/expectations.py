@@ -231,6 +231,9 @@ def _evaluate_violated(
         case Outcome.HOLDS | Outcome.HOLDS_WITHIN:
             text = "no deadlock was found" if expected == DEADLOCK else f"{expected} is not violated"
             return CheckVerdict(Outcome.HOLDS, False, text, properties)
+        case _ if expected == DEADLOCK and all(result.name != DEADLOCK for result in properties):
+            text = "deadlock is not checked; describe the stuck state in an invariant or `reachable`"
+            return CheckVerdict(Outcome.UNKNOWN, None, text, properties)
         case _:
             return CheckVerdict(Outcome.UNKNOWN, None, stop_text(exploration, limits), properties)
 

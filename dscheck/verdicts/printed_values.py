@@ -17,6 +17,7 @@ Tokens = tuple[str, ...]
 Fields = frozenset[tuple[str, Hashable]]  # Some fields of a record or message, by name.
 _AS_PRINTED = "write it as a counterexample prints it"
 _MAX_DIGITS = 100
+NO_FIXED_TIMES = "a scenario cannot fix the value of a time"
 
 
 class Unreadable(Exception):
@@ -38,11 +39,13 @@ class ValueReader:
     Attributes:
         position: the index of the next token.
         out_of_range: a sentence for each integer so far that is outside its domain.
+        has_numeric_time: whether a time so far is written as a number. Like any time, it matches all.
     """
 
     def __init__(self, system: System, tokens: Tokens) -> None:
         self.position = 0
         self.out_of_range: list[str] = []
+        self.has_numeric_time = False
         self._system = system
         self._tokens = tokens
 
@@ -118,6 +121,7 @@ class ValueReader:
                     raise self.unexpected("`[`")
                 return index
             case domains.Record() if domain == TIME:  # A scenario fixes no times, so all match.
+                self.has_numeric_time |= self.peek().isdigit() or self.peek() == "-"
                 while self.peek() not in {"", ",", ")", "]", "}"}:
                     self.position += 1
                 return TIME.name
@@ -205,10 +209,12 @@ def read_value(system: System, text: str, domain: Domain) -> Hashable:
     """Read a text that consists of one value.
 
     Raises:
-        Unreadable: It is not a value of the domain's type.
+        Unreadable: It is not a value of the domain's type, or gives a number for a time.
     """
     reader = ValueReader(system, split(text))
     value = reader.value(domain)
     if reader.peek():
         raise reader.unexpected("the end of the value")
+    if reader.has_numeric_time:
+        raise Unreadable(NO_FIXED_TIMES)
     return value

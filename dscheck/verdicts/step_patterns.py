@@ -5,6 +5,7 @@ A step is written as a counterexample prints it, and may omit parts:
     PROCESS (ACTION | timeout TIMER | crashes | recovers | on MESSAGE from PROCESS, … and MESSAGE …) (NAME = VALUE, …)
     MESSAGE from PROCESS to PROCESS (is lost | is duplicated | comes no more | finds PROCESS down)
     (cut | heal) link PROCESS-PROCESS
+    PROPERTY is evaluated
 
 `refused` passes when nothing matches, so a pattern must not silently mean something other than what was intended.
 Every part is therefore resolved and typed, and values are compared as values.
@@ -26,7 +27,7 @@ from dscheck.model.system import Rule, System
 from dscheck.record import mutable
 from dscheck.results.counterexample import MessageEvent, Step
 from dscheck.spelling import hint
-from dscheck.verdicts.printed_values import Fields, Tokens, Unreadable, ValueReader, read_value, split
+from dscheck.verdicts.printed_values import NO_FIXED_TIMES, Fields, Tokens, Unreadable, ValueReader, read_value, split
 
 _Process = tuple[str, int | None]  # An index of None stands for any member of the set.
 
@@ -77,6 +78,7 @@ class StepPattern:
         subject: the action, timer or handled message; empty if it is omitted.
         choices: the successive values of each named parameter or choice, in each domain that this name has.
         variants: the suffixes, such as `again`.
+        has_numeric_time: whether it gives a number for a time, which matching ignores.
     """
 
     kinds: set[str] = field(default_factory=set)
@@ -85,6 +87,7 @@ class StepPattern:
     messages: list[_Message] = field(default_factory=list)
     choices: dict[str, list[dict[Domain, Hashable]]] = field(default_factory=dict)
     variants: set[Tokens] = field(default_factory=set)
+    has_numeric_time: bool = False
 
 
 class StepMatcher:
@@ -118,6 +121,8 @@ class StepMatcher:
 
     def require_consistent(self, pattern: StepPattern) -> None:
         """Raise `Unreadable` if the pattern has a part that its kind of step cannot have."""
+        if pattern.has_numeric_time:
+            raise Unreadable(NO_FIXED_TIMES, "write `_` for any time, or compare the time in an invariant")
         is_handler = not pattern.kinds.isdisjoint({"arrival", "quorum"})
         if _AGAIN in pattern.variants and not is_handler:
             raise Unreadable("only a handler can run `again`", "remove `, again`")
@@ -287,7 +292,10 @@ class _Parser(ValueReader):
     def parse(self) -> StepPattern:
         pattern = self._pattern
         messages = [kind.name for kind in self._matcher.message_domain.kinds]
-        if self.peek() in self._system.processes:
+        observed = [rule.subject for rule in self._system.rules if rule.kind == "observation"]
+        if (name := self.peek()) in observed and self.accept(name, "is", "evaluated"):
+            pattern.kinds, pattern.subject = {"observation"}, name
+        elif self.peek() in self._system.processes:
             self._process_step()
         elif self.peek() in messages:
             self._message_fault()
@@ -306,6 +314,7 @@ class _Parser(ValueReader):
                 raise Unreadable(f"no step mentions `{self.peek()}` here")
         for message in pattern.messages:
             self._require_route(message)
+        pattern.has_numeric_time = self.has_numeric_time
         return pattern
 
     def _not_a_step(self, words: Sequence[str]) -> Unreadable:

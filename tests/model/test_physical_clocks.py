@@ -7,11 +7,16 @@ import pytest
 from dscheck.cli import commands
 from dscheck.diagnostics import SpecError
 from dscheck.engines.strategy import explore_system
+from dscheck.explorer.position import Position
+from dscheck.explorer.saving import export_run
 from dscheck.limits import SearchEnd
 from dscheck.options import CheckOptions, Limits
 from dscheck.pipeline import check_text
+from dscheck.report.exports.scenario import report_as_scenarios
+from dscheck.results.links import RunLink
 from dscheck.results.run_as_diagram import diagram_of
 from dscheck.results.verdict import Outcome
+from dscheck.source import SourceFile
 from dscheck.verdicts.timed_runs import in_real_time
 from tests.support.agreement import system_of
 from tests.support.generator.clocks import random_protocol, spec_of
@@ -136,6 +141,64 @@ def test_deadlock_is_not_checked_if_a_guard_compares_times():
     (check,) = check_text(SPEC.replace("N = 2", "N = 1") + waiting, CheckOptions()).checks
     assert "deadlock" not in {prop.name for prop in check.properties}
     assert any("deadlock" in assumption for assumption in check.assumptions)
+
+
+def test_expected_deadlock_that_is_not_checked_is_unknown():
+    waiting = "    action clear when x != none and now < x + 5:\n        x = none\ncheck c: N = 1 expect deadlock\n"
+    (check,) = check_text(SPEC + waiting, CheckOptions()).checks
+    assert check.outcome is Outcome.UNKNOWN
+    assert "deadlock" in check.reason
+
+
+AGEING = """
+protocol Ageing
+message Put(ts: time)
+process Writer:
+    clock physical
+    var written: bool = false
+    action write when not written:
+        written = true
+        send Put(now) to Store
+process Store:
+    clock physical
+    var last: time? = none
+    on Put(ts):
+        last = ts
+invariant young: Store.last == none or Store.now - Store.last < 50
+"""
+
+
+@pytest.mark.parametrize("engine", ["native", "reference"])
+def test_pruned_state_is_checked_against_an_invariant_that_compares_times(engine):
+    text = f"{AGEING}check c: constraint Store.last == none expect violates young\n"
+    assert check_text(text, CheckOptions(engine=engine)).checks[0].met
+
+
+def test_saved_counterexample_with_an_observation_is_met():
+    saved = report_as_scenarios(check_text(f"{AGEING}check c: expect holds\n", CheckOptions()))
+    assert check_text(AGEING + saved, CheckOptions(checks=("c_young",))).checks[0].met
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_met"),
+    [
+        (["Writer write", "Store on Put", "given Store.last = _", "expect violates young"], True),
+        (["Writer write", "Store on Put", "given Store.last = -7", "expect violates young"], False),
+        (["refused Store on Put(_)"], True),
+        (["refused Store on Put(7)"], False),
+    ],
+)
+def test_condition_in_a_scenario_cannot_fix_a_time(lines, is_met):
+    text = f"{AGEING}scenario s:\n" + "".join(f"    {line}\n" for line in lines)
+    assert any(check.met for check in check_text(text, CheckOptions(checks=("s",))).checks) == is_met
+
+
+def test_scenario_that_the_explorer_saves_is_met():
+    source = SourceFile("ageing", AGEING)
+    position = Position(source, RunLink())
+    saved = export_run(Position(source, position.after(position.offers[0].move)), ".scenario", ROOT)
+    assert "given" not in saved
+    assert check_text(AGEING + saved, CheckOptions(checks=("explored",))).checks[0].met
 
 
 def test_observation_hides_no_deadlock():

@@ -194,12 +194,14 @@ def infer_if_else(ctx: Context, node: syntax.IfElse, expected: Type | None) -> T
     otherwise = ctx.infer(node.otherwise, expected)
     joined = join(then, otherwise, ctx.declarations.ordered)
     if joined is None:
+        mixes_time = {plain(then), plain(otherwise)} == {Time(), Int()}
         ctx.findings.error(
             "DS0303",
             "the two branches have different types",
             node.otherwise.span,
             f"this is {phrase(otherwise)}",
             related=(Label(node.then.span, f"this is {phrase(then)}"),),
+            advice="use `none` for a missing time, or a variable such as `var epoch: time = 0`" if mixes_time else "",
         )
         return Unknown()
     widen(ctx, node.then, joined)

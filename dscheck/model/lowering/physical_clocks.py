@@ -155,7 +155,8 @@ class _PhysicalClocks:
         advice = "use an `invariant` or `reachable`, or record the result in a ghost variable"
         for prop in system.properties:
             if prop not in self._observed:
-                self._refuse((prop.condition, prop.limit), f"`{prop.name}`", advice)
+                where = "`final`" if prop.kind == "final" else f"`{prop.name}`"
+                self._refuse((prop.condition, prop.limit), where, advice)
         formulas = (system.constraint, *system.expectations)
         self._refuse(formulas, "a constraint or the `expect` of a scenario", advice)
         invocations = [part for part in (*parts, *parts_of(formulas)) if isinstance(part, Invoke)]
