@@ -8,7 +8,6 @@ role; or else until the node's last event. Silence counts as a crash only if bot
 their role more than once.
 """
 
-import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
 from typing import NamedTuple
@@ -32,7 +31,7 @@ from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.reading.detection.log_fields import is_role
 from dscheck.traces.reading.mapping.expressions import as_text
 
-_SOURCE_LINE = re.compile(r"\.(?:go|py|rs|java|[jt]s|cc?|cpp)\b")
+_OF_LOGGER = ("src", "source", "target")  # If lines with a role have them too, they name a stream or a module.
 _NOBODY = frozenset({"none", "None", "null", "nil", "false", "False"})
 
 
@@ -120,6 +119,7 @@ class Election:
         reports: the first event that names each leader of each term.
         falls: pairs of consecutive terms of a node, of which the second is smaller.
         infers_terms: a leader's role without a term was given the last term of its node.
+        hears_earlier_terms: a term is before its node's, but is taken for that of a message or an entry.
         resigning: the nodes that resign at a time when they are not known to lead.
     """
 
@@ -129,6 +129,7 @@ class Election:
     reports: dict[tuple[str, int | None], Status] = field(default_factory=dict)
     falls: list[tuple[Status, Status]] = field(default_factory=list)
     infers_terms: bool = False
+    hears_earlier_terms: bool = False
     resigning: set[str] = field(default_factory=set)
 
 
@@ -139,26 +140,27 @@ def statuses_in(trace: Trace) -> list[Status]:
     if not relevant.any():
         return []
     order = columns_of(trace).index
-    events = ((at, trace.events[at]) for at in order[relevant[order]].tolist())
+    events = [(at, trace.events[at]) for at in order[relevant[order]].tolist()]
+    of_logger = {key for _, one in events if one.role and one.other for key in _OF_LOGGER if key in one.other}
+    peer_keys = [key for key in PEER_SYNONYMS if key not in of_logger]
     nobody = _NOBODY.difference(trace.header.nodes, columns_of(trace).nodes)
     return [
-        Status(at, one.node, one.role, one.term, *group_of(one), _reported(one, nobody), _is_heard(one))
+        Status(at, one.node, one.role, one.term, *group_of(one), _reported(one, nobody), _is_heard(one, peer_keys))
         for at, one in events
     ]
 
 
-def _is_heard(event: Event) -> bool:
+def _is_heard(event: Event, peer_keys: Sequence[str]) -> bool:
     if event.role is not None:
         return False
-    peers = (event.peer, *map(event.other.get, PEER_SYNONYMS if event.other else ()))
+    peers = (event.peer, *map(event.other.get, peer_keys if event.other else ()))
     has_position = not event.other.keys().isdisjoint(ENTRY_POSITIONS)
     return has_position or any(_may_be_node(peer) and str(peer) != event.node for peer in peers)
 
 
 def _may_be_node(value: object) -> bool:
-    """Tell a name from a previous role in `from`, a flag in `leader` and a line of code in `source`."""
-    is_name = isinstance(value, str | int) and str(value) not in (*_NOBODY, "", "true", "True")
-    return is_name and not is_role(value) and not _SOURCE_LINE.search(str(value))
+    """Tell a name from a previous role in `from` and a flag in `leader`."""
+    return isinstance(value, str | int) and str(value) not in (*_NOBODY, "", "true", "True") and not is_role(value)
 
 
 def unrelated_roles(trace: Trace, words: Mapping[str, str]) -> set[str]:
@@ -264,6 +266,10 @@ def has_falling_term(trace: Trace) -> bool:
     return any(election.falls for election in elections)
 
 
+def _term_of(status: Status) -> int:
+    return status.term or 0
+
+
 class _Node:
     """The current term and leadership of one node in each group."""
 
@@ -273,7 +279,9 @@ class _Node:
         self._terms: dict[str | None, Status] = {}
         self._leaderships: dict[str | None, Leadership] = {}
         self._shared_terms: dict[str | None, Status | None] = {}  # the last one with which it led each group
-        self._heard: dict[str | None, Status] = {}  # the last message of each group since the node's own term
+        self._heard: dict[
+            str | None, Status
+        ] = {}  # the highest term of a message in each group since the node's own term
 
     def record(self, status: Status, election: Election) -> None:
         """Add the node's next event to the election that it belongs to."""
@@ -286,14 +294,15 @@ class _Node:
         if status.reported is not None:
             election.reports.setdefault((status.reported, status.term), status)
         if status.is_heard:
-            self._heard[group] = status
+            election.hears_earlier_terms |= _term_of(status) < _term_of(self._terms.get(group, status))
+            self._heard[group] = max(status, self._heard.get(group, status), key=_term_of)
             return
         if status.term is not None:
             self._record_term(status, status.term, election)
             self._heard.pop(group, None)
         elif leads and group not in self._leaderships and (heard := self._heard.pop(group, None)):
             # The votes may be the only lines that have the term of a new leader.
-            self._terms[group] = max(self._terms.get(group, heard), heard, key=lambda one: one.term or 0)
+            self._terms[group] = max(self._terms.get(group, heard), heard, key=_term_of)
         # A node may keep one counter for all its groups, as Redis Sentinel does.
         last = self._terms.get(group) or self._terms.get(None)
         term = None if last is None else last.term

@@ -189,6 +189,8 @@ class _Checker:
             "by_crashes": self._crashes and self._needs_order and "A leader that falls silent has crashed.",
             "by_last_terms": any(election.infers_terms for election in self._checked)
             and "A leader without a term leads the last term of its node.",
+            "by_heard_terms": any(election.hears_earlier_terms for election in self.elections)
+            and "An earlier term beside another node or a log index is not the node's own.",
             "by_idle_resignations": any(leaders - {node} for one in self.elections for node in one.resigning)
             and "A node that resigns without a recorded leadership has not led.",
             "by_early_step_downs": any(self._unclear_term(one, trusts_step_downs=False) for one in self._checked)

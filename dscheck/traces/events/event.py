@@ -36,7 +36,7 @@ PEER_SYNONYMS = (
     "followerId", "src", "source", "to", "dst", "dest", "target",
 )  # fmt: skip
 # Fields of `Event.other` that give a position in a replicated log. A term beside one is that of an entry.
-ENTRY_POSITIONS = ("index", "last_index", "lastIndex", "snapshot_index", "snapshotIndex")
+ENTRY_POSITIONS = ("index", "snapshot_index", "snapshotIndex")
 GROUP_NAMES = ("group", *GROUP_SYNONYMS)
 
 

@@ -22,7 +22,7 @@ _LEADER_WORD = f"(?:{'|'.join(_LEADER_WORDS)})"
 _MENTIONS_LEADER = lazy_pattern(_LEADER_WORD, re.IGNORECASE)
 # GELF puts an underscore before each name, and rsyslog writes a line end as `#012`.
 _FIELD_START = r"(?:(?<![^\W_])(?<!-)(?<!\w_)|(?<=\#012))"
-_NOT_SQL = r"(?!(?:(?<=where[ ])|(?<=and[ ])|(?<=set[ ]))\w++\s?=\s?')"  # as in a log of queries
+_NOT_SQL = r"(?!(?:(?<=where[ ])|(?<=\band[ ]))\w++\s?=\s?')"  # as in a log of queries
 _LOSS_VERBS = ("dropped", "discarded", "suppressed", "lost", "missed")
 _LOST = f"(?:{'|'.join(_LOSS_VERBS)})"
 _COUNTED_LOSS = (

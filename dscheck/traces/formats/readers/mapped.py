@@ -164,11 +164,7 @@ class MappedReader:
         """
         options = self._options
         entries = self._translated(records)
-        if (
-            self._has_chatter
-            and self.mapping.is_partial
-            and not (self.skipped.has_spec or "seq" in self.mapping.fields)
-        ):
+        if self._has_chatter and self.mapping.is_partial and "seq" not in self.mapping.fields:
             entries = self._without_foreign_numbers(entries)
         entries = self._with_nodes(entries)
         compares_times = self.mapping.detect is not None and "term" not in self.mapping.fields  # of its leaders
@@ -378,9 +374,10 @@ class MappedReader:
         return is_mapped_json or is_checked or ("node" in native and not message_text(logged))
 
     def _is_checked(self, entry: Entry) -> bool:
-        """Return whether a check other than conformance reads more of a record than its `seq`."""
+        """Return whether a record is a step of a spec, or another check reads more of it than its `seq`."""
         fields = {name: value for name, value in entry.native.items() if name != "seq"}
-        return is_checked_event(fields, has_spec=False, is_mapped="role" in self.mapping.fields)
+        is_step = self.skipped.has_spec and not fields.keys().isdisjoint(("action", "vars", "vars_before"))
+        return is_step or is_checked_event(fields, has_spec=False, is_mapped="role" in self.mapping.fields)
 
     def _without_foreign_numbers(self, entries: Iterator[Entry]) -> Iterator[Entry]:
         """Skip the records that only `seq` makes events, if the first event has none. Packets have numbers too."""
@@ -392,6 +389,9 @@ class MappedReader:
         is_numbered = not first or "seq" in first[-1].native or not self._is_checked(first[-1])
         for entry in chain(first, entries):
             if is_numbered or "seq" not in entry.native or self._is_checked(entry):
+                yield entry
+            elif self.skipped.has_spec:  # Its other fields may be variables.
+                del entry.native["seq"]
                 yield entry
             else:
                 self.skipped.add(entry.place.line)

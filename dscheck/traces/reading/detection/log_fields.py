@@ -36,7 +36,7 @@ ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*"
 LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
 _NESTED_PATH = lazy_pattern(rf"\A(?:(?:{'|'.join(NESTED_FIELDS)})\.)++")
-TERM_ONLY_WITH_ROLE = ("leaderepoch", "epoch", "view", "ballot")  # Kafka's clients log the first too.
+TERM_ONLY_WITH_ROLE = ("leaderepoch", "epoch", "view", "ballot")
 ALIASES = {
     "role": ("role", "newrole", "raftrole", "newstate", "raftstate", "state"),
     "term": ("term", "newterm", "currentterm", "raftterm", *TERM_ONLY_WITH_ROLE),
@@ -61,6 +61,8 @@ _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role"
 _INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*ALIASES.values()) - _COMMON_WORDS - {"time", "t"})
 _DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")
 _PROSE = lazy_pattern(r"[^\d ]+ \D+")
+_STRUCTURED = lazy_pattern(r"[\[{]|-\d|\w+\((?:\d|true|false)|\w+:\d+,")  # an overflow, `Some(3)` or `a:2,b:1`
+_REFUSED_MESSAGE = lazy_pattern(r"(?i)\b(?:reject|ignor|drop|den[iy])[\w -]*(?:request|message|response|reply) from ")
 _YEAR_LAST = lazy_pattern(r" \d{4}\Z")  # ctime
 _DURATION = lazy_pattern(r"0?0:\d\d:[\d.]+")  # Python's timedelta and .NET's TimeSpan, or a time just after midnight
 
@@ -331,6 +333,8 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
         case "term":
             has_role = "role" in record or "role" in aliases
             is_number = is_term(record[key]) if key.lower() == "epoch" else whole_number(record[key]) is not None
+            if normalized(key) == "leaderepoch" and record.keys().isdisjoint(("topic", "partition")):
+                return is_number  # Beside these, it is what a client of Kafka has heard.
             return is_number and (has_role or normalized(key) not in TERM_ONLY_WITH_ROLE)
         case "timestamp":
             return key.lower() != "t" or resembles_time(record[key])
@@ -360,7 +364,12 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
     kind = _kind_of(record)
     native_keys = _native_keys(tuple(renamed), kind)
-    if kind in _MESSAGE_KINDS and _has_level(record) and _PROSE.fullmatch(str(renamed.get("msg"))):
+    if (
+        kind in _MESSAGE_KINDS
+        and _has_level(record)
+        and "msg" not in aliases
+        and _PROSE.fullmatch(str(record.get("msg")))
+    ):
         native_keys -= {"msg"}  # the logger's text, which is the same for many messages
     native: dict[str, Any] = {}
     other: dict[str, Any] = {}
@@ -404,9 +413,12 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
 def _is_foreign(key: str, value: Any, record: Mapping[str, Any]) -> bool:
     """Return whether a key has the application's meaning, as in `term=shoes` for a search or `lc=en_US` for a locale.
 
-    That is so if its value does not suit the field, and no other key makes an event of the record.
+    That is so if its value does not suit the field, and no other key makes an event of the record. The term of a
+    refused message is its sender's.
     """
-    if isinstance(value, dict | list) or is_valid(key, value) or str(value).startswith(("[", "{")):
+    if key == "term" and "role" not in record and _REFUSED_MESSAGE.search(message_text(record)):
+        return True
+    if isinstance(value, dict | list) or is_valid(key, value) or _STRUCTURED.match(str(value)):
         return False
     if key == "term":
         return any(map(str.isalpha, str(value).removeprefix("0x"))) and not is_role(record.get("role"))

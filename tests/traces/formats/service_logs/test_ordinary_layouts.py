@@ -183,6 +183,11 @@ def test_other_lines_count_if_the_events_are_numbered(verify, last, outcome):
     assert verify({"a.log": "".join(f"level=info msg=step {line}\n" for line in lines)}).outcome == outcome
 
 
+def test_number_of_a_packet_is_not_converted(tmp_path):
+    (path := tmp_path / "a.log").write_text(f"{ELECTION}level=info node=b msg=packet seq=17\n")
+    assert [event.seq for event in dscheck.read_trace(path).events] == [1, 1, 2]
+
+
 ELECTION = "level=info node=a role=leader term=3\nlevel=info node=b role=follower term=3\n"
 
 
@@ -192,13 +197,49 @@ ELECTION = "level=info node=a role=leader term=3\nlevel=info node=b role=followe
         ("leader_id=c", "accepted"),
         ("src=c", "accepted"),
         ("index=100", "accepted"),
-        ("src=raft.go:7", "rejected"),
+        ("source=c", "accepted"),
+        ('msg="rejected vote request from c"', "accepted"),
+        ('msg="restored state from disk"', "rejected"),
+        ("last_index=7", "rejected"),
         ("leader=false", "rejected"),
         ("leader=b", "rejected"),
     ],
 )
 def test_earlier_term_of_another_node_or_an_entry(verify, pairs, outcome):
     assert verify({"a.log": f"{ELECTION}level=info node=b {pairs} term=2\n"}).outcome == outcome
+
+
+@pytest.mark.parametrize("pair", ["target=raftd", "source=stdout", "src=raft.go:7"])
+def test_key_of_the_logger_names_no_peer(verify, pair):
+    text = f"{ELECTION}level=info node=b term=2\n".replace("\n", f" {pair}\n")
+    assert verify({"a.log": text}).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("term", "is_assumed"), [(2, True), (3, False)])
+def test_earlier_term_of_a_message_is_an_assumption(verify, term, is_assumed):
+    (result,) = verify({"a.log": f"{ELECTION}level=info node=b leader=a term={term}\n"}).traces
+    assert any("by_heard_terms" in finding.data for finding in result.answered) == is_assumed
+
+
+@pytest.mark.parametrize(
+    ("lines", "outcome"),
+    [
+        (["a leader_epoch=3", "a role=leader", "a role=follower", "b leader_epoch=3", "b role=leader"], "rejected"),
+        (["a leader_epoch=3", "a role=leader", "b leader_epoch=4", "b role=leader"], "accepted"),
+        (["a is_leader=true leader_epoch=3", "b is_leader=true leader_epoch=3"], "unknown"),
+        (["a role=leader term=3", "b from=c term=3", "b index=4 term=1", "b role=leader"], "rejected"),
+        (["a role=leader term=3", "b role=follower term=3", "b msg=\"set role='leader'\""], "unknown"),
+        (['a kind=send msg_id="an order"', *['b kind=recv msg_id="an order"'] * 2], "rejected"),
+    ],
+)
+def test_events_that_resemble_unrelated_lines(verify, lines, outcome):
+    text = "".join(f"time=2026-03-14T09:00:0{at}Z level=info node={line}\n" for at, line in enumerate(lines))
+    assert verify({"a.log": text + logfmt(HEALTHY)}).outcome == outcome
+
+
+@pytest.mark.parametrize("pair", ["term=Some(1)", "vc=a:1,b:1", "lc=-2147483648"])
+def test_unreadable_value_of_a_field_is_not_skipped(verify, pair):
+    assert verify({"a.log": f"{ELECTION}level=info msg=step node=b {pair}\n"}).errors
 
 
 @pytest.mark.parametrize("pairs", ["member_id=17 role=member", "node=ip-10-0-0-1 action=cordon"])
