@@ -355,11 +355,10 @@ def _check_all(
     for number, lowered in enumerate(ready, start=1):
         plan = lowered.plan
         system = lowered.system
+        if stopped and not isinstance(system, CheckResult):
+            system = skipped_result(checked, plan, options, SKIPPED, KeyboardInterrupt())
         if isinstance(system, CheckResult):
             yield with_resume_command(system, options)
-            continue
-        if stopped:
-            yield with_resume_command(skipped_result(checked, plan, options, SKIPPED, KeyboardInterrupt()), options)
             continue
         native = replace(options.native, checkpoint=None if checkpoint_of is None else checkpoint_of(number, plan.name))
         with internal_errors.catching(checked.source, plan.line):
@@ -490,7 +489,9 @@ def _check(
     if plan.scenario is not None:
         return with_proofs(_check_scenario(check), system, proofs, blocks)
     if plan.every and options.at_random is None:
-        return _check_by_proof(check)
+        from dscheck.verdicts.parameterized import for_every_size
+
+        return for_every_size(checked, plan, options, report_progress)
     if any(block.met is False for block in proofs.values()):
         return refuted_result(checked, plan, system, options, proofs)
     if options.at_random is None:
@@ -513,13 +514,6 @@ def _check_scenario(check: _RunningCheck) -> CheckResult:
     opener = NextCommands(check.checked, check.plan, check.options, rerun)
     with guarded(check.limits):
         return check_scenario(check.checked, check.plan, check.system, rerun, opener.command)
-
-
-def _check_by_proof(check: _RunningCheck) -> CheckResult:
-    """Prove a check for every number of processes."""
-    from dscheck.verdicts.parameterized import for_every_size
-
-    return for_every_size(check.checked, check.plan, check.options, check.observer)
 
 
 def _check_by_random_runs(check: _RunningCheck, runs: RandomRuns) -> CheckResult:

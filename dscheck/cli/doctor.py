@@ -56,7 +56,7 @@ def findings() -> list[tuple[str, str]]:
         ("python", f"{platform.python_version()} ({platform.python_implementation()}), {sys.executable}"),
         ("platform", platform.platform()),
         ("cores", f"{usable_cores()} usable of {os.cpu_count()}"),
-        ("memory", _memory()),
+        ("memory", f"{physical_bytes() / 2**30:.1f} GiB, a check may use {default_memory_limit() / 2**30:.1f}"),
         ("huge pages", _huge_pages()),
         ("compiler", _compiler()),
         ("cache", _cache()),
@@ -72,10 +72,6 @@ def _installed(name: str) -> str:
         return version(name)
     except PackageNotFoundError:
         return "not installed"
-
-
-def _memory() -> str:
-    return f"{physical_bytes() / 2**30:.1f} GiB, a check may use {default_memory_limit() / 2**30:.1f}"
 
 
 def _huge_pages() -> str:

@@ -8,9 +8,10 @@ import click
 from dscheck.cli.check_runner import SET_OPTION, single_option, with_options
 from dscheck.cli.console import reading, write_stderr
 from dscheck.cli.interrupts import interrupts
-from dscheck.cli.output_file import open_output, path_relative_to, write_output
+from dscheck.cli.output_file import open_output, write_output
 from dscheck.cli.output_options import output_option
 from dscheck.diagnostics import UserError
+from dscheck.host.files import path_relative_to
 from dscheck.host.terminal import dscheck_command
 from dscheck.model.system import SPONTANEOUS_KINDS
 from dscheck.results.verdict import EXIT_MET, EXIT_UNKNOWN

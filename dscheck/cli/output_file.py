@@ -109,11 +109,3 @@ def write_output(text: str | None, target: OutputFile | None, *, document: bool 
 def describe_output(text: str | None, name: str | None) -> str:
     """Return a short message that says whether the file was written."""
     return f"nothing written to {name}" if text is None else f"written to {name}"
-
-
-def path_relative_to(folder: Path, file: str) -> str:
-    """Return the path of `file` relative to `folder` if possible, and its absolute path otherwise."""
-    try:
-        return Path(os.path.relpath(file, folder)).as_posix()
-    except ValueError:  # The paths are on different Windows drives.
-        return str(Path(file).resolve())

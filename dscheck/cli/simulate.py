@@ -18,7 +18,8 @@ from dscheck.cli.check_runner import (
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import reading, write_stderr
 from dscheck.cli.interrupts import interrupts
-from dscheck.cli.output_file import open_output, path_relative_to, write_output
+from dscheck.cli.output_file import open_output, write_output
+from dscheck.host.files import path_relative_to
 from dscheck.language.analysis import read_spec
 from dscheck.model.durations import refuse_physical_clocks
 from dscheck.options import CheckOptions, Limits, RandomRuns

@@ -14,8 +14,8 @@ from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import Transition, initial_states, rule_transitions, transitions
 
 
-class InterpreterStepper:
-    """A `Stepper` that uses only `dscheck.semantics`."""
+class PythonStepper:
+    """What the interpreter shares with generated code: the initial states, branch coverage and the form of edges."""
 
     def __init__(self, system: System, formulas: Formulas) -> None:
         self._system = system
@@ -28,7 +28,25 @@ class InterpreterStepper:
     def initial(self) -> tuple[list[State], list[Failed]]:
         """See `Stepper`."""
         raw, failures = initial_states(self._system)
-        return list(dict.fromkeys(map(self.normalise, raw))), failures
+        return list(dict.fromkeys(normalise(self._layout, state) for state in raw)), failures
+
+    def branches_taken(self) -> bytes:
+        """See `Stepper`."""
+        return bytes(self._branches)
+
+    def _as_edges(self, state: State, labels: Iterable[Transition]) -> Iterator[FairEdge]:
+        for transition in labels:
+            for branch in transition.branches:
+                self._branches[branch] = 1
+            edge = transition.rule, transition.successor, transition.weights(self._system), transition.failed
+            yield (
+                edge,
+                obligations_of(self._system, state, transition, self._obligations) if self._formulas.fair else (),
+            )
+
+
+class InterpreterStepper(PythonStepper):
+    """A `Stepper` that uses only `dscheck.semantics`."""
 
     def edges(self, state: State) -> list[Edge]:
         """See `Stepper`."""
@@ -47,16 +65,6 @@ class InterpreterStepper:
         """See `Stepper`."""
         pairs = list(self._as_edges(state, transitions(self._system, state, self._layout)))
         return [edge for edge, _ in pairs], [obligations for _, obligations in pairs]
-
-    def _as_edges(self, state: State, labels: Iterable[Transition]) -> Iterator[FairEdge]:
-        for transition in labels:
-            for branch in transition.branches:
-                self._branches[branch] = 1
-            edge = transition.rule, transition.successor, transition.weights(self._system), transition.failed
-            yield (
-                edge,
-                obligations_of(self._system, state, transition, self._obligations) if self._formulas.fair else (),
-            )
 
     def normalise(self, raw: State) -> State:
         """See `Stepper`."""
@@ -82,10 +90,6 @@ class InterpreterStepper:
     def step_holds(self, number: int, before: State, after: State) -> bool:
         """See `Stepper`."""
         return bool(self._value(self._formulas.steps[number], after, before))
-
-    def branches_taken(self) -> bytes:
-        """See `Stepper`."""
-        return bytes(self._branches)
 
     def _value(self, expression: Expression, state: State, old: State) -> Value:
         return evaluate(expression, scope_of(self._system, state, old, self._layout))

@@ -249,23 +249,6 @@ class Simplifier:
                 total = amount if empty else Apply("+", (total, amount), whole.domain)
         return _folded(total) if isinstance(total, Apply) else total
 
-    def filtered(self, over: Expression) -> list[tuple[Literal, Expression]] | None:
-        """Return the candidates and conditions of `{x for x in … if …}` over a small literal, or None.
-
-        A condition that can fail is excluded, because it must be evaluated for all candidates before the first
-        iteration.
-        """
-        match over:
-            case Collected("set", name, Literal() as whole, condition, Bound(element)) if element == name:
-                values = unrolled(whole, self.max_size)
-                if values is None or condition is None or self.can_fail(condition):
-                    return None
-                domain = element_of(whole.domain)
-                literals = [Literal(value, domain) for value in values]
-                return [(literal, self.simplify(condition, {name: literal})) for literal in literals]
-            case _:
-                return None
-
     def _collected_literal(
         self, whole: Collected, over: Expression, members: tuple[tuple[Value, ...], bool], known: Known
     ) -> Literal | None:

@@ -18,7 +18,7 @@ from dscheck.record import record
 from dscheck.results.blame import blamed_steps, blamed_variables, blamed_writes
 from dscheck.results.counterexample import Branch, Cause, Counterexample
 from dscheck.results.message_matching import match_messages
-from dscheck.semantics.data_flow import Decision, Flow, Output, flow_of, slots_read
+from dscheck.semantics.data_flow import Decision, Output, flow_of, slots_read
 from dscheck.semantics.evaluate import scope_of
 from dscheck.semantics.explain import source_of, values_read
 from dscheck.semantics.replay import Run
@@ -126,10 +126,7 @@ class _Slicer:
         )
         self._names = {slot: name for slot, name, _ in Describer(system, layout_of(system)).shown_slots()}
         self._send_steps = match_messages(described)[0]
-        self._flow = cache(self._flow_of)
-
-    def _flow_of(self, step: int) -> Flow:
-        return flow_of(self._system, self._states[step], self._run.steps[step])
+        self._flow = cache(lambda step: flow_of(system, self._states[step], run.steps[step]))
 
     def links(self, slots: Iterable[int]) -> Iterator[_Link]:
         """Yield the steps of the slice, nearest to the violation first."""

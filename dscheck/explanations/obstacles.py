@@ -31,7 +31,7 @@ from dscheck.model.layout import State
 from dscheck.model.system import Rule, System
 from dscheck.record import mutable
 from dscheck.results.counterexample import Reason
-from dscheck.semantics.data_flow import Flow, Output, Slots, flow_of
+from dscheck.semantics.data_flow import Output, Slots, flow_of
 from dscheck.semantics.evaluate import EvaluationScope, scope_of
 from dscheck.semantics.explain import source_of
 from dscheck.semantics.replay import Run
@@ -122,13 +122,10 @@ class _Search:
         self._waiting: deque[tuple[Need, _Node]] = deque()
         self._seen: set[tuple[int, Expression | None] | str] = set()
         self._lines = 0
-        self._flow = cache(self._flow_of)
+        self._flow = cache(lambda step: flow_of(system, self._states[step], run.steps[step]))
 
     def _identity(self, step: Transition) -> _Identity:
         return _identity(self._system.rules[step.rule], {binding.name: binding.value for binding in step.bindings})
-
-    def _flow_of(self, step: int) -> Flow:
-        return flow_of(self._system, self._states[step], self._run.steps[step])
 
     def explain(self, goal: Expression) -> Obstacles:
         root = _Node("", 0)

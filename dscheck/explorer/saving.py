@@ -1,12 +1,12 @@
 """Export of an explorer run as a trace, a scenario, a model-based test or an SVG diagram."""
 
-import os
 from collections.abc import Iterator
 from pathlib import Path
 
 from dscheck.diagnostics import UserError
 from dscheck.explanations.descriptions import describe_run
 from dscheck.explorer.position import Position
+from dscheck.host.files import path_relative_to
 from dscheck.host.terminal import dscheck_command
 from dscheck.report.diagrams.picture import Figure
 from dscheck.report.diagrams.svg import svg_document
@@ -28,14 +28,6 @@ def command_of(position: Position, spec: str = "") -> str:
     return dscheck_command("explore", [spec or position.system.source.path], "--run", str(position.address))
 
 
-def relative_path(spec: Path, folder: Path) -> str:
-    """Return the path of the spec as seen from `folder`, with forward slashes so that it works on any system."""
-    try:
-        return Path(os.path.relpath(spec, folder)).as_posix()
-    except ValueError:  # On Windows, there is no relative path to another drive.
-        return spec.absolute().as_posix()
-
-
 def export_run(position: Position, suffix: str, folder: Path) -> str:
     """Return the contents of a file for `folder`. It refers to the spec by a relative path.
 
@@ -46,7 +38,7 @@ def export_run(position: Position, suffix: str, folder: Path) -> str:
     address = position.address
     run = position.described_run
     spec_file = Path(system.source.path)
-    spec = relative_path(spec_file, folder)
+    spec = path_relative_to(folder, spec_file)
     if suffix not in SUFFIXES:
         raise UserError(
             "unsupported file extension",
@@ -70,7 +62,7 @@ def export_run(position: Position, suffix: str, folder: Path) -> str:
         )
         case = Case("by hand", labels, tuple(step.action for step in run.steps))
         options = [("check", address.check), ("settings", dict(address.settings))]
-        command = command_of(position, relative_path(spec_file, Path()))
+        command = command_of(position, path_relative_to(Path(), spec_file))
         return tests_as_text([case], spec=spec, command=command, options=options)
     processes = (system.rules[step.rule].process for step in position.run.steps)
     steps = [

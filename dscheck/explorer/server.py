@@ -19,8 +19,9 @@ from urllib.parse import parse_qsl
 from dscheck.diagnostics import SpecError, UserError
 from dscheck.explorer.nearest import nearest
 from dscheck.explorer.position import Position
-from dscheck.explorer.saving import export_run, relative_path
+from dscheck.explorer.saving import export_run
 from dscheck.explorer.view import expression_data, view_of
+from dscheck.host.files import path_relative_to
 from dscheck.options import Limits
 from dscheck.report.diagrams.viewer.run_view import (
     SOURCE_PANEL,
@@ -79,7 +80,7 @@ class ExplorerServer(ThreadingTCPServer):
                     folder = Path(query.get("folder", ""))
                     return {
                         "text": export_run(position, query["save"], folder),
-                        "spec": relative_path(self._spec, folder),
+                        "spec": path_relative_to(folder, self._spec),
                     }
                 if "nearest" in query:
                     address, message = nearest(position, query["nearest"], self._limits)

@@ -133,3 +133,11 @@ def world_writable_ancestor(path: Path) -> Path | None:
         if mode & stat.S_IWOTH and not mode & stat.S_ISVTX:
             return ancestor
     return None
+
+
+def path_relative_to(folder: Path, file: Path | str) -> str:
+    """Return the path of `file` as seen from `folder`, with forward slashes so that it works on any system."""
+    try:
+        return Path(os.path.relpath(file, folder)).as_posix()
+    except ValueError:  # On Windows, there is no relative path to another drive.
+        return Path(file).absolute().as_posix()

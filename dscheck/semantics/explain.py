@@ -250,7 +250,7 @@ class _Explanation:
                     inner = inner.body
                     break
         because = (*self.reasons(inner, scope), *arguments)
-        yield Reason(f"for {', '.join(bindings)}", _truth(decisive), because, self._variables(ranges))
+        yield Reason(f"for {', '.join(bindings)}", "true" if decisive else "false", because, self._variables(ranges))
 
     def _non_witnesses(self, formula: Quantified, scope: EvaluationScope) -> Iterator[Reason]:
         """For a false `exists` over few elements, explain why each is not a witness."""
@@ -456,10 +456,6 @@ def _named(text: str, value: str, because: Iterable[Reason]) -> Reason:
 
 def _has_none(domain: Domain) -> bool:
     return not isinstance(domain, Bool | Id | Message)
-
-
-def _truth(value: bool) -> str:
-    return "true" if value else "false"
 
 
 def _leaves(reason: Reason, seen: set[int]) -> Iterator[Reason]:

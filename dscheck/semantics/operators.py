@@ -46,8 +46,8 @@ def gathered(whole: Collected, chosen: Sequence[Value]) -> Value:
             return sum(chosen)
 
 
-def _blame(application: Apply, argument: int, value: Value) -> Undefined:
-    return Undefined(value, application.arguments[argument].domain)
+def _blame(application: Apply, value: Value) -> Undefined:
+    return Undefined(value, application.arguments[1].domain)
 
 
 def _on_vectors(application: Apply) -> bool:
@@ -65,7 +65,7 @@ def _less(application: Apply, left: Value, right: Value) -> Value:
 def _divided(by: Callable[[Value, Value], Value]) -> Operator:
     def divide(application: Apply, left: Value, right: Value) -> Value:
         if right == 0:
-            raise _blame(application, 1, right)
+            raise _blame(application, right)
         return by(left, right)
 
     return divide
@@ -80,7 +80,7 @@ def _in(application: Apply, item: Value, collection: Value) -> Value:
 def _within(application: Apply, items: Value, index: Value) -> Value:
     """Return the index after checking that it is in range."""
     if not 0 <= index < len(items):
-        raise _blame(application, 1, index)
+        raise _blame(application, index)
     return index
 
 
@@ -88,7 +88,7 @@ def _lookup(application: Apply, mapping: Value, key: Value) -> Value:
     for present, value in mapping:
         if present == key:
             return value
-    raise _blame(application, 1, key)
+    raise _blame(application, key)
 
 
 def _add(application: Apply, bag: Value, item: Value) -> Value:

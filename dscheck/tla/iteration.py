@@ -89,26 +89,12 @@ def iterate(scope: ExportScope, binder: syntax.Binder, collection: Value) -> Ite
     inner = scope.assuming(tla.member(name, members)).bind(binder.name.name, Value(name, domain))
     element = element_type(static)
     spec = scope.context.spec
-    processes = [spec.processes[role] for role in _roles_in(spec, element)]
+    processes = [spec.processes[part.process] for part in types_in(spec, element) if isinstance(part, types.Id)]
     unordered = [process for process in processes if not process.ordered and not process.singleton]
     order: Literal["fixed", "ring", "any"] = "fixed"
     if unordered:
         order = "ring" if isinstance(element, types.Id) and unordered[0].ring else "any"
     return Iteration(scope, inner, name, members, element, order)
-
-
-def _roles_in(spec: CheckedSpec, static: types.Type) -> Iterator[str]:
-    match static:
-        case types.Id(role):
-            yield role
-        case types.Optional(inner) | types.Set(inner) | types.List(inner):
-            yield from _roles_in(spec, inner)
-        case types.Map(key, value):
-            yield from _roles_in(spec, key)
-            yield from _roles_in(spec, value)
-        case types.Record(name):
-            for field in spec.records[name].fields:
-                yield from _roles_in(spec, static_type(spec, field.type))
 
 
 def static_type(spec: CheckedSpec, written: syntax.Type | None) -> types.Type:
@@ -188,3 +174,17 @@ def _key(scope: ExportScope, static: types.Type, value: str) -> str:
             return f"VectorKey({value})"
         case _:
             return f"<<{value}>>"
+
+
+def types_in(spec: CheckedSpec, static: types.Type) -> Iterator[types.Type]:
+    """Yield a type and all that it is built from."""
+    yield static
+    match static:
+        case types.Optional(inner) | types.Set(inner) | types.List(inner):
+            yield from types_in(spec, inner)
+        case types.Map(key, value):
+            yield from types_in(spec, key)
+            yield from types_in(spec, value)
+        case types.Record(name):
+            for field in spec.records[name].fields:
+                yield from types_in(spec, static_type(spec, field.type))

@@ -8,7 +8,7 @@ from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec
 from dscheck.tla import formulas as tla
 from dscheck.tla.expressions import arguments_of, text_of, translate
-from dscheck.tla.iteration import iterate, static_type
+from dscheck.tla.iteration import iterate, types_in
 from dscheck.tla.scope import ExportScope
 
 
@@ -81,10 +81,4 @@ def _is_flat_map(spec: CheckedSpec, static: types.Type) -> bool:
 
 
 def _contains_map(spec: CheckedSpec, static: types.Type) -> bool:
-    match static:
-        case types.Optional(inner) | types.Set(inner) | types.List(inner):
-            return _contains_map(spec, inner)
-        case types.Record(name):
-            return any(_contains_map(spec, static_type(spec, field.type)) for field in spec.records[name].fields)
-        case _:
-            return isinstance(static, types.Map)
+    return any(isinstance(part, types.Map) for part in types_in(spec, static))

@@ -74,7 +74,10 @@ def evaluate_blocks(
     for block in blocks:
         name = block.name.name
         line = checked.source.line_of(block.span)
-        observer(_start_progress(checked.source.path, name))
+        path = checked.source.path
+        observer(
+            Progress(states=0, transitions=0, queue=0, depth=0, seconds=0.0, memory_bytes=0, file=path, check=name)
+        )
         start_time = perf_counter()
         if stopped:
             result = _interrupted_result(block, "skipped: interrupted before it started")
@@ -88,7 +91,7 @@ def evaluate_blocks(
             result,
             line=line,
             seconds=perf_counter() - start_time,
-            replay=options.command("schedule", checked.source.path, name),
+            replay=options.command("schedule", path, name),
         )
 
 
@@ -109,7 +112,7 @@ def proofs_of(
         checked: the spec.
         names: the names of the blocks.
         values: the values of the constants in this check.
-        answered: the existing block results.
+        evaluated: the existing block results.
         constants: the values with which those results were computed.
         options: the limits.
     """
@@ -125,11 +128,6 @@ def proofs_of(
             line = checked.source.line_of(block.span)
             results[name] = replace(_evaluate(checked, block, values, options), line=line)
     return results
-
-
-def _start_progress(path: str, name: str) -> Progress:
-    """Return a progress update that only names the block."""
-    return Progress(states=0, transitions=0, queue=0, depth=0, seconds=0.0, memory_bytes=0, file=path, check=name)
 
 
 def _evaluate(checked: CheckedSpec, block: Block, constants: Mapping[str, int], options: CheckOptions) -> BlockResult:

@@ -8,7 +8,7 @@ from dscheck.engines.generated.names import Names
 from dscheck.engines.simplify import Simplifier, TooLong
 from dscheck.model.analysis.failures import is_fallible
 from dscheck.model.analysis.traversal import operands
-from dscheck.model.domains import Bag, Domain, Id, Int, List, Map, Optional, Set, Value, Vector, includes
+from dscheck.model.domains import Bag, Domain, Id, Int, List, Map, Optional, Set, Vector, includes
 from dscheck.model.expressions import (
     Apply,
     Bound,
@@ -80,7 +80,7 @@ class Expressions:
 
         match expression:
             case Literal(value, domain):
-                return self.names.literal(value, domain) if not _negative(value) else f"({value})"
+                return f"({value})" if isinstance(value, int) and value < 0 else self.names.literal(value, domain)
             case Bound(name):
                 return name
             case Read(variable, indices, _, old):
@@ -247,10 +247,6 @@ class Expressions:
                 return _TEXTS[operator].format(*arguments)
             case _:
                 return f"{self.names.operator(application)}({listed})"
-
-
-def _negative(value: Value) -> bool:
-    return isinstance(value, int) and value < 0
 
 
 def emit_formula(names: Names, function: str, expression: Expression) -> str:

@@ -10,14 +10,13 @@ from dscheck.engines.generated.emit_expressions import emit_formula, emit_violat
 from dscheck.engines.generated.emit_normalise import emit_normalise
 from dscheck.engines.generated.emit_rules import emit_edges
 from dscheck.engines.generated.names import Names
-from dscheck.model.domains import Value, holds_stamps
+from dscheck.engines.interpreter import PythonStepper
+from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.search.stepper import Edge, FairEdge, Formulas
-from dscheck.semantics.evaluate import Failed
-from dscheck.semantics.fairness import KeyedObligation, obligations_of
-from dscheck.semantics.normalise import normalise
-from dscheck.semantics.step import initial_states, rule_transitions
+from dscheck.semantics.fairness import KeyedObligation
+from dscheck.semantics.step import rule_transitions
 
 
 def _compiled(system: System, formulas: Formulas) -> tuple[str, dict[str, Any]]:
@@ -47,7 +46,7 @@ def source_of(system: System, formulas: Formulas = Formulas()) -> str:  # noqa: 
     return _compiled(system, formulas)[0]
 
 
-class GeneratedStepper:
+class GeneratedStepper(PythonStepper):
     """A `Stepper` backed by generated Python.
 
     The code is compiled on first use, since a native search may not need it. `edges`, `fair_edges`, `normalise` and
@@ -58,13 +57,6 @@ class GeneratedStepper:
     fair_edges: Callable[[State], tuple[list[Edge], list[tuple[KeyedObligation, ...]]]]
     normalise: Callable[[State], State]
     violations: Callable[[State], int]
-
-    def __init__(self, system: System, formulas: Formulas) -> None:
-        self._system = system
-        self._formulas = formulas
-        self._branches = bytearray(2 * len(system.branches))
-        self.shifts = any(holds_stamps(variable.domain) for variable in system.variables)
-        self._obligations = {obligation: number for number, obligation in enumerate(system.obligations)}
 
     def __getattr__(self, name: str) -> Any:
         if "edges" in vars(self) or name.startswith("__"):
@@ -91,12 +83,6 @@ class GeneratedStepper:
         self._queried = [namespace[f"queried_{number}"] for number in range(len(formulas.queried))]
         self._steps = [namespace[f"step_{number}"] for number in range(len(formulas.steps))]
 
-    def initial(self) -> tuple[list[State], list[Failed]]:
-        """Return the initial states and failures. There are few, so the reference semantics computes them."""
-        raw, failures = initial_states(self._system)
-        layout = layout_of(self._system)
-        return list(dict.fromkeys(normalise(layout, state) for state in raw)), failures
-
     def edges_to(self, state: State, successor: State) -> Iterable[FairEdge]:  # noqa: ARG002
         """Return all edges of `state` with their fairness obligations, which includes those to `successor`."""
         return zip(*self.fair_edges(state), strict=True)
@@ -117,10 +103,6 @@ class GeneratedStepper:
         """Evaluate one step property."""
         return bool(self._steps[number](after, before))
 
-    def branches_taken(self) -> bytes:
-        """Return the coverage flags, with one byte per branch outcome."""
-        return bytes(self._branches)
-
     def forget_branches(self) -> None:
         """Reset the coverage flags."""
         self._branches[:] = bytes(len(self._branches))
@@ -136,9 +118,7 @@ class GeneratedStepper:
         add: Callable[[Edge], None],
         add_obligations: Callable[[tuple[KeyedObligation, ...]], None] | None = None,
     ) -> None:
-        for transition in rule_transitions(self._system, rule, state):
-            for branch in transition.branches:
-                self._branches[branch] = 1
-            add((rule, transition.successor, transition.weights(self._system), transition.failed))
+        for edge, obligations in self._as_edges(state, rule_transitions(self._system, rule, state)):
+            add(edge)
             if add_obligations is not None:
-                add_obligations(obligations_of(self._system, state, transition, self._obligations))
+                add_obligations(obligations)

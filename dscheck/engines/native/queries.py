@@ -4,12 +4,11 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from dscheck.diagnostics import Refused
-from dscheck.engines.native.ffi import NativeBoundQuery, NativeQueries
+from dscheck.engines.native.ffi import QUIET, NativeBoundQuery, NativeQueries
 from dscheck.model.expressions import FAILURES
 from dscheck.property_kinds import Claim
 from dscheck.search.queries import DEADLOCK, Queries
 
-_QUIET = 1 << 31  # PENDING_QUIET of search.h
 # Coefficients are int32_t in search.h, and ctypes would silently truncate a larger one.
 _LARGEST_COEFFICIENT = 2**31 - 1
 
@@ -75,7 +74,7 @@ def native_queries(queries: Queries, stop_at: Callable[[str], bool]) -> NativeQu
     stops += [bool(queries.final) and stop_at(DEADLOCK), False]
     stops += [run.property.claim is Claim.SAFETY and stop_at(run.property.name) for run in queries.runs]
     return NativeQueries(
-        pending=(*dict.fromkeys(queries.reachable.values()), *(_QUIET | number for number in antecedents)),
+        pending=(*dict.fromkeys(queries.reachable.values()), *(QUIET | number for number in antecedents)),
         final=queries.final,
         runs=tuple(
             NativeBoundQuery(

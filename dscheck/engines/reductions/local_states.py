@@ -16,7 +16,7 @@ from typing import NamedTuple
 from dscheck.diagnostics import Refused
 from dscheck.engines.effort import STEPS_PER_TRY, report_effort
 from dscheck.engines.errors import TakesLong
-from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.engines.interpreter import PythonStepper
 from dscheck.engines.local_steps import (
     Batch,
     Input,
@@ -249,7 +249,7 @@ class LocalAnalysis:
         self._left = inf if steps is None else steps
         self._purpose = purpose
         self._max_states = max_states
-        initial, _ = GeneratedStepper(replace(system, properties=()), Formulas()).initial()
+        initial, _ = PythonStepper(system, Formulas()).initial()
         if not initial:
             raise Refused("there is no initial state")
         rules = (

@@ -217,28 +217,15 @@ def trace_recorder(request: pytest.FixtureRequest, tmp_path_factory: pytest.Temp
     return recorder
 
 
-def _with_assumptions(item: pytest.Item) -> Iterator[None]:
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
+    """Keep the assumptions of the assertions that pass in a test, or in its fixtures and their finalizers."""
     with assumption_log.collecting() as texts:
         yield
     record_assumptions(item, texts)
 
 
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_setup(item: pytest.Item) -> Iterator[None]:
-    """Keep the assumptions of the assertions that pass in fixtures."""
-    yield from _with_assumptions(item)
-
-
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
-    """Keep the assumptions of the assertions that pass in a test."""
-    yield from _with_assumptions(item)
-
-
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_teardown(item: pytest.Item) -> Iterator[None]:
-    """Keep the assumptions of the assertions that pass in the finalizers of fixtures."""
-    yield from _with_assumptions(item)
+pytest_runtest_setup = pytest_runtest_teardown = pytest_runtest_call
 
 
 @pytest.hookimpl(hookwrapper=True)  # `wrapper=True` would need pluggy 1.1.

@@ -41,9 +41,9 @@ def check(ctx: Context, node: syntax.Expression, want: Type, because: Label | No
     return Unknown()
 
 
-def infer_unwrapped(ctx: Context, node: syntax.Expression, expected: Type | None = None) -> Type:
+def infer_unwrapped(ctx: Context, node: syntax.Expression) -> Type:
     """Infer the type of `node` and unwrap an optional, so that `none` becomes a run-time violation."""
-    actual = ctx.infer(node, expected)
+    actual = ctx.infer(node)
     if isinstance(actual, Optional):
         ctx.tables.unwrap.add(id(node))
         return actual.inner
