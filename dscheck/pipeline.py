@@ -50,6 +50,7 @@ from dscheck.verdicts.check_results import (
     with_resume_command,
 )
 from dscheck.verdicts.expectations import (
+    after_pruning,
     awaited,
     depth_bound,
     end_text,
@@ -59,7 +60,6 @@ from dscheck.verdicts.expectations import (
     without_longer_runs,
     without_releases,
 )
-from dscheck.verdicts.fault_probes import with_unseen_faults
 from dscheck.verdicts.follow_up_searches import (
     with_closest_counts,
     with_hidden_branches,
@@ -67,8 +67,8 @@ from dscheck.verdicts.follow_up_searches import (
     with_vacuous_premises,
     with_vacuous_step_properties,
 )
-from dscheck.verdicts.pruning import after_pruning
 from dscheck.verdicts.restarted_timers import with_restart_assumptions
+from dscheck.verdicts.unused_faults import with_unseen_faults
 from dscheck.version import version
 
 if TYPE_CHECKING:

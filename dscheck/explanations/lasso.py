@@ -1,4 +1,4 @@
-"""Confirmation and explanation of liveness counterexamples (lassos), using only the reference semantics."""
+"""Confirmation and explanation of liveness counterexamples (lassos and traps), using only the reference semantics."""
 
 from collections.abc import Callable, Iterator, Sequence
 from itertools import islice, product
@@ -16,6 +16,7 @@ from dscheck.model.values import show, show_message
 from dscheck.record import record
 from dscheck.results.counterexample import Reason
 from dscheck.search.exploration import Loop
+from dscheck.search.small_searches import reachable
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.fairness import ObligationStatus, obligation_statuses
@@ -28,6 +29,7 @@ _MAX_GUARDS = 4  # Maximum number of never-enabled steps whose guard is shown.
 _MAX_UNFAIR_STEPS = 3  # Maximum number of enabled but unfair steps listed for a stuttering state.
 
 Label = Callable[[State, Transition], str]
+MAX_CONFIRMED_STATES = 500  # The reference semantics is slow.
 
 
 @record
@@ -312,3 +314,26 @@ def _larger(clock: Clock, before: int | tuple[int, ...], after: int | tuple[int,
     assert isinstance(after, tuple)
     more = tuple(high - low for low, high in zip(before, after, strict=True))
     return f"all vectors over {clock.process} are {show(more, clock)} larger"
+
+
+def explain_trap(system: System, prop: Property, instance: Instance, trap: State) -> tuple[Reason, ...]:
+    """Explain that no path leads from `trap` to the goal, or raise `NotConfirmed` if a nearby state satisfies it."""
+    layout = layout_of(system)
+
+    def steps(state: State) -> Iterator[tuple[str, State]]:
+        for step in transitions(system, state):
+            yield system.rules[step.rule].name, state if step.successor is None else normalise(layout, step.successor)
+
+    states, taken = reachable([normalise(layout, trap)], steps, MAX_CONFIRMED_STATES)
+    if any(evaluate(instance.right, scope_of(system, state)) for state in states):
+        raise NotConfirmed(f"the goal of {prop.name} is still reachable at the end of the run")
+    rules = dict.fromkeys(name for _, name, _ in taken)
+    reasons = explain_formula(system, instance.goal, trap, trap)
+    if [reason.text for reason in reasons] == [prop.text]:
+        reasons = reasons[0].because
+    remaining = "steps that remain possible" + (" include" if len(states) > MAX_CONFIRMED_STATES else ":")
+    return (
+        *(Reason(f"for {name} = {value}", "") for name, value in instance.bindings.items()),
+        Reason(prop.text, "false here and in every state that can follow", reasons),
+        Reason(f"{remaining} {', '.join(rules)}" if rules else "no step is possible", ""),
+    )

@@ -18,7 +18,7 @@ from dscheck.language.message_flow import Sends, check_flow, sender_of
 from dscheck.language.parser import parse
 from dscheck.language.restrictions import check_timers
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
-from dscheck.language.syntax_errors.fix_validation import with_validated_fixes
+from dscheck.language.syntax_errors.edits import with_validated_fixes
 from dscheck.language.typechecking.declared_types import type_constants, type_declarations
 from dscheck.language.typechecking.durations import check_declared_durations
 from dscheck.language.typechecking.expressions import infer_expression
@@ -86,9 +86,7 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
     check_declared_durations(declared)
     check_checks(declared)
     if symbols.blocks:
-        from dscheck.language.blocks.validation import check_blocks
-
-        check_blocks(declared)
+        _check_blocks(declared)
     sends = Sends({})
     ctx = _check_round(declared, sends, last=False)
     for _ in range(MAX_ROUNDS):
@@ -206,3 +204,20 @@ def warn_unused(ctx: Context) -> None:
         if (owner, name) not in usage.called:
             message = f"the {'helper' if isinstance(declared, syntax.Helper) else 'function'} `{name}` is never called"
             ctx.findings.warning("DS0418", message, declared.name.span, "not used", advice="remove it")
+
+
+def _check_blocks(ctx: Context) -> None:
+    """Report the errors in all schedule and timing blocks."""
+    from dscheck.language.blocks.schedules import check_schedule, check_schedules
+    from dscheck.language.blocks.timing import check_timing
+
+    blocks = ctx.declarations.blocks
+    for block in blocks.values():
+        match block:
+            case syntax.Schedule():
+                check_schedule(block, ctx.findings)
+            case syntax.Schedules():
+                above = [block for block in blocks.values() if isinstance(block, syntax.Schedule)]
+                check_schedules(block, above, ctx.findings)
+            case syntax.Timing():
+                check_timing(block, ctx)

@@ -8,7 +8,6 @@ from dscheck.explanations.disabled_actions import explain_deadlock, lost_message
 from dscheck.explanations.histories import explain_history, timeline_of
 from dscheck.explanations.obstacles import Obstacles, obstacles_to
 from dscheck.explanations.refinement import explain_refinement
-from dscheck.explanations.traps import explain_trap
 from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State, layout_of
 from dscheck.model.real_time import WAITING
@@ -140,6 +139,8 @@ def _reasons(
         return explain_refinement(system, prop.origin, states)
     match KINDS[violation.kind].method:
         case Method.TRAPS:
+            from dscheck.explanations.lasso import explain_trap
+
             return explain_trap(system, prop, prop.instances[violation.instance], last)
         case Method.STEPS:
             return explain_formula(system, prop.declared or prop.condition, last, states[-2])

@@ -13,8 +13,9 @@ from dataclasses import replace
 
 from dscheck.language import syntax
 from dscheck.limits import MAX_CHANNEL_LENGTH, SearchEnd, memory_limit_text
+from dscheck.model.constraints import CONSTRAINT
 from dscheck.model.lowering.assumptions import DELAYS, released_name
-from dscheck.model.system import Assumption
+from dscheck.model.system import Assumption, System
 from dscheck.options import Limits
 from dscheck.property_kinds import KINDS, Claim, Depth, Method
 from dscheck.record import record
@@ -376,3 +377,23 @@ def _why(assumption: Assumption, block: BlockResult | None) -> str:
         return f"because {assumption.block}, which is violated"
     values = [f"{claim.name} = {claim.value}" for claim in block.claims if claim.kind == "query"]
     return f"because {assumption.block}" + (f": {', '.join(values)}" if values else "")
+
+
+def after_pruning(system: System, exploration: Exploration) -> Exploration:
+    """Translate the result of searching `constrained(system)` into a result about `system`."""
+    if system.constraint is None:
+        return exploration
+    *fired, pruned = exploration.fired
+    kinds = {name: kind for name, kind in exploration.kinds.items() if name != CONSTRAINT}
+    has_run = {*exploration.violations, *exploration.witnesses}
+    is_whole = not pruned and CONSTRAINT not in exploration.unevaluated
+    # Only a safety property can hold under a constraint. All others depend on the whole state graph.
+    valid = {name for name, kind in kinds.items() if is_whole or KINDS[kind].claim is Claim.SAFETY or name in has_run}
+    outcomes = {name: exploration.outcomes[name] if name in valid else Outcome.UNKNOWN for name in kinds}
+    depths = {name: depth for name, depth in exploration.depths.items() if name in valid}
+    counts = exploration.statistics
+    transitions = max(0, counts.transitions - pruned)
+    statistics = replace(counts, transitions=transitions, pruned=pruned, complete=counts.complete and is_whole)
+    return replace(
+        exploration, statistics=statistics, outcomes=outcomes, kinds=kinds, depths=depths, fired=tuple(fired)
+    )

@@ -7,7 +7,7 @@ from dscheck.engines.strategy import explore_system
 from dscheck.model.constraints import constrained
 from dscheck.options import Limits
 from dscheck.verdicts.counterexamples import counterexample_of
-from dscheck.verdicts.pruning import after_pruning
+from dscheck.verdicts.expectations import after_pruning
 from tests.support import oracle
 from tests.support.agreement import system_of
 from tests.support.generator import FEATURE_SETS

@@ -24,7 +24,7 @@ from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.semantics.evaluate import Failed
 
 if TYPE_CHECKING:
-    from dscheck.engines.native.cycle_watch import CycleWatch
+    from dscheck.engines.native.liveness import CycleWatch
     from dscheck.engines.reduced_stepper import ReducedStepper
 
 NAME = "native"
@@ -112,8 +112,7 @@ class SearchJob:
     ) -> "CycleWatch | None":
         if not model.queries.progress:
             return None
-        from dscheck.engines.native.cycle_watch import CycleWatch
-        from dscheck.engines.native.liveness import LivenessChecker
+        from dscheck.engines.native.liveness import CycleWatch, LivenessChecker
 
         return CycleWatch(LivenessChecker(model, search, schedules, supervisor, self.request.symmetry), self.request)
 

@@ -7,8 +7,7 @@ from dscheck.diagnostics import Refused
 from dscheck.engines.native.explore import explore_natively
 from dscheck.engines.native.library import runtime_library
 from dscheck.engines.probabilistic.construction import markov_model
-from dscheck.engines.probabilistic.kernels import Kernels
-from dscheck.engines.probabilistic.native_kernels import NativeKernels
+from dscheck.engines.probabilistic.kernels import Kernels, NativeKernels
 from dscheck.engines.probabilistic.native_recording import ChoiceRecorder, NativeRecording
 from dscheck.engines.probabilistic.reachability import Extreme, ReachabilitySolver
 from dscheck.engines.probabilistic.recording import RecordedGraph, record_in_python
