@@ -39,7 +39,6 @@ from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.source import SourceFile
 from dscheck.spelling import hint
-from dscheck.verdicts.ambiguous_settings import ambiguous_settings
 from dscheck.verdicts.block_results import chosen_blocks, configure_blocks, evaluate_blocks, proofs_of
 from dscheck.verdicts.check_results import (
     refuted_result,
@@ -64,11 +63,12 @@ from dscheck.verdicts.follow_up_searches import (
     with_closest_counts,
     with_hidden_branches,
     with_initial_tightness,
+    with_restart_assumptions,
     with_vacuous_premises,
     with_vacuous_step_properties,
 )
-from dscheck.verdicts.restarted_timers import with_restart_assumptions
 from dscheck.verdicts.unused_faults import with_unseen_faults
+from dscheck.verdicts.vacuity import ambiguous_settings
 from dscheck.version import version
 
 if TYPE_CHECKING:

@@ -9,8 +9,7 @@ import pytest
 import dscheck
 from dscheck.engines.native.guided import scheduling
 from dscheck.engines.request import Guide, Request
-from dscheck.engines.strategy import explore_system
-from dscheck.engines.strategy.guided import search_guided
+from dscheck.engines.strategy import explore_system, search_guided
 from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.explanations.shortening import with_shortened_runs
 from dscheck.options import Limits, NativeOptions, SearchMode
