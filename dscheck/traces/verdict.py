@@ -81,7 +81,8 @@ class TraceResult:
             f"{finding.check}: {text}"
             for finding in self.findings
             if finding.outcome is TraceOutcome.ACCEPTED
-            for text in finding.assumptions
+            # A saved report may have its assumptions only within the reason.
+            for text in finding.assumptions or {finding.reason} - {finding.unconditional}
         ]
         return (*(note for note in self.notes if note not in self.routine_notes), *conditional)
 

@@ -198,7 +198,7 @@ def _remark(key: str, text: str, style: Style) -> Iterator[str]:
 
 def _acceptance(trace: TraceResult, finding: TraceFinding, options: TextOptions, style: Style) -> Iterator[str]:
     """Render what a check has tested, starting beside its name."""
-    tested = _nearby(finding.unconditional or finding.reason, trace)
+    tested = _nearby(finding.unconditional if finding.assumptions else finding.reason, trace)
     name = "_" * (len(finding.check) + 1)  # reserves the room for the name
     first, *others = _wrapped(f"{name} {tested}", WIDTH - _LEFT + 2)
     start = style("good", "accepted") + " " * (_LEFT - 8) + style("name", finding.check)

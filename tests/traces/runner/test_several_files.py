@@ -226,7 +226,7 @@ def test_restart_does_not_hide_skipped_or_repeated_numbers(numbers, written):
 )
 def test_client_histories_are_merged_by_timestamp(write, read, skew, outcome, written):
     names = written(b=operation("b", "read", 7, *read), a=operation("a", "write", 7, *write))
-    report = dscheck.verify(names, merge=True, model="register", skew=skew, checks="linearizability")
+    report = dscheck.verify(names, merge=True, model="register", skew=skew, checks="linearizability", initial=0)
     assert report.outcome == outcome, str(report)
 
 
