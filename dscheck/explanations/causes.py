@@ -16,8 +16,7 @@ from dscheck.model.physical_time import holds_times
 from dscheck.model.system import System
 from dscheck.record import record
 from dscheck.results.blame import blamed_steps, blamed_variables, blamed_writes
-from dscheck.results.counterexample import Branch, Cause, Counterexample
-from dscheck.results.message_matching import match_messages
+from dscheck.results.counterexample import Branch, Cause, Counterexample, match_messages
 from dscheck.semantics.data_flow import Decision, Output, flow_of, slots_read
 from dscheck.semantics.evaluate import scope_of
 from dscheck.semantics.explain import source_of, values_read

@@ -26,7 +26,7 @@ from dscheck.report.text.counterexample_as_text import effects_text
 from dscheck.results.counterexample import Counterexample, Reason, Step
 from dscheck.results.links import FORMAT_2, MAX_STEPS, Move, RunLink, spec_checksum
 from dscheck.search.exploration import Loop
-from dscheck.semantics.evaluate import StepFailed, evaluate, initial_count, scope_of
+from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.fairness import is_fair_cycle, passed_over
 from dscheck.semantics.replay import Run
@@ -35,7 +35,7 @@ from dscheck.source import SourceFile
 from dscheck.timing.runs.history import extended, timed_run
 from dscheck.timing.runs.times import last_gap
 from dscheck.traces.runner.specs import plan_of
-from dscheck.verdicts.counterexamples import counter_text
+from dscheck.verdicts.counterexamples import explain_bound
 from dscheck.verdicts.link_formats import LinkFormats
 from dscheck.verdicts.scenarios import runs_before
 from dscheck.verdicts.timed_runs import shows_in_real_time, with_real_times
@@ -313,12 +313,7 @@ class Position:
         ):
             yield PropertyStatus(prop.name, "none here")
         elif prop.kind == "bound" and prop.limit is not None:
-            counts = {name: sum(step.counts.get(name, 0) for step in self.run.steps) for name, _ in prop.counters}
-            weight = sum(factor * counts[name] for name, factor in prop.counters)
-            wrong = evaluate(prop.condition, scope) and weight > evaluate(prop.limit, scope)
-            reasons = tuple(
-                Reason(counter_text(name), str(count + initial_count(name, scope))) for name, count in counts.items()
-            )
+            wrong, reasons = explain_bound(self.system, prop, self.run)
             yield PropertyStatus(prop.name, "violated" if wrong else "holds here", wrong, reasons)
         elif prop.method is not Method.COUNTERS and prop.claim is not Claim.EXPECTED_VIOLATION:
             true = evaluate(prop.condition, scope)

@@ -18,12 +18,9 @@ MAX_DIGITS = 12
 def hover_text(parsed: ParsedDocument, named: ResolvedName) -> str:
     """Return the Markdown hover text for a name resolved by `name_at`."""
     lines = [line for line in _describe(parsed, named) if line]
-    shown = _code(_declaration(parsed, named))
+    declaration = _declaration(parsed, named)
+    shown = f"```dsc\n{declaration}\n```" if declaration else ""
     return "\n\n".join([*([shown] if shown else []), *lines])
-
-
-def _code(text: str) -> str:
-    return f"```dsc\n{text}\n```" if text else ""
 
 
 def _declaration(parsed: ParsedDocument, named: ResolvedName) -> str:

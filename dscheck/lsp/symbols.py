@@ -74,7 +74,7 @@ def _symbols(declaration: syntax.Declaration, source: SourceFile) -> Iterator[Sy
         case syntax.Check(name):
             yield _symbol(name, "check", source.words(span).partition(" expect ")[2], span)
         case syntax.Schedule(name) | syntax.Schedules(name) | syntax.Timing(name):
-            yield _symbol(name, "block", _keyword(span, source), span)
+            yield _symbol(name, "block", source.slice(span).split(maxsplit=1)[0], span)
         case syntax.Network() | syntax.Faults() | syntax.Tight() | syntax.Final() | syntax.Assume():
             return
 
@@ -111,7 +111,3 @@ def _fields(fields: tuple[syntax.Parameter, ...], source: SourceFile) -> tuple[S
         _symbol(field.name, "field", "" if field.type is None else source.words(field.type.span), field.span)
         for field in fields
     )
-
-
-def _keyword(span: Span, source: SourceFile) -> str:
-    return source.slice(span).split(maxsplit=1)[0]

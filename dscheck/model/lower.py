@@ -39,11 +39,10 @@ from dscheck.model.lowering.faults import (
     validate_connection_resets,
 )
 from dscheck.model.lowering.happens_before import comparisons, initial_knowledge, knowledge_variables
-from dscheck.model.lowering.initial_counts import with_initial_counts
 from dscheck.model.lowering.linearizability import monitor_of
 from dscheck.model.lowering.pauses import pause_variables, unless_paused, with_pauses
 from dscheck.model.lowering.persistent_messages import all_mailboxes, validate_persistent_messages
-from dscheck.model.lowering.properties import comparisons_of, counters_of, properties_of
+from dscheck.model.lowering.properties import comparisons_of, counters_of, properties_of, with_initial_counts
 from dscheck.model.lowering.quiescence import quiet, refuse_inexact_guards, silence
 from dscheck.model.lowering.quorums import quorum_steps, tally_only_deliveries
 from dscheck.model.lowering.refinement import check_initial_state, initial_flags

@@ -56,7 +56,7 @@ def render_report(report: "Report | TraceReport", name: str) -> str:
         case "json":
             from dscheck.report.serialization.reports import report_as_json as render
         case "diagram":
-            from dscheck.report.diagrams.diagrams_as_text import report_as_diagrams as render
+            from dscheck.report.diagrams.picture import report_as_diagrams as render
         case "svg":
             from dscheck.report.diagrams.svg import report_as_svg as render
         case "html":

@@ -145,7 +145,10 @@ def _reasons(
         case Method.STEPS:
             return explain_formula(system, prop.declared or prop.condition, last, states[-2])
         case Method.COUNTERS:
-            return _bound_reasons(system, prop, run)
+            is_violated, counts = explain_bound(system, prop, run)
+            if not is_violated:
+                raise NotConfirmed(f"{prop.name} is not broken by the run")
+            return (Reason(prop.text, "false", counts),)
         case _ if prop.kind == "assumption":
             return _assumption_reasons(system, prop, last, steps)
         case _:
@@ -160,21 +163,17 @@ def _reasons(
             return explain_formula(system, prop.condition, last, last)
 
 
-def _bound_reasons(system: System, prop: Property, run: Run) -> tuple[Reason, ...]:
-    counted = {name: sum(step.counts.get(name, 0) for step in run.steps) for name, _ in prop.counters}
-    weight = sum(factor * counted[name] for name, factor in prop.counters)
+def explain_bound(system: System, prop: Property, run: Run) -> tuple[bool, tuple[Reason, ...]]:
+    """Return whether a run violates a bound at its end, and the value of each counter."""
     assert prop.limit is not None
     scope = scope_of(system, run.states[-1])
-    limit = evaluate(prop.limit, scope)
-    if weight <= limit or not evaluate(prop.condition, scope):
-        raise NotConfirmed(f"{prop.name} is not broken by the run")
-    parts = tuple(
-        Reason(counter_text(name), str(amount + initial_count(name, scope))) for name, amount in counted.items()
-    )
-    return (Reason(prop.text, "false", parts),)
+    counts = {name: sum(step.counts.get(name, 0) for step in run.steps) for name, _ in prop.counters}
+    weight = sum(factor * counts[name] for name, factor in prop.counters)
+    reasons = (Reason(_counter_text(name), str(count + initial_count(name, scope))) for name, count in counts.items())
+    return evaluate(prop.condition, scope) and weight > evaluate(prop.limit, scope), tuple(reasons)
 
 
-def counter_text(name: str) -> str:
+def _counter_text(name: str) -> str:
     """Format the counter `sent Request` as `sent(Request)`."""
     kind, _, what = name.partition(" ")
     return f"{kind}({what})"

@@ -16,8 +16,8 @@ from dscheck.options import CheckOptions, Limits, RandomRuns
 from dscheck.pipeline import check_text
 from dscheck.report.formats import render_report
 from dscheck.report.serialization.reports import report_from_json
+from dscheck.results.counterexample import match_messages
 from dscheck.results.links import RunLink
-from dscheck.results.message_matching import match_messages
 from dscheck.results.run_as_diagram import diagram_of
 from dscheck.source import SourceFile
 from dscheck.timing.runs.confirm import confirm

@@ -10,8 +10,7 @@ from contextlib import contextmanager
 from typing import assert_never
 
 from dscheck.engines.generated.emit_expressions import Expressions, States
-from dscheck.engines.generated.lines import Lines
-from dscheck.engines.simplify import Known
+from dscheck.engines.simplify import Known, TooLong
 from dscheck.model.analysis.traversal import has_requirement, splits
 from dscheck.model.domains import element_of
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
@@ -19,6 +18,42 @@ from dscheck.model.expressions import Bound, Expression, Literal
 from dscheck.model.system import Rule
 
 Continuation = Callable[[str], None]  # emits the remaining code, given the name of the successor list
+_MAX_CHARACTERS = 60_000  # per rule
+_MAX_INDENTATION = 90  # Python rejects 100 levels of indentation
+_MAX_BLOCKS = 18  # Python rejects more than 20 nested loops and `try` blocks
+
+
+class Lines:
+    """Accumulates the source of one rule in `lines`, within the nesting limits of the Python compiler."""
+
+    def __init__(self) -> None:
+        self.lines: list[str] = []
+        self._depth = self._blocks = self._characters = 0
+
+    def put(self, text: str) -> None:
+        """Append a line.
+
+        Raises:
+            TooLong: The code is nested too deeply, or is too long to be worth compiling.
+        """
+        self.lines.append(" " * self._depth + text)
+        self._characters += self._depth + len(text) + 1
+        if self._characters > _MAX_CHARACTERS or self._depth > _MAX_INDENTATION or self._blocks > _MAX_BLOCKS:
+            raise TooLong
+
+    @contextmanager
+    def block(self, head: str) -> Iterator[None]:
+        """Emit `head` and indent the lines emitted in the block. An empty block gets a `pass`."""
+        self.put(head)
+        around = self._blocks
+        first = len(self.lines)
+        self._depth += 1
+        self._blocks = 0 if head.startswith("def ") else around + head.startswith(("for ", "try:"))
+        yield
+        if len(self.lines) == first:
+            self.put("pass")
+        self._depth -= 1
+        self._blocks = around
 
 
 class Body:

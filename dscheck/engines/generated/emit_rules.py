@@ -4,9 +4,8 @@ A conjunct of the guard is tested as soon as its parameters are bound, unless th
 that can fail.
 """
 
-from dscheck.engines.generated.emit_effects import Body
+from dscheck.engines.generated.emit_effects import Body, Lines
 from dscheck.engines.generated.emit_expressions import Expressions, States
-from dscheck.engines.generated.lines import Lines
 from dscheck.engines.generated.names import Names
 from dscheck.engines.simplify import Known, Simplifier, TooLong
 from dscheck.model.analysis.traversal import conjuncts

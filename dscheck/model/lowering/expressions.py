@@ -245,7 +245,8 @@ def _name(lowering: Lowering, expression: syntax.Name, scope: LoweringScope) -> 
         case checked.LocalMeaning(name) if scope.old and name in scope.old_arguments:
             return scope.old_arguments[name]()
         case checked.LocalMeaning(name):
-            return _at(scope.local[name], span)
+            local = scope.local[name]
+            return replace(local, span=span) if isinstance(local, Bound | Literal) else local
         case checked.OwnVariableMeaning(process, name):
             return read_variable(lowering, process, name, (scope.local["self"],), scope, span)
         case checked.SharedVariableMeaning(name):
@@ -265,11 +266,6 @@ def _name(lowering: Lowering, expression: syntax.Name, scope: LoweringScope) -> 
             return replace(lowering.id_literal(process, 0), span=span)
         case checked.WordMeaning(word):
             return _word(lowering, word, expression, scope)
-
-
-def _at(expression: Expression, span: Span) -> Expression:
-    # Other substituted arguments keep the location of the call.
-    return replace(expression, span=span) if isinstance(expression, Bound | Literal) else expression
 
 
 def _word(lowering: Lowering, word: str, expression: syntax.Name, scope: LoweringScope) -> Expression:

@@ -13,7 +13,7 @@ from dscheck.model.lowering.context import (
     implication,
     negation,
 )
-from dscheck.model.lowering.deliveries import deliverable
+from dscheck.model.lowering.deliveries import deliverable, ends_of
 from dscheck.model.lowering.failure_conditions import true_or_failing
 from dscheck.model.lowering.persistent_messages import all_mailboxes
 from dscheck.model.lowering.rules import runs_somewhere
@@ -25,9 +25,7 @@ def silence(lowering: Lowering, rules: list[Rule]) -> Definition:
     """Define `silence`: no message can be delivered, or discarded at a crashed process."""
     moving: list[Expression] = []
     for pair in channels(lowering):
-        sender = Bound("sender", lowering.id_domain(pair[0]))
-        receiver = Bound("self", lowering.id_domain(pair[1]))
-        where = channel(lowering, pair, sender, receiver)
+        where = channel(lowering, pair, *ends_of(lowering, pair))
         takers = [_or_failing(lowering, rule.guard) for rule in rules if _takes_from(rule, pair)]
         # A message that no handler currently accepts does not break the silence.
         some = Quantified("exists", "message", deliverable(where), disjunction(*takers), BOOL)

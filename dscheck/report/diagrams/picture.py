@@ -7,8 +7,10 @@ from dscheck.record import record
 from dscheck.report.diagrams.dependency_cycle import CycleStep, cycle_of
 from dscheck.report.diagrams.history.captions import history_title
 from dscheck.report.errors import NoSuchResult
+from dscheck.report.text.columns import printable
 from dscheck.report.text.decimal_times import with_approximation, with_decimals
 from dscheck.report.text.run_ending import violation_text
+from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.spacetime_layout import drawing_order
 from dscheck.results.counterexample import Change, Counterexample, Reason, Step
 from dscheck.results.run_as_diagram import diagram_of
@@ -219,3 +221,13 @@ def _arrow_note(diagram: Diagram, arrow: Arrow, event: int) -> str:
         if event == arrow.end
         else f"sends {arrow.message}"
     )
+
+
+def report_as_diagrams(report: Report | TraceReport) -> str:
+    """Draw all diagrams of a report as text, 80 cells wide.
+
+    Raises:
+        NothingToDraw: the report has no diagram.
+    """
+    parts = (f"{printable(one.name)}\n{diagram_as_text(one.diagram, width=80)}" for one in figures_of(report))
+    return "\n\n".join(parts) + "\n"

@@ -30,15 +30,11 @@ def block_lines(file: FileResult, block: BlockResult, options: TextOptions) -> I
 
 def block_summary(block: BlockResult) -> list[str]:
     """Return the phrases of the short form: each answer, the number of claims that hold, and what was examined."""
-    answers = [claim for claim in block.claims if _key_of(claim)[0] == "answer" or _is_solution(claim)]
+    answers = [one for one in block.claims if _key_of(one)[0] == "answer" or (one.kind == "solve" and one.value)]
     phrases = [_value_text(claim) + (f" ({printable(claim.note)})" if claim.note else "") for claim in answers]
     if held := len(block.claims) - len(answers):
         phrases.append("1 claim holds" if held == 1 else f"{held:,} claims hold")
     return [*filter(None, phrases), *_counted(block)] or [str(block.kind)]
-
-
-def _is_solution(claim: ClaimResult) -> bool:
-    return claim.kind == "solve" and bool(claim.value)
 
 
 def _counted(block: BlockResult) -> Iterator[str]:

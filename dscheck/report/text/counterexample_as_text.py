@@ -19,8 +19,7 @@ from dscheck.report.text.run_ending import (
 )
 from dscheck.report.text.style import Style, plain
 from dscheck.results.blame import cause_reasons
-from dscheck.results.counterexample import Counterexample, MessageEvent, Reason, Step, expires_in
-from dscheck.results.message_matching import match_messages
+from dscheck.results.counterexample import Counterexample, MessageEvent, Reason, Step, expires_in, match_messages
 from dscheck.source import SourceFile
 
 _INDENT = 4
