@@ -27,7 +27,8 @@ def _declaration(parsed: ParsedDocument, named: ResolvedName) -> str:
     if named.kind == "built-in":
         return BUILTINS[named.word].signature
     if named.kind == "local" or named.whole is None:
-        return _with_type(named.word, _types(parsed, named))
+        types = _types(parsed, named)
+        return f"{named.word}: {' or '.join(types)}" if types else named.word
     source = parsed.source
     text = source.slice(named.whole)
     if named.kind == "process":  # its members are in the outline
@@ -35,10 +36,6 @@ def _declaration(parsed: ParsedDocument, named: ResolvedName) -> str:
     indent = source.position(named.whole.start)[1] - 1
     lines = [line[indent:] if line[:indent].isspace() else line for line in text.rstrip("\n").split("\n")]
     return "\n".join([*lines[:MAX_LINES], *(["…"] if len(lines) > MAX_LINES else [])])
-
-
-def _with_type(word: str, types: list[str]) -> str:
-    return f"{word}: {' or '.join(types)}" if types else word
 
 
 def _types(parsed: ParsedDocument, named: ResolvedName) -> list[str]:

@@ -7,11 +7,11 @@ from dscheck.language.findings import nearest
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.attributes import field_type
 from dscheck.language.typechecking.collections import entry_type
-from dscheck.language.typechecking.expectations import check, report_mismatch
+from dscheck.language.typechecking.expectations import check, report_mismatch, unwrapped
 from dscheck.language.typechecking.names import WORDS
 from dscheck.language.typechecking.operators import combine
 from dscheck.language.typechecking.type_rules import fits
-from dscheck.language.types import Id, Optional, Type, Unknown
+from dscheck.language.types import Id, Type, Unknown
 from dscheck.source import Span
 
 
@@ -87,9 +87,9 @@ def _target_type(ctx: Context, node: syntax.Expression) -> Type:
             ctx.tables.name[id(node)] = meaning
             actual = ctx.types.variables.get((process, name), Unknown())
         case syntax.Index(base):
-            actual = entry_type(ctx, node, _unwrapped_target_type(ctx, base))
+            actual = entry_type(ctx, node, unwrapped(ctx, base, _target_type(ctx, base)))
         case syntax.Attribute(base):
-            actual = _unwrapped_target_type(ctx, base)
+            actual = unwrapped(ctx, base, _target_type(ctx, base))
             if isinstance(actual, Id):
                 _report_remote(ctx, node, node.span, actual.process)
                 actual = Unknown()
@@ -97,14 +97,6 @@ def _target_type(ctx: Context, node: syntax.Expression) -> Type:
         case _:
             actual = Unknown()
     ctx.tables.type_of[id(node)] = actual
-    return actual
-
-
-def _unwrapped_target_type(ctx: Context, base: syntax.Expression) -> Type:
-    actual = _target_type(ctx, base)
-    if isinstance(actual, Optional):
-        ctx.tables.unwrap.add(id(base))
-        return actual.inner
     return actual
 
 

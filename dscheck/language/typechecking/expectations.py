@@ -43,7 +43,11 @@ def check(ctx: Context, node: syntax.Expression, want: Type, because: Label | No
 
 def infer_unwrapped(ctx: Context, node: syntax.Expression) -> Type:
     """Infer the type of `node` and unwrap an optional, so that `none` becomes a run-time violation."""
-    actual = ctx.infer(node)
+    return unwrapped(ctx, node, ctx.infer(node))
+
+
+def unwrapped(ctx: Context, node: syntax.Expression, actual: Type) -> Type:
+    """Unwrap `node` if its `actual` type is optional, and return the type that remains."""
     if isinstance(actual, Optional):
         ctx.tables.unwrap.add(id(node))
         return actual.inner
