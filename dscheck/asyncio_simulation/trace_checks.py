@@ -16,6 +16,7 @@ from dscheck.asyncio_simulation.event_log import CRASH_EFFECT, EXCLUSION_FIELDS,
 from dscheck.asyncio_simulation.unchecked_fields import STATE_FIELDS, UncheckedFields
 from dscheck.record import record
 from dscheck.traces.checks import CHECKS, CONFORMANCE, chosen_checks, mutual_exclusion, single_leader
+from dscheck.traces.conformance.event_classes import NATIVE_FIELDS
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import REPORTED_LEADER, Trace
 from dscheck.traces.events.snapshots import Snapshots
@@ -54,11 +55,13 @@ class Verdict:
 
     Attributes:
         examined: whether some check applied to the trace, and all that did have decided it.
+        flat_fields: the fields outside `vars` and `args` that conformance compares in the steps that have them.
     """
 
     failure: str | None = None
     unknown: str | None = None
     examined: bool = False
+    flat_fields: frozenset[str] = frozenset()
 
 
 def _is_protocol_step(event: Record) -> bool:
@@ -142,7 +145,7 @@ class TraceChecks:
         if verdict.failure not in (None, OUTGROWN_SPEC) or verdict.unknown is not None:
             return verdict
         of_events, of_built_in = self._check_events(records, has_conditions=has_conditions)
-        self._unchecked.add(records, of_spec, of_built_in)
+        self._unchecked.add(records, of_spec, of_built_in, verdict.flat_fields)
         return verdict if verdict.failure and not of_events.failure else of_events
 
     def _check_steps(self, records: list[Record]) -> tuple[Verdict, list[Record]]:
@@ -252,7 +255,9 @@ class TraceChecks:
         if not has_steps and (finding.outcome is TraceOutcome.ACCEPTED or finding.kind == "nothing checked"):
             return Verdict()
         notes = (*trace.notes, *self._specs.setting_notes(str(self.options.spec), trace, _NAME))
-        return self._verdict(TraceResult(_NAME, _NAME, trace.format, trace.why, 0, 0, (finding,), notes=notes))
+        verdict = self._verdict(TraceResult(_NAME, _NAME, trace.format, trace.why, 0, 0, (finding,), notes=notes))
+        names = frozenset(NATIVE_FIELDS).union(*(event.other for event in trace.events))
+        return replace(verdict, flat_fields=names.difference(finding.data.get("other_fields", ())))
 
     def verify_without_spec(self, trace: Trace) -> TraceReport:
         """Run the built-in checks alone, so that they also read the roles and locks in `vars`."""

@@ -57,20 +57,24 @@ class UncheckedFields:
         # One event for each place and field. The flag marks a role or a lock in `vars` that only the spec has seen.
         self._examples: dict[tuple[str, str, bool], str] = {}
 
-    def add(self, records: list[Record], of_spec: list[Record], of_built_in: list[Record]) -> None:
+    def add(
+        self, records: list[Record], of_spec: list[Record], of_built_in: list[Record], flat: frozenset[str]
+    ) -> None:
         """Account for a run.
 
         Args:
             records: its events.
             of_spec: what conformance has examined of each event; an empty list if it has examined nothing.
             of_built_in: the same for the other checks.
+            flat: the fields, such as `role`, that conformance has compared as variables or arguments.
         """
         for index, event in enumerate(records):
             if not isinstance(event, Recorded):
                 continue
             received = _readable_fields(of_built_in[index]) if of_built_in else set()
             compared = _readable_fields(of_spec[index]) if of_spec and event.get("action") != CRASH_EFFECT else set()
-            for name in _fields_of(event) - (received - _ONLY_OF_SPEC):
+            is_step = compared and event.get("kind") not in OPERATION_KINDS
+            for name in _fields_of(event) - (received - _ONLY_OF_SPEC) - (flat - _ONLY_OF_SPEC if is_step else set()):
                 outer, _, inner = name.partition(".")
                 is_compared = name in compared and outer in _OF_SPEC
                 key = (_PLACES.get(str(event.get("kind")), "an event"), name, is_compared)
