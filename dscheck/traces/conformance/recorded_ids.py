@@ -1,6 +1,6 @@
-"""Binding of the string ids of a log, such as `ord_8f3a`, to the values of an integer range of the spec.
+"""Binding of the ids of a log, such as `ord_8f3a` or 48213, to the values of an integer range of the spec.
 
-Distinct strings get distinct values, in the order of their first occurrence. One order stands for all only if the spec
+Distinct ids get distinct values, in the order of their first occurrence. One order stands for all only if the spec
 treats the values alike. Otherwise the ids avoid the values that it names, and a rejection is in doubt. A parameter that
 is used in arithmetic or in an ordering is a number, and is not bound.
 """
@@ -21,6 +21,8 @@ from dscheck.traces.conformance.steps import messages_between
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.typed_values import is_id
 
+_MIN_NUMERIC_ID = 100
+
 
 class RecordedIds:
     """The ids of one trace.
@@ -37,6 +39,7 @@ class RecordedIds:
             self._variables[variable.name.rpartition(".")[2]].add(variable.domain)
         self.values: dict[Int, dict[str, int]] = {}
         self._ids: dict[Int, list[str]] = {}
+        self._opaque: dict[Int, list[str]] = {}  # the ids with which the spec does not compute
         self._uses: dict[Int, IdUses] = {}
         recorded: defaultdict[Int, list[tuple[str, Any]]] = defaultdict(list)
         for event in events:
@@ -47,24 +50,39 @@ class RecordedIds:
                 self._bind(system, domain, entries)
 
     def _bind(self, system: System, domain: Int, entries: list[tuple[str, Any]]) -> None:
-        fields = {name for name, value in entries if is_id(value)}
+        recorded = defaultdict(list)
+        for name, value in entries:
+            recorded[name].append(value)
+        fields = {name for name, values in recorded.items() if self._holds_ids(system, domain, name, values)}
         if not fields:
             return
-        # Some hexadecimal ids consist of digits. Beside a number of the range, a string is a wrong value and not an id.
-        ids = [(name, value) for name, value in entries if name in fields and (is_id(value) or _exceeds(value, domain))]
-        if len(ids) < sum(name in fields for name, _ in entries):
-            return
-        self._ids[domain] = list(dict.fromkeys(str(value) for _, value in ids))
         uses = self._uses[domain] = IdUses(system, domain, fields)
-        if fields.isdisjoint(uses.operands & self._arguments.keys()):
-            free = (value for value in range(domain.low, domain.high + 1) if value not in uses.named)
-            self.values[domain] = dict(zip(self._ids[domain], free, strict=False))
+        ids = [(name, str(value)) for name, value in entries if name in fields and _may_be_id(value, domain)]
+        self._ids[domain] = list(dict.fromkeys(text for _, text in ids))
+        computed = uses.operands & self._arguments.keys()
+        if opaque := list(dict.fromkeys(text for name, text in ids if name not in computed)):
+            self._opaque[domain] = opaque
+            # An id must not match a number that a related field has, such as a 0 that was never assigned.
+            related = uses.names - _fields_beside(system, fields)
+            taken = {str(value) for name, value in entries if name in related} | set(map(str, uses.named))
+            free = (value for value in range(domain.low, domain.high + 1) if str(value) not in taken)
+            self.values[domain] = dict(zip(opaque, free, strict=False))
+
+    def _holds_ids(self, system: System, domain: Int, name: str, values: list[Any]) -> bool:
+        """Return whether a field has ids. Beside numbers of the range, they are wrong values instead."""
+        if not any(map(is_id, values)):
+            # A number near the range is more likely to be a wrong value.
+            least = max(_MIN_NUMERIC_ID, 10 * domain.high)
+            if name not in self._arguments or not any(_exceeds(value, least - 1) for value in values):
+                return False
+        numbers = {int(value) for value in values if str(value).isdecimal() and not _exceeds(value, domain.high)}
+        return not numbers or numbers <= IdUses(system, domain, [name]).named
 
     def assumptions(self) -> Iterator[str]:
         """Yield a clause for each range that is bound."""
-        for domain in self.values:
+        for domain, ids in self._opaque.items():
             others = "".join(f", not {value}" for value in sorted(self._uses[domain].named))
-            yield f"distinct strings such as `{self._ids[domain][0]}` are distinct values of {_span(domain)}{others}"
+            yield f"distinct ids such as `{ids[0]}` are distinct values of {_span(domain)}{others}"
 
     def doubt_about(self, event: Event) -> Doubt | None:
         """Return a doubt if an event has an id without a value, so that no step could have matched it."""
@@ -72,10 +90,11 @@ class RecordedIds:
             if str(value) not in self._ids.get(domain, ()) or str(value) in self.values.get(domain, ()):
                 continue
             span = _span(domain)
-            if domain not in self.values:
-                problem = f"`{name}` is the string `{value}`, but the spec computes with it as a number in {span}."
-                return Doubt(Cause.SETUP, problem, "Record a number, or compare such values only by `==`.", event.place)
-            count = len(self._ids[domain])
+            if str(value) not in self._opaque.get(domain, ()):
+                problem = f"`{name}` is `{value}`, but the spec computes with it as a number in {span}."
+                remedy = "Record a number" if is_id(value) else f"Raise its bound to at least {value}"
+                return Doubt(Cause.SETUP, problem, f"{remedy}, or compare such values only by `==`.", event.place)
+            count = len(self._opaque[domain])
             problem = f"The trace outgrows the type {span} of `{name}`, since it has {count:,} distinct ids."
             bound = domain.high + count - len(self.values[domain])
             return Doubt(Cause.SETUP, problem, f"Raise its bound to {bound}.", event.place)
@@ -88,7 +107,7 @@ class RecordedIds:
             if uses.operands or uses.named:
                 use = f"computes with `{min(uses.operands)}`" if uses.operands else f"names the value {min(uses.named)}"
                 problem = (
-                    f"It is unclear which value of {_span(domain)} `{self._ids[domain][0]}` is, and the spec {use}."
+                    f"It is unclear which value of {_span(domain)} `{self._opaque[domain][0]}` is, and the spec {use}."
                 )
                 remedy = "Record numbers, or take every id from a parameter and write `none` for a missing one."
                 return Doubt(Cause.AMBIGUOUS, problem, remedy)
@@ -122,6 +141,12 @@ def _argument_domains(system: System) -> dict[str, set[Domain]]:
     return dict(domains)
 
 
+def _fields_beside(system: System, fields: set[str]) -> set[str]:
+    """Return the other fields of the messages that have one of `fields`. `IdUses` cannot tell them apart."""
+    kinds = (dict(kind.fields) for messages in messages_between(system).values() for kind in messages.kinds)
+    return {name for names in kinds if fields & names.keys() for name in names} - fields
+
+
 def _integers_in(recorded: Any, domain: Domain) -> Iterator[tuple[Int, Any]]:
     match domain:
         case Int():
@@ -140,8 +165,12 @@ def _integers_in(recorded: Any, domain: Domain) -> Iterator[tuple[Int, Any]]:
                 yield from _integers_in(recorded[name], of) if name in recorded else ()
 
 
-def _exceeds(recorded: Any, domain: Int) -> bool:
-    return str(recorded).isdecimal() and int(recorded) > domain.high
+def _may_be_id(recorded: Any, domain: Int) -> bool:
+    return is_id(recorded) or _exceeds(recorded, domain.high)
+
+
+def _exceeds(recorded: Any, limit: int) -> bool:
+    return str(recorded).isdecimal() and int(recorded) > limit
 
 
 def _span(domain: Int) -> str:

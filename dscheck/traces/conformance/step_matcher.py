@@ -44,7 +44,7 @@ class StepMatcher:
 
     Attributes:
         ignored: descriptions of what is recorded but not compared.
-        ids: the values of the strings in `events` that stand for integers.
+        ids: the values of the ids in `events` that stand for integers.
         arguments: for each rule, the names of its parameters and choices.
         choices_of_sends: the arguments of send events that may be choices of their steps.
     """

@@ -55,7 +55,7 @@ class TypedValues:
         singletons: the processes that are written without an index.
         report_unread: is called with a description of each part of a matching value that the spec lacks.
         report_partial: is called with a description of each value that is recorded only in part.
-        ids: for some ranges, the values that strings stand for.
+        ids: for some ranges, the values that ids stand for, by their text.
     """
 
     names: Names
@@ -66,7 +66,7 @@ class TypedValues:
 
     def agrees(self, recorded: Any, value: Value, domain: Domain) -> bool:
         """Whether a recorded value matches a spec value of the given domain."""
-        if recorded.__class__ is int and isinstance(domain, domains.Int):
+        if recorded.__class__ is int and isinstance(domain, domains.Int) and not self.ids:
             return bool(recorded == value)  # a fast path for the most common case
         if isinstance(domain, domains.Optional):
             return self._is_optional(recorded, value, domain.inner)

@@ -55,14 +55,23 @@ def conformance(records, spec):
         ("pay:ord_a ship:ord_b", "rejected"),
         ("pay:ord_a ship:ord_a ship:ord_a pay:ord_b pay:ord_c", "rejected"),
         ("pay:8f3a11c9 pay:48213377 ship:48213377", "accepted"),
+        ("pay:48213 pay:48214 ship:48213", "accepted"),
+        ("pay:48213 ship:48214", "rejected"),
+        ("pay:48213 pay:48214 pay:48215", "unknown"),
+        ("pay:0 pay:48213", "rejected"),
+        ("pay:2", "rejected"),
+        ("tip:500", "unknown"),
+        ("tip:1 tip:500", "rejected"),
         ("pay:0 ship:ord_a", "rejected"),
         ("pay:NaN", "rejected"),
         ("pay:ord_a pay:ord_b pay:ord_c", "unknown"),
         ("tip:much", "unknown"),
     ],
 )
-def test_distinct_strings_are_distinct_values(spec, steps, outcome):
+@pytest.mark.parametrize("number", [str, int])
+def test_distinct_ids_are_distinct_values(spec, steps, outcome, number):
     pairs = (step.split(":") for step in steps.split())
+    pairs = ((name, number(id_) if id_.isdecimal() else id_) for name, id_ in pairs)
     records = [
         {"node": "Shop", "action": name, "args": {"amount" if name == "tip" else "id": id_}} for name, id_ in pairs
     ]
@@ -101,6 +110,39 @@ process Shop:
 def test_an_id_has_the_same_value_in_a_variable(spec, paid, outcome):
     record = {"node": "Shop", "action": "pay", "args": {"id": "ord_a"}, "vars": {"paid": [paid]}}
     assert conformance([record], spec(ORDERS)).outcome == outcome
+
+
+@pytest.mark.parametrize("id_", ["ord_a", 48213])
+@pytest.mark.parametrize(("nobody", "outcome"), [(0, "accepted"), ("", "unknown")])
+def test_a_variable_may_have_a_named_value_beside_ids(spec, id_, nobody, outcome):
+    text = """protocol Orders
+process Shop:
+    var last: 0..3 = 0
+    action pay(id in 0..3):
+        last = id
+"""
+    record = {"node": "Shop", "action": "pay", "args": {"id": id_}, "vars": {"last": id_}}
+    assert conformance([{**record, "vars_before": {"last": nobody}}], spec(text)).outcome == outcome
+
+
+@pytest.mark.parametrize("id_", ["ord_a", 48213])
+def test_an_id_differs_from_a_number_in_another_field(spec, id_):
+    record = {"node": "Shop", "action": "pay", "args": {"id": id_}, "vars": {"paid": [0]}}
+    assert conformance([record], spec(ORDERS)).outcome == "rejected"
+
+
+@pytest.mark.parametrize("id_", ["ord_a", 48213])
+def test_an_id_may_travel_beside_a_number_of_the_same_range(spec, id_):
+    text = """protocol Orders
+message Pay(id: 0..1, count: 0..1)
+process Shop:
+    action pay(id in 0..1, count in 0..1):
+        send Pay(id, count) to self
+    on Pay(id, count):
+        pass
+"""
+    records = [{"node": "Shop", "action": "pay", "args": {"id": id_, "count": count}} for count in (0, 1)]
+    assert conformance(records, spec(text)).outcome == "accepted"
 
 
 @pytest.mark.parametrize(("last", "outgrown"), [("resign", {"TERMS": 8}), ("resign resign", None)])
@@ -143,6 +185,21 @@ def candidates(actions):
             world.node(f"Node[{number}]", main, restart=True)
 
     return scenario
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(("other", "notes"), [({}, 0), ({"lock": "L"}, 1)])
+def test_a_role_that_the_spec_compares_is_not_called_unchecked(spec, other, notes):
+    async def main(node):
+        node.action("campaign")
+        node.record(role="candidate", term=1, **other)
+
+    def scenario(world):
+        for number in range(2):
+            world.node(f"Node[{number}]", main)
+
+    result = dscheck.assert_explored(scenario, spec(CANDIDATES), checks=["conformance"], bound=0, samples=0)
+    assert ["run: `lock`." in note for note in result.notes if "left unchecked" in note] == [True] * notes
 
 
 @pytest.mark.second_tier
