@@ -4,6 +4,7 @@ import math
 from collections import ChainMap, deque
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator, Mapping, ValuesView
 from contextlib import suppress
+from functools import cached_property
 from inspect import isawaitable
 from ipaddress import IPv4Address
 from random import Random
@@ -82,7 +83,6 @@ class Cluster:
         self._scenario_signal_handlers: dict[int, Any] = {}
         self._thread_calls = thread_calls
         self._incarnations: list[Incarnation] = []
-        self._entropy = Random(f"entropy {seed}")
 
     def add_host(self, name: str) -> Host:
         """Create a host, whose clock errors the schedule chooses."""
@@ -256,6 +256,10 @@ class Cluster:
         """Return the 48-bit address that the seed gives the current node."""
         name = "" if self.current is None else self.current.host.name
         return Random(f"hardware {self._seed} {name}").getrandbits(48)
+
+    @cached_property
+    def _entropy(self) -> Random:
+        return Random(f"entropy {self._seed}")
 
     def random_bytes(self, size: int) -> bytes:
         """Return seeded random bytes."""

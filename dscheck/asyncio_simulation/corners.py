@@ -65,9 +65,10 @@ def note_other_methods(kind: type, interface: type, core: frozenset[str], label:
 
 def _noting(method: Callable[..., Any], what: str) -> Callable[..., Any]:
     def note(caller: FrameType) -> None:
-        if caller.f_globals.get("__name__") == "asyncio.trsock":  # the result of `get_extra_info("socket")`
-            caller = caller.f_back or caller
-        if caller.f_globals.get("__name__") not in _CORE_CALLERS:
+        module = caller.f_globals.get("__name__")
+        if module == "asyncio.trsock" and caller.f_back is not None:  # the result of `get_extra_info("socket")`
+            module = caller.f_back.f_globals.get("__name__")
+        if module not in _CORE_CALLERS:
             note_corner(what)
 
     def noted(*args: Any, **kwargs: Any) -> Any:

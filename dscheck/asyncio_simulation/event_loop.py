@@ -33,7 +33,6 @@ from dscheck.host.watched_task import WatchedTask, guard_exception, is_shield
 _MAX_CLEANUP_TURNS = 50
 _UNSAFE_CALL = "the moment at which a loop notices an executor job's call that is not thread-safe"
 _is_done = methodcaller("done")
-_RUN_ONCE = vars(asyncio.BaseEventLoop)["_run_once"].__code__
 _EMPTY_JOB = Redirected(lambda _: None, lambda: None)  # It needs no thread.
 _CATCHABLE_SIGNALS = signal.valid_signals() - {getattr(signal, name, None) for name in ("SIGKILL", "SIGSTOP")}
 
@@ -196,7 +195,8 @@ class SteppedLoop(asyncio.SelectorEventLoop):
 
     def turn(self) -> None:
         """Run one iteration: poll the sockets, collect the timers that are due, and run the ready callbacks."""
-        sys.set_asyncgen_hooks(*self._generator_hooks)
+        if sys.get_asyncgen_hooks() != self._generator_hooks:  # Setting them calls the audit hook twice.
+            sys.set_asyncgen_hooks(*self._generator_hooks)
         table = self.table
         if self._scheduled:  # Only timers need the resolution.
             now = table.network.monotonic(table.host)
@@ -420,8 +420,8 @@ class SteppedLoop(asyncio.SelectorEventLoop):
 
     def time(self) -> float:
         host = self.table.host
-        if not host.has_read_monotonic and (caller := sys._getframe(1)).f_code is not _RUN_ONCE:
-            host.has_read_monotonic = is_user_code(caller)
+        if not host.has_read_monotonic:
+            host.has_read_monotonic = is_user_code(sys._getframe(1))
         return self.table.network.monotonic(host)
 
     def call_later(  # type: ignore[override]

@@ -30,7 +30,6 @@ from dscheck.host.patching import CannotPatch
 from dscheck.options import names_in, setting_texts
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.traces.runner.specs import crash_settings
 from dscheck.wording import counted
 
 _REPEAT_INTERVAL = 29  # a prime, so that every kind of sample is repeated
@@ -158,6 +157,8 @@ def assert_explored(
         timeout=timeout,
     )
     if crash and spec is not None:
+        from dscheck.traces.runner.specs import crash_settings
+
         options = replace(options, constants={**crash_settings(options, crash), **options.constants})
     checks_of_runs = TraceChecks(options)
     ignored_modules = module_names(ignore_assertions_in)

@@ -17,7 +17,6 @@ from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.recorder import save_trace
-from dscheck.traces.runner.verification import verify
 
 _REPLAY_VARIABLE = "DSCHECK_REPLAY"
 _FORMAT = "dscheck-schedule/1"
@@ -122,6 +121,8 @@ def _save(runner: Runner, run: Run) -> list[str]:
 
 def _explain(runner: Runner, run: Run, trace_file: Path) -> list[str]:
     """Return the reasons and diagrams of the rejections, or else a diagram of the last events."""
+    from dscheck.traces.runner.verification import verify
+
     given = runner.checks.options
     first_line = max(1, len(run.records) - _MAX_DRAWN_EVENTS)
     options = VerifyOptions(checks=given.checks, spec=given.spec, timeout=given.timeout, drawn_from=first_line)

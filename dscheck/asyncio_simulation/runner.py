@@ -1,6 +1,5 @@
 """Execution of a scenario under one schedule."""
 
-from collections import Counter
 from collections.abc import Callable
 from contextlib import nullcontext, suppress
 from dataclasses import replace
@@ -19,6 +18,7 @@ from dscheck.asyncio_simulation.scheduler import Scheduler
 from dscheck.asyncio_simulation.trace_checks import TraceChecks
 from dscheck.asyncio_simulation.watchdog import Watchdog
 from dscheck.host.failed_assertions import AssertionWatch
+from dscheck.host.interpreter import gc_paused
 from dscheck.record import record
 
 Point = tuple[Choice, int]  # a default choice, and how often it has been the default so far
@@ -56,7 +56,8 @@ class Run:
     Attributes:
         schedule: the deviations that were actually taken.
         open_points: the points after the last deviation, with their options.
-        digest: a hash of its options, events and payloads.
+        history: the options of each step.
+        outcome: the text of its events, its final time and the hash of its payloads.
         quiescent: whether it ended because nothing was left to do.
         traffic: the kinds of socket operation that happened, as in `EventLog`.
         caveats: what it relied on that is not simulated.
@@ -82,7 +83,8 @@ class Run:
     schedule: Schedule
     open_points: list[tuple[Point, list[Choice]]]
     records: list[Record]
-    digest: str
+    history: list[list[Choice]]
+    outcome: str
     quiescent: bool
     traffic: frozenset[str]
     caveats: frozenset[str]
@@ -108,6 +110,11 @@ class Run:
     def passed(self) -> bool:
         """Whether the run has a verdict and did not fail."""
         return self.failure is None and self.unknown is None
+
+    @property
+    def digest(self) -> str:
+        """A hash of its options and its outcome. Saved schedules contain it."""
+        return sha256(f"({self.history}, {self.outcome})".encode()).hexdigest()
 
     @property
     def mixes_origins(self) -> bool:
@@ -146,17 +153,17 @@ class _Chooser:
         self.history: list[list[Choice]] = []
         self._planned = dict(schedule.deviations)
         self._policy = policy
-        self._visits: Counter[Choice] = Counter()
+        self._visits: dict[Choice, int] = {}
 
     def choose(self, options: list[Choice]) -> Choice:
         default = options[0]
-        self._visits[default] += 1
+        visits = self._visits[default] = self._visits.get(default, 0) + 1
         self.history.append(options)
         if len(options) == 1:
             return default
-        point = (default, self._visits[default])
+        point = (default, visits)
         choice = self._planned.get(point, default) if self._policy is None else self._policy(options)
-        if choice not in options[1:]:
+        if choice == default or choice not in options:
             self.open_points.append((point, options))
             return default
         self.deviations.append((point, choice))
@@ -200,6 +207,7 @@ class Runner:
             raise Diverged(run, again)
         return shared
 
+    @gc_paused()  # A collection while the cluster is alive would only move its objects to an older generation.
     def _checked_run(self, schedule: Schedule, policy: Choose | None, earlier: Run | None) -> Run:
         """Execute a schedule once, and check its trace."""
         chooser = _Chooser(schedule, policy)
@@ -227,7 +235,8 @@ class Runner:
         elif run.failure is None:
             has_conditions = bool(cluster.invariants or cluster.final_conditions)
             verdict = self.checks.check(run.records, has_conditions=has_conditions)
-            run = replace(run, failure=verdict.failure, unknown=verdict.unknown)
+            if verdict.failure is not None or verdict.unknown is not None:
+                run = replace(run, failure=verdict.failure, unknown=verdict.unknown)
         return run
 
     def _execute(self, cluster: Cluster, chooser: _Chooser, schedule: Schedule) -> Run:
@@ -241,12 +250,12 @@ class Runner:
                     cluster.separate_origins()
                 error = _error_of(scheduler.run)
                 # Cleaning up is not part of the run, so everything is copied before it.
-                outcome = (chooser.history, log.digested, cluster.network.now, log.payloads.digest())
                 run = Run(
                     schedule=replace(schedule, deviations=tuple(chooser.deviations)),
                     open_points=chooser.open_points,
                     records=log.records.copy(),
-                    digest=sha256(repr(outcome).encode()).hexdigest(),
+                    history=chooser.history.copy(),
+                    outcome=f"{log.digested!r}, {cluster.network.now!r}, {log.payloads.digest()!r}",
                     quiescent=scheduler.is_quiescent(),
                     traffic=frozenset(log.traffic),
                     caveats=frozenset(log.caveats),

@@ -70,11 +70,12 @@ _VALID_VALUES = {
 def _with_real_arguments(method: Method) -> Method:
     """Let CPython reject invalid arguments, on an object without a descriptor or family, which reaches nothing."""
     real = getattr(socket.SocketType, method.__name__)
+    blank = socket.SocketType.__new__(socket.SocketType)
 
     @wraps(method)
     def checked(self: object, /, *args: Any, **kwargs: Any) -> Any:
         try:  # noqa: SIM105 - `suppress` would double the cost of this frequent call
-            real(socket.SocketType.__new__(socket.SocketType), *args, **kwargs)
+            real(blank, *args, **kwargs)
         except OSError:
             pass
         return method(self, *args, **kwargs)

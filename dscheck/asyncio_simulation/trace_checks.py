@@ -25,10 +25,7 @@ from dscheck.traces.formats.header_fields import header_with_field
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.traces.runner.model_bounds import OUTGROWN
 from dscheck.traces.runner.notes import with_sorted_notes
-from dscheck.traces.runner.specs import TraceSpecs
-from dscheck.traces.runner.verification import verify
 from dscheck.traces.verdict import TraceReport, TraceResult
 
 _UNCONTESTED = "one node"
@@ -126,7 +123,10 @@ class TraceChecks:
         self.options = options
         self.has_spec = options.spec is not None
         self.accepted: set[str] = set()
-        self._specs = TraceSpecs(options)
+        if self.has_spec or options.model is not None:  # Importing the compiler takes as long as fifty short runs.
+            from dscheck.traces.runner.specs import TraceSpecs
+
+            self._specs = TraceSpecs(options)
         self._verdicts: dict[bytes, Verdict] = {}
         self._assumptions: dict[str, str] = {}  # one example of each, by its text without counts and line numbers
         self._unchecked = UncheckedFields()
@@ -261,6 +261,8 @@ class TraceChecks:
 
     def verify_without_spec(self, trace: Trace) -> TraceReport:
         """Run the built-in checks alone, so that they also read the roles and locks in `vars`."""
+        from dscheck.traces.runner.verification import verify
+
         checks = tuple(name for name in self.options.checks if name != CONFORMANCE)
         options = VerifyOptions(checks=checks, with_order=False, timeout=self.options.timeout)
         header = replace(trace.header, spec=None)
@@ -282,6 +284,8 @@ class TraceChecks:
         self._assumptions.setdefault(re.sub(r"(`[^\W\d]\w*`)|\d+|Example: .*", r"\1", text), text.replace("\n", " "))
 
     def _verdict(self, result: TraceResult) -> Verdict:
+        from dscheck.traces.runner.model_bounds import OUTGROWN
+
         # A log has many fields that nobody means to check, but a scenario records each one for a check.
         unread = [note for note in result.notes if note.startswith("No check reads")]
         for text in (*with_sorted_notes(result).assumptions, *unread):
