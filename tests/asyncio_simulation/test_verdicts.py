@@ -756,7 +756,7 @@ def explore_records(records, **options):
     ("records", "options", "note"),
     [
         ([LEADER, {"rol": "leader", "term": 3}], {}, "No check reads `rol`"),
-        ([LEADER, {"role": "coordinator", "term": 3}], {}, "other roles: coordinator"),
+        ([LEADER, {"role": "coordinator", "term": 3}], {}, "not a leader's: coordinator"),
         ([LEADER, {"action": "add", "vars": {"n": 3}}], {}, "unchecked in some run: `action`, `vars`"),
         (
             [{"action": "add"}, {"kind": "recv", "vars": {"n": 3}}],
