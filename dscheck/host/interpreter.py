@@ -43,7 +43,7 @@ def gc_unfrozen() -> Iterator[None]:
     """Let a search of the heap see the objects that `gc.freeze` hides."""
     with ExitStack() as undo:
         if gc.get_freeze_count():
-            gc.collect()
             gc.unfreeze()
+            gc.collect()  # also what has become garbage since it was frozen
             undo.callback(gc.freeze)
         yield

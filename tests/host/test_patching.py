@@ -1,11 +1,14 @@
 """Replaced attributes and diverted functions are restored, wherever Ctrl-C arrives."""
 
+import gc
 import sys
 import time
+import weakref
 from datetime import datetime
 from itertools import count
 
 from dscheck.host import patching
+from dscheck.host.interpreter import gc_unfrozen
 
 
 def state():
@@ -39,3 +42,16 @@ def test_an_interrupt_at_any_call_leaves_nothing_patched():
         number += 1
     assert number > 10
     assert state() == before
+
+
+def test_a_search_of_the_heap_does_not_find_frozen_garbage():
+    """Each simulation would otherwise divert the functions that all earlier ones have left behind."""
+
+    def cyclic():
+        return cyclic
+
+    cyclic.itself, reference = cyclic, weakref.ref(cyclic)
+    gc.freeze()
+    cyclic = None
+    with gc_unfrozen():
+        assert reference() is None

@@ -47,7 +47,6 @@ CHECKED_OTHER_FIELDS = (
     *RESULT_FIELDS,
     *GROUP_SYNONYMS,
     *PEER_SYNONYMS,
-    *ENTRY_POSITIONS,
     *REVISION_FIELDS,
     REPORTED_LEADER,
     "observes",
@@ -317,7 +316,7 @@ class PackedEvents(Sequence[Event]):
         for at, rest in enumerate(map(_rest, events), start):
             if rest == _BLANK:
                 continue
-            if more := self._kept_fields(rest):
+            if more := self._kept_fields(rest, events[at - start].term):
                 self._more[at] = more
             if self._unread and self._set_aside is not None and (unread := self._unread_fields(events[at - start])):
                 self._set_aside[at] = unread
@@ -328,14 +327,14 @@ class PackedEvents(Sequence[Event]):
     def _unread_fields(self, event: Event) -> dict[str, Any]:
         return {name: value for name in self._unread if (value := getattr(event, name))}
 
-    def _kept_fields(self, rest: tuple[Any, ...]) -> dict[str, Any]:
+    def _kept_fields(self, rest: tuple[Any, ...], term: int | None) -> dict[str, Any]:
         """Return the fields that have no column, are set, and may be read. Remember the names of variables."""
         self.variable_names.update(*_states(rest))
         more = {}
         for name, value, blank in zip(_REST, rest, _BLANK, strict=True):
             if value == blank:
                 continue
-            kept = _checked_entries(name, value) if name in self._unread else value
+            kept = _checked_entries(name, value, term) if name in self._unread else value
             if kept != blank:
                 more[name] = kept
         return more
@@ -363,7 +362,7 @@ class PackedEvents(Sequence[Event]):
                 _append(self._codes[name], coded.translated(self._values.codes_of_texts(coded.table), 0))
         _append(self._shape, columns.clock_names.translated(self._shapes.numbers(columns.clock_names.table), -1))
         _append(self._counts, columns.clock_entries)
-        more = [self._kept_fields(_rest(template)) for template in templates.table]
+        more = [self._kept_fields(_rest(template), template.term) for template in templates.table]
         self._more.update(_by_position(start, templates, more))
         offsets = np.flatnonzero(columns.step != ABSENT)
         for at, step in zip((start + offsets).tolist(), columns.step[offsets].tolist(), strict=True):
@@ -781,9 +780,11 @@ def of_other_nodes(variables: Mapping[str, Any], path: tuple[str, ...] = ()) -> 
             yield from of_other_nodes({f"{key}[{at}]": one for at, one in enumerate(value)}, path)
 
 
-def _checked_entries(field: str, entries: Mapping[str, Any]) -> dict[str, Any]:
+def _checked_entries(field: str, entries: Mapping[str, Any], term: int | None) -> dict[str, Any]:
     """Return the entries that other checks need of a field that only conformance would read."""
     names = _CHECKED_ENTRIES.get(field, frozenset())
+    if field == "other" and term is not None:  # Jepsen gives every operation an `index` too.
+        names = names.union(ENTRY_POSITIONS)
     if names.isdisjoint(entries) and not (field != "other" and any(of_other_nodes(entries))):
         return {}
     return {name: value for name, value in entries.items() if name in names or field != "other"}
