@@ -67,7 +67,7 @@ class Questions(ctypes.Structure):
 class Options(ctypes.Structure):
     _fields_ = (
         ("workers", U32), ("store", U32), ("pause_from", U32), ("keep_edges", U32), ("solo_states", U32),
-        ("max_states", U64), ("max_depth", U64), ("max_bytes", U64),
+        ("max_states", U64), ("max_depth", U64), ("max_bytes", U64), ("merging", U32),
     )  # fmt: skip
 
 
