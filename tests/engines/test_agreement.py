@@ -2,7 +2,7 @@
 
 import pytest
 
-from dscheck.engines.generated import lines
+from dscheck.engines.generated import emit_effects
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.registry import ENGINES, EngineEntry, stepper_of
 from dscheck.engines.strategy import explore_system
@@ -82,7 +82,7 @@ def test_the_counterexamples_of_the_fastest_engine_replay(name: str) -> None:
 
 @pytest.mark.parametrize("name", SYSTEMS)
 def test_rules_that_fall_back_to_the_reference_semantics_agree(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(lines, "_MAX_CHARACTERS", 0)
+    monkeypatch.setattr(emit_effects, "_MAX_CHARACTERS", 0)
     assert_same_labels(SYSTEMS[name], ENGINES[0])
 
 

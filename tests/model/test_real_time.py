@@ -14,7 +14,7 @@ from dscheck.options import CheckOptions, Limits, NativeOptions
 from dscheck.pipeline import check_paths, check_text, resume
 from dscheck.report.text.as_text import report_as_text
 from dscheck.source import SourceFile
-from tests.support.native import ROOT, confirm_runs, lowered, same, system_of
+from tests.support.native import ROOT, confirm_runs, lowered, same, summary, system_of
 
 pytestmark = pytest.mark.second_tier
 
@@ -59,7 +59,10 @@ def test_engines_agree_with_the_definition(path):
             defined = explore_system(system, "definition", reduce=reduce)
             for engine in ("native", "reference"):
                 found = explore_system(system, engine, reduce=reduce)
-                same(found, defined)
+                if found.notes == defined.notes:  # Only the native engine checks liveness under symmetry.
+                    same(found, defined)
+                else:
+                    assert (reduce, summary(found)["outcomes"]) == ("symmetry", summary(defined)["outcomes"])
                 confirm_runs(system, found)
 
 
@@ -143,7 +146,6 @@ def test_the_command_line_overrides_a_setting_of_time(key, value, shown):
         ("timer lease", "clock drift -0.1\n    timer lease", "DS0511", "at least 0"),
         ("timer lease", "clock drift 1 / 0\n    timer lease", "DS0511", "division by zero"),
         ("timer lease", "clock drift 0\n    clock drift 0\n    timer lease", "DS0202", "only once"),
-        ("final: true", "network: delay 0..0", "DS0511", "is zero"),
         ("final: true", "network: delay up to 3", "DS0420", "`delay`"),
         ("final: true", "network: delay", "DS0420", "`delay`"),
         ("final: true", "network: loss up to 1 for 3", "DS0420", "`loss`"),

@@ -97,8 +97,8 @@ def is_linearizable(target, events):
     initial |= {"initial": 0} if target == "counter" else {}
     report = dscheck.verify(history_trace(*lines), checks="linearizability", model=model, strict_null=True, **initial)
     [finding] = report.traces[0].findings
-    # A history that has an order but no read is unknown, because it could not have failed.
-    assert report.exit_code() in (0, 1) or finding.kind == "no read", finding.reason
+    # A history that has an order but nothing to compare is unknown, because it could not have failed.
+    assert report.exit_code() in (0, 1) or finding.cause == "vacuous", finding.reason
     return report.exit_code() != 1
 
 

@@ -248,7 +248,7 @@ def test_a_log_whose_own_name_resembles_a_rotation_follows_its_rotations(newest:
     files = [newest, f"{newest}.1"]
     for report in (dscheck.verify(files), dscheck.verify(list(map(dscheck.read_trace, files)))):
         assert report.outcome == "rejected"
-        assert report.traces[0].notes[0] == f"The 2 files from {newest}.1 to {newest} are read as one rotated log."
+        assert report.traces[0].notes[0].endswith(f"oldest first: {newest}.1, {newest}.")
 
 
 def test_the_number_in_the_name_of_a_log_is_not_that_of_a_rotation() -> None:

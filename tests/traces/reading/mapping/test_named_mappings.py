@@ -96,7 +96,7 @@ def verify(files, directory, **options):
 def assert_only_the_forgery_is_rejected(name, logs, layout, directory, **options):
     report = verify(layout(logs), directory, **options)
     assert report.ok, str(report)
-    assert re.search(r"\d changes? of leader|\d terms with", " ".join(str(report).split()))
+    assert re.search(r"\d leaderships of|\d terms with", " ".join(str(report).split()))
     forged = verify(layout(with_second_leader(name, logs)), directory, **options)
     (finding,) = forged.traces[0].answered
     assert (finding.outcome, finding.kind) in {("rejected", "two leaders of a term"), ("rejected", "overlap seen")}

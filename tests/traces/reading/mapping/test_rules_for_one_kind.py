@@ -23,7 +23,7 @@ def test_a_rule_for_call_does_not_make_every_record_an_operation(rules, tmp_path
 def test_a_separate_completion_keeps_its_value_beside_a_rule_for_call(tmp_path):
     log = as_log([{"n": "a", "f": "read", "k": "invoke"}, {"n": "a", "f": "read", "k": "ok", "r": 7}])
     mapping = f"{WHOLE}kind = k\ninvoke.value = x\nok.value = r"
-    assert verify({"a.log": log}, tmp_path, mapping=mapping, model="register").outcome == "rejected"
+    assert verify({"a.log": log}, tmp_path, mapping=mapping, model="register", initial=None).outcome == "rejected"
 
 
 @pytest.mark.second_tier

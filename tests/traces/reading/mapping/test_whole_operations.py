@@ -14,7 +14,7 @@ LOCK = 'lock = "L"\ninvoke.hold = true\nok.hold = false'
 
 
 def report_on(records, mapping, directory):
-    return verify({"a.log": as_log(records)}, directory, mapping=mapping, model="register")
+    return verify({"a.log": as_log(records)}, directory, mapping=mapping, model="register", initial=None)
 
 
 @pytest.mark.second_tier
