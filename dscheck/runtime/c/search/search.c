@@ -276,7 +276,9 @@ void search_pause_at(struct search *search, uint64_t states)
 
 int search_start(struct search *search)
 {
-    if (search->status != SEARCH_RUNNING || search->started)
+    if (search->started) /* its workers may be writing the status */
+        return search_wait(search, 0);
+    if (search->status != SEARCH_RUNNING)
         return search->status;
     unsigned made = 0;
     os_lock(&search->barrier.mutex); /* keeps workers from the barrier until their number is known */
