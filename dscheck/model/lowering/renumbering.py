@@ -66,7 +66,7 @@ class Renumbering:
             kind = channel_kind(*(index.domain.process for index in entry.indices if isinstance(index.domain, Id)))
             old, new = (deadlines.key(kind, *entry.indices, one) for one in (message, self._renamed(message)))
             yield ForEach(message.name, entry, (deadlines.relate(Operation.RENAME, old, new, ZERO),))
-        # A bag is sorted, so it is filled anew.
+        # A bag is stored in sorted order, so it is rebuilt instead of updated in place.
         bag, at = deadlines.fresh("bag", entry.domain), deadlines.fresh("position", NATURAL)
         add = Write(entry.variable, entry.indices, Apply("add", (entry, self._renamed(item_at(bag, at))), entry.domain))
         clear = Write(entry.variable, entry.indices, empty_collection(entry.domain))
