@@ -10,8 +10,8 @@ from pathlib import Path
 from random import Random
 from statistics import median
 
+from dscheck.base.options import Limits
 from dscheck.explorer.server import ExplorerServer
-from dscheck.options import Limits
 
 ROOT = Path(__file__).resolve().parents[1]
 

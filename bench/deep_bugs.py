@@ -15,10 +15,10 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
-from dscheck.options import CheckOptions, Limits, RandomRuns, SearchMode
+from dscheck.base.options import CheckOptions, Limits, RandomRuns, SearchMode
+from dscheck.base.progress import Progress
+from dscheck.base.source import SourceFile
 from dscheck.pipeline import check_paths
-from dscheck.progress import Progress
-from dscheck.source import SourceFile
 
 SPECS = Path(__file__).resolve().parents[1] / "specs"
 MODELS = Path(__file__).resolve().parent / "models"  # more detailed than the specs of the same names
@@ -86,8 +86,8 @@ def search(path: str, method: str, seed: str) -> None:
 
 def tlc_command(path: Path, *, simulates: bool, seed: int) -> list[str]:
     """Export the check next to the spec, and return the command that checks its one invariant."""
+    from dscheck.pipeline.tla import export_spec
     from dscheck.tla.tlc import Tlc
-    from dscheck.tla_pipeline import export_spec
 
     folder = path.parent
     (export,) = export_spec(SourceFile.read(path), CheckOptions(checks=("bug",)))

@@ -11,7 +11,9 @@ import argparse
 from contextlib import suppress
 from pathlib import Path
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.reductions import dead_messages, dead_variables
 from dscheck.engines.strategy import explore_system
@@ -22,9 +24,7 @@ from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
-from dscheck.options import Limits
 from dscheck.search.stepper import Formulas
-from dscheck.source import SourceFile
 
 SPECS = Path(__file__).resolve().parents[1] / "specs"
 

@@ -12,13 +12,13 @@ import statistics
 import time
 from pathlib import Path
 
+from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
-from dscheck.source import SourceFile
 
 SPEC = Path(__file__).resolve().parents[1] / "specs" / "ricart_agrawala.dsc"
 LARGE, SMALL = "three", "twice"

@@ -20,7 +20,7 @@ PROGRAM = """
 import functools, sys
 import dscheck
 sys.path.insert(0, sys.argv[1])
-from tests.support.asyncio_systems import SYSTEMS
+from tests.support.fixtures.asyncio_systems import SYSTEMS
 system, options, _ = SYSTEMS[sys.argv[2]]
 print(dscheck.assert_explored(functools.partial(system, False), **options).runs)
 """

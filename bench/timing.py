@@ -11,11 +11,11 @@ import statistics
 import time
 from collections.abc import Callable
 
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.parser import parse
-from dscheck.options import Limits
 from dscheck.results.verdict import BlockResult
-from dscheck.source import SourceFile
 from dscheck.timing.runner import check_timing
 
 

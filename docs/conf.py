@@ -4,7 +4,7 @@ import os
 import re
 from pathlib import Path
 
-from dscheck.integrations.pygments_lexer import SpecLexer
+from dscheck.editors.pygments_lexer import SpecLexer
 from dscheck.version import version as dscheck_version
 
 DOCS = Path(__file__).resolve().parent

@@ -15,10 +15,10 @@ ROOT = Path(__file__).resolve().parents[1]
 FOLDER = ROOT / "docs" / "pictures"
 sys.path.insert(0, str(ROOT))
 
+from dscheck.base.options import Limits  # noqa: E402
 from dscheck.cli.commands import run  # noqa: E402 - dscheck is found from here
 from dscheck.explorer.server import ExplorerServer  # noqa: E402
-from dscheck.options import Limits  # noqa: E402
-from tests.support.browser import chromium  # noqa: E402
+from tests.support.fixtures.browser import chromium  # noqa: E402
 
 REPORTS = {  # The command, and the width and height of the window.
     "report.png": ("check lock.dsc", 1100, 700),

@@ -18,30 +18,9 @@ if TYPE_CHECKING:
     from dscheck.api.checks import check, check_text
     from dscheck.api.graphs import dependency_graph, state_graph
     from dscheck.api.traces import read_trace, read_traces, verify
-    from dscheck.asyncio_simulation.cluster import SimulatedWorld
-    from dscheck.asyncio_simulation.exploration import (
-        SimulationFailure,
-        SimulationUnknown,
-        assert_explored,
-    )
-    from dscheck.asyncio_simulation.nodes import SimulatedNode
-    from dscheck.asyncio_simulation.summary import SimulationResult
-    from dscheck.diagnostics import Diagnostic, SpecError
+    from dscheck.base.diagnostics import Diagnostic, SpecError
     from dscheck.engines.errors import PlaceError
     from dscheck.engines.registry import UnknownEngine
-    from dscheck.integrations.assertions import (
-        assert_causal,
-        assert_conforms,
-        assert_holds,
-        assert_isolated,
-        assert_linearizable,
-        assert_rules,
-        assert_violates,
-    )
-    from dscheck.integrations.model_based.driver import Deviation, PropertyBroken, drive
-    from dscheck.integrations.model_based.hypothesis_machine import machine_for
-    from dscheck.integrations.model_based.roles import WrongAdapter
-    from dscheck.integrations.model_based.stale_runs import AnotherWay
     from dscheck.results.counterexample import Counterexample
     from dscheck.results.graph import GraphTooLarge
     from dscheck.results.run_as_diagram import diagram_of
@@ -56,6 +35,27 @@ if TYPE_CHECKING:
         Report,
         Statistics,
     )
+    from dscheck.testing.assertions import (
+        assert_causal,
+        assert_conforms,
+        assert_holds,
+        assert_isolated,
+        assert_linearizable,
+        assert_rules,
+        assert_violates,
+    )
+    from dscheck.testing.asyncio_simulation.cluster import SimulatedWorld
+    from dscheck.testing.asyncio_simulation.exploration import (
+        SimulationFailure,
+        SimulationUnknown,
+        assert_explored,
+    )
+    from dscheck.testing.asyncio_simulation.nodes import SimulatedNode
+    from dscheck.testing.asyncio_simulation.summary import SimulationResult
+    from dscheck.testing.model_based.drivable_steps import AnotherWay
+    from dscheck.testing.model_based.driver import Deviation, PropertyBroken, drive
+    from dscheck.testing.model_based.hypothesis_machine import machine_for
+    from dscheck.testing.model_based.roles import WrongAdapter
     from dscheck.traces.checks import WrongQuestion
     from dscheck.traces.errors import TraceError
     from dscheck.traces.events.event import Event, Trace
@@ -123,33 +123,33 @@ __all__ = [
 _EXPORT_MODULES = {
     "check": "dscheck.api.checks",
     "check_text": "dscheck.api.checks",
-    "assert_causal": "dscheck.integrations.assertions",
-    "assert_conforms": "dscheck.integrations.assertions",
-    "assert_rules": "dscheck.integrations.assertions",
-    "assert_holds": "dscheck.integrations.assertions",
-    "assert_isolated": "dscheck.integrations.assertions",
-    "assert_linearizable": "dscheck.integrations.assertions",
-    "assert_violates": "dscheck.integrations.assertions",
-    "assert_explored": "dscheck.asyncio_simulation.exploration",
-    "SimulationFailure": "dscheck.asyncio_simulation.exploration",
-    "SimulationUnknown": "dscheck.asyncio_simulation.exploration",
-    "SimulationResult": "dscheck.asyncio_simulation.summary",
-    "SimulatedWorld": "dscheck.asyncio_simulation.cluster",
-    "SimulatedNode": "dscheck.asyncio_simulation.nodes",
-    "AnotherWay": "dscheck.integrations.model_based.stale_runs",
-    "Deviation": "dscheck.integrations.model_based.driver",
-    "PropertyBroken": "dscheck.integrations.model_based.driver",
-    "drive": "dscheck.integrations.model_based.driver",
-    "machine_for": "dscheck.integrations.model_based.hypothesis_machine",
+    "assert_causal": "dscheck.testing.assertions",
+    "assert_conforms": "dscheck.testing.assertions",
+    "assert_rules": "dscheck.testing.assertions",
+    "assert_holds": "dscheck.testing.assertions",
+    "assert_isolated": "dscheck.testing.assertions",
+    "assert_linearizable": "dscheck.testing.assertions",
+    "assert_violates": "dscheck.testing.assertions",
+    "assert_explored": "dscheck.testing.asyncio_simulation.exploration",
+    "SimulationFailure": "dscheck.testing.asyncio_simulation.exploration",
+    "SimulationUnknown": "dscheck.testing.asyncio_simulation.exploration",
+    "SimulationResult": "dscheck.testing.asyncio_simulation.summary",
+    "SimulatedWorld": "dscheck.testing.asyncio_simulation.cluster",
+    "SimulatedNode": "dscheck.testing.asyncio_simulation.nodes",
+    "AnotherWay": "dscheck.testing.model_based.drivable_steps",
+    "Deviation": "dscheck.testing.model_based.driver",
+    "PropertyBroken": "dscheck.testing.model_based.driver",
+    "drive": "dscheck.testing.model_based.driver",
+    "machine_for": "dscheck.testing.model_based.hypothesis_machine",
     "TraceRecorder": "dscheck.traces.recorder",
     "dependency_graph": "dscheck.api.graphs",
     "state_graph": "dscheck.api.graphs",
     "diagram_of": "dscheck.results.run_as_diagram",
-    "Diagnostic": "dscheck.diagnostics",
+    "Diagnostic": "dscheck.base.diagnostics",
     "Diagram": "dscheck.results.spacetime",
     "BlockResult": "dscheck.results.verdict",
     "ClaimResult": "dscheck.results.verdict",
-    "SpecError": "dscheck.diagnostics",
+    "SpecError": "dscheck.base.diagnostics",
     "CheckResult": "dscheck.results.verdict",
     "Counterexample": "dscheck.results.counterexample",
     "FileResult": "dscheck.results.verdict",
@@ -170,7 +170,7 @@ _EXPORT_MODULES = {
     "GraphTooLarge": "dscheck.results.graph",
     "PlaceError": "dscheck.engines.errors",
     "UnknownEngine": "dscheck.engines.registry",
-    "WrongAdapter": "dscheck.integrations.model_based.roles",
+    "WrongAdapter": "dscheck.testing.model_based.roles",
     "WrongQuestion": "dscheck.traces.checks",
 }
 

@@ -4,13 +4,13 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from dscheck.base.options import setting_texts
+from dscheck.base.record import record
 from dscheck.clocks.vector import VectorClock
-from dscheck.host.assumption_log import log_assumptions
 from dscheck.model.layout import State
-from dscheck.options import setting_texts
-from dscheck.record import record
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
-from dscheck.runs.labelled import Label, SpecRuns
+from dscheck.test_generation.labelled import Label, SpecRuns
+from dscheck.testing.assumption_log import log_assumptions
 from dscheck.traces.events.event import Trace
 from dscheck.traces.simulation import recorded, with_origin
 

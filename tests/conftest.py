@@ -10,10 +10,10 @@ import pytest
 from hypothesis import HealthCheck, settings
 
 from dscheck.host.cache_folder import cache_folder as find_cache_folder
-from dscheck.integrations.pytest_support.settings import ASSUMPTION
-from tests.support.browser import browser, tab  # noqa: F401 - fixtures
-from tests.support.compilers import cache_folder, fake_compiler  # noqa: F401 - fixtures
-from tests.support.sweeps import is_sampled
+from dscheck.testing.pytest_support.settings import ASSUMPTION
+from tests.support.fixtures.browser import browser, tab  # noqa: F401 - fixtures
+from tests.support.fixtures.compilers import cache_folder, fake_compiler  # noqa: F401 - fixtures
+from tests.support.fixtures.sweeps import is_sampled
 
 # Deadlines are off and the examples are fixed, so that results depend neither on machine load nor on luck.
 # `--hypothesis-profile=searching` tries new examples.
@@ -92,8 +92,8 @@ def golden(request: pytest.FixtureRequest) -> Callable[[str, str], None]:
 
 @pytest.fixture(scope="session")
 def samples() -> dict[str, object]:
-    """Return the sample reports by name (`tests/support/samples.py`)."""
-    return runpy.run_path(str(HERE / "support" / "samples.py"))["SAMPLES"]
+    """Return the sample reports by name (`tests/support/fixtures/sample_reports.py`)."""
+    return runpy.run_path(str(HERE / "support" / "fixtures" / "sample_reports.py"))["SAMPLES"]
 
 
 @pytest.fixture

@@ -6,7 +6,7 @@ from os import PathLike, fspath
 from pathlib import Path
 
 from dscheck import pipeline
-from dscheck.options import CheckOptions, Limits, NativeOptions, SearchMode, StoreKind, names_in, setting_texts
+from dscheck.base.options import CheckOptions, Limits, NativeOptions, SearchMode, StoreKind, names_in, setting_texts
 from dscheck.report.text.as_text import report_as_text
 from dscheck.results.verdict import Report
 

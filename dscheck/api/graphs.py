@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from os import PathLike, fspath
 from typing import TYPE_CHECKING
 
-from dscheck import pipeline
-from dscheck.options import CheckOptions, Limits, setting_texts
+from dscheck.base.options import CheckOptions, Limits, setting_texts
+from dscheck.pipeline.show import graph_of
 from dscheck.results.graph import StateGraph
 from dscheck.results.spacetime import Diagram
 from dscheck.verdicts.reachable_states import MAX_GRAPH_STATES
@@ -40,7 +40,7 @@ def state_graph(
     options = CheckOptions(
         checks=(check,) if check else (), constants=setting_texts(constants), limits=Limits(max_states=max_states)
     )
-    return as_networkx(pipeline.graph_of(fspath(path), options))
+    return as_networkx(graph_of(fspath(path), options))
 
 
 def as_networkx(graph: StateGraph) -> "nx.MultiDiGraph":

@@ -7,7 +7,7 @@ from os import PathLike, fspath
 from pathlib import Path
 from typing import Any
 
-from dscheck.options import names_in, setting_texts
+from dscheck.base.options import names_in, setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.durations import Duration

@@ -8,6 +8,9 @@ from typing import Any
 import click
 
 from dscheck import pipeline
+from dscheck.base.diagnostics import UserError
+from dscheck.base.options import SEARCHES, STORES, CheckOptions, NativeOptions, SearchMode, StoreKind
+from dscheck.base.progress import Observer
 from dscheck.cli.check_runner import (
     CLUSTER_OPTION,
     DISK_OPTION,
@@ -21,12 +24,9 @@ from dscheck.cli.check_runner import (
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import print_error, write_stderr
 from dscheck.cli.grouped_help import GroupedCommand
-from dscheck.diagnostics import UserError
 from dscheck.engines.registry import ENGINES, UnknownEngine, engine_named
 from dscheck.host.cores import usable_cores
-from dscheck.inputs import sources, split_check_names
-from dscheck.options import SEARCHES, STORES, CheckOptions, NativeOptions, SearchMode, StoreKind
-from dscheck.progress import Observer
+from dscheck.language.inputs import sources, split_check_names
 from dscheck.results.verdict import EXIT_INTERRUPTED, Report
 
 MAX_PROCESSES = 16  # Worker processes that check files in parallel.

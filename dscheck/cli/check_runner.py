@@ -10,19 +10,19 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
+from dscheck.base.diagnostics import SpecError, UserError
+from dscheck.base.options import CheckOptions, Limits
+from dscheck.base.progress import Observer
+from dscheck.base.wording import closest
 from dscheck.cli.console import print_error, style_for, write_stderr
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import describe_output, open_output, write_output
 from dscheck.cli.output_options import format_options
 from dscheck.cli.progress import progress_display
-from dscheck.diagnostics import SpecError, UserError
-from dscheck.options import CheckOptions, Limits
-from dscheck.progress import Observer
 from dscheck.report.text.as_text import report_as_text, summary_line
 from dscheck.report.text.columns import printable
 from dscheck.report.text.status import TextOptions
 from dscheck.results.verdict import EXIT_UNKNOWN, Report
-from dscheck.spelling import closest
 
 if TYPE_CHECKING:
     from dscheck.traces.verdict import TraceReport
@@ -252,8 +252,8 @@ def cross_checker(options: CheckOptions) -> Callable[[Report], Report]:
     """Locate TLC before the search starts, if it is needed, and return the function that adds its verdicts."""
     if options.cross_check is None:
         return lambda report: report
+    from dscheck.pipeline.tla import cross_check
     from dscheck.tla.tlc import Tlc
-    from dscheck.tla_pipeline import cross_check
 
     tlc = Tlc.find()
     return lambda report: cross_check(report, options, tlc)

@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING
 
 import click
 
+from dscheck.base.diagnostics import SpecError, UserError
+from dscheck.base.wording import closest
 from dscheck.cli.console import prepare_streams, print_error, style_for, write_stderr
 from dscheck.cli.defaults import defaults_for
-from dscheck.diagnostics import SpecError, UserError
 from dscheck.results.verdict import EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET
-from dscheck.spelling import closest
 from dscheck.version import version
 
 if TYPE_CHECKING:

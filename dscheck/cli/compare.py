@@ -2,9 +2,9 @@
 
 import click
 
+from dscheck.base.diagnostics import UserError
 from dscheck.cli.console import write_stdout
 from dscheck.cli.report import load_report
-from dscheck.diagnostics import UserError
 from dscheck.report.text.differences import differences_as_text
 from dscheck.results.verdict import EXIT_MET, EXIT_NOT_MET
 

@@ -8,7 +8,7 @@ from typing import TextIO
 
 import click
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
 from dscheck.host.terminal import is_closed_pipe, supports_colour
 from dscheck.report.text.columns import IN_ASCII
 from dscheck.report.text.style import Role, Style, plain
@@ -122,7 +122,7 @@ def print_error(message: str, *, help: str = "") -> None:  # noqa: A002
 
 def print_internal_error(error: Exception) -> None:
     """Print an internal error to stderr, with instructions for reporting it."""
-    from dscheck.internal_errors import describe_internal_error
+    from dscheck.base.internal_errors import describe_internal_error
 
     diagnostic = describe_internal_error(error)
     print_error(diagnostic.message, help=diagnostic.help)

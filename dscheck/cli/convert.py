@@ -7,12 +7,12 @@ from typing import Any
 
 import click
 
+from dscheck.base.diagnostics import UserError
 from dscheck.cli.check_runner import with_options
 from dscheck.cli.console import write_stderr
 from dscheck.cli.output_file import open_output, write_output
 from dscheck.cli.output_options import output_option
 from dscheck.cli.trace_options import READING_OPTIONS, reading_from, reject_specs
-from dscheck.diagnostics import UserError
 from dscheck.host.files import path_relative_to
 from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.history_order import why_files_overlap

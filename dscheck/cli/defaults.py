@@ -5,8 +5,8 @@ from pathlib import Path
 
 import click
 
-from dscheck.diagnostics import UserError
-from dscheck.spelling import hint
+from dscheck.base.diagnostics import UserError
+from dscheck.base.wording import hint
 
 KEYS = (
     "engine",

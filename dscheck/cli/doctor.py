@@ -10,11 +10,11 @@ from pathlib import Path
 import click
 
 import dscheck.version
+from dscheck.base.limits import default_memory_limit
 from dscheck.cli.console import wants_colour, write_stdout
 from dscheck.host.cache_folder import made_cache_folder
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import physical_bytes
-from dscheck.limits import default_memory_limit
 from dscheck.results.verdict import EXIT_MET
 from dscheck.runtime import cache
 from dscheck.runtime.compiler import find_compilers, version_line

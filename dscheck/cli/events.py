@@ -8,15 +8,16 @@ from typing import Any
 
 import click
 
+from dscheck.base.diagnostics import UserError
+from dscheck.base.source import SourceFile
+from dscheck.base.wording import listed
 from dscheck.cli.check_runner import single_option, with_options
 from dscheck.cli.console import os_error_text, write_stderr, write_stdout
 from dscheck.cli.trace_options import READING_OPTIONS, reading_from, reject_specs
-from dscheck.diagnostics import UserError
 from dscheck.language.rules.lowering import read_rules
 from dscheck.report.text.columns import printable
 from dscheck.report.text.traces_as_text import unreadable_as_text
 from dscheck.results.verdict import EXIT_INVALID_INPUT, EXIT_MET
-from dscheck.source import SourceFile
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Place
 from dscheck.traces.formats.fields import FIELDS
@@ -27,7 +28,6 @@ from dscheck.traces.input_files import trace_files
 from dscheck.traces.rules.listing import listing
 from dscheck.traces.rules.reading import RuleReader
 from dscheck.traces.runner.verification import unreadable
-from dscheck.wording import listed
 
 _MAX_FIELDS = 12
 _MAX_TEXT = 100  # characters of a line that is not an event

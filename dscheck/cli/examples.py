@@ -7,12 +7,12 @@ from pathlib import Path
 
 import click
 
+from dscheck.base.diagnostics import UserError
+from dscheck.base.source import examples_folder
+from dscheck.base.wording import closest
 from dscheck.cli.console import os_error_text, write_stdout
-from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
 from dscheck.results.verdict import EXIT_MET
-from dscheck.source import examples_folder
-from dscheck.spelling import closest
 
 _INDEX_ROW = re.compile(r"\| \[(\w+)\]\(\1\.dsc\) \| (.*) \|")
 

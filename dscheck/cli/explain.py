@@ -5,10 +5,10 @@ from importlib.resources import files
 
 import click
 
+from dscheck.base.diagnostics import UserError
+from dscheck.base.wording import closest
 from dscheck.cli.console import write_stdout
-from dscheck.diagnostics import UserError
 from dscheck.results.verdict import EXIT_MET
-from dscheck.spelling import closest
 
 _CODE = re.compile(r"(?:ds)?0*(\d{1,4})", re.IGNORECASE)
 

@@ -8,19 +8,19 @@ from pathlib import Path
 
 import click
 
+from dscheck.base.diagnostics import UserError
+from dscheck.base.options import CheckOptions, Limits
+from dscheck.base.source import SourceFile
 from dscheck.cli.browser import open_url
 from dscheck.cli.check_runner import SET_OPTION, timeout_option
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import os_error_text, print_error, reading, write_stderr, write_stdout
-from dscheck.diagnostics import UserError
 from dscheck.explorer.position import Position
 from dscheck.explorer.server import ExplorerServer
 from dscheck.explorer.terminal import Terminal
 from dscheck.language.analysis import read_spec
-from dscheck.options import CheckOptions, Limits
 from dscheck.results.links import RunLink, parse_link
 from dscheck.results.verdict import EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET
-from dscheck.source import SourceFile
 from dscheck.traces.runner.specs import override_notes
 
 

@@ -5,14 +5,14 @@ from pathlib import Path
 
 import click
 
+from dscheck.base.diagnostics import UserError
+from dscheck.base.options import CheckOptions
+from dscheck.base.source import SourceFile
 from dscheck.cli.check_runner import SET_OPTION
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import os_error_text, reading, write_stderr, write_stdout
-from dscheck.diagnostics import UserError
-from dscheck.options import CheckOptions
+from dscheck.pipeline.tla import export_spec
 from dscheck.results.verdict import EXIT_MET
-from dscheck.source import SourceFile
-from dscheck.tla_pipeline import export_spec
 
 
 @click.command()

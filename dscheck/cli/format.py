@@ -6,15 +6,15 @@ from pathlib import Path
 
 import click
 
+from dscheck.base.diagnostics import SpecError, UserError
+from dscheck.base.source import SourceFile
+from dscheck.base.wording import counted
 from dscheck.cli.console import print_error, reading, style_for, write_stderr, write_stdout
 from dscheck.cli.output_file import OutputFile
-from dscheck.diagnostics import SpecError, UserError
-from dscheck.inputs import find_specs
 from dscheck.language.formatting.formatter import format_spec
+from dscheck.language.inputs import find_specs
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.results.verdict import EXIT_INVALID_INPUT, EXIT_MET, EXIT_NOT_MET
-from dscheck.source import SourceFile
-from dscheck.wording import counted
 
 STANDARD_INPUT = "-"
 

@@ -5,20 +5,20 @@ from pathlib import Path
 
 import click
 
+from dscheck.base.diagnostics import UserError
+from dscheck.base.wording import counted
 from dscheck.cli.check_runner import SET_OPTION, single_option, with_options
 from dscheck.cli.console import reading, write_stderr
 from dscheck.cli.interrupts import interrupts
 from dscheck.cli.output_file import open_output, write_output
 from dscheck.cli.output_options import output_option
-from dscheck.diagnostics import UserError
 from dscheck.host.files import path_relative_to
 from dscheck.host.terminal import dscheck_command
 from dscheck.model.system import SPONTANEOUS_KINDS
 from dscheck.results.verdict import EXIT_MET, EXIT_UNKNOWN
-from dscheck.runs.covering import MAX_STATES, Covering, TooLarge, cover_actions, cover_transitions
-from dscheck.runs.labelled import SpecRuns
-from dscheck.runs.pytest_text import tests_as_text
-from dscheck.wording import counted
+from dscheck.test_generation.covering import MAX_STATES, Covering, TooLarge, cover_actions, cover_transitions
+from dscheck.test_generation.labelled import SpecRuns
+from dscheck.test_generation.pytest_text import tests_as_text
 
 _SETTLING_HELP = "omit --settled, or exclude the step that repeats with --left-out"
 

@@ -4,7 +4,7 @@ from importlib.util import find_spec
 
 import click
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
 from dscheck.results.verdict import EXIT_MET, EXIT_NOT_MET
 
 
@@ -21,6 +21,6 @@ def lsp(stdio: bool) -> int:  # noqa: ARG001 - editors pass it to every language
     """
     if find_spec("pygls") is None:
         raise UserError("the language server needs pygls", "pip install 'dscheck[lsp]'")
-    from dscheck.lsp.server import serve
+    from dscheck.editors.lsp.server import serve
 
     return EXIT_MET if serve() else EXIT_NOT_MET  # LSP prescribes these codes, 0 and 1.

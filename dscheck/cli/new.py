@@ -5,8 +5,8 @@ from pathlib import Path
 
 import click
 
+from dscheck.base.diagnostics import UserError
 from dscheck.cli.console import os_error_text, write_stdout
-from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
 from dscheck.results.verdict import EXIT_MET
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import click
 
+from dscheck.base.record import record
 from dscheck.cli.console import os_error_text, write_stdout
-from dscheck.record import record
 
 
 @record
@@ -62,7 +62,7 @@ class OutputFile:
         """
         if not self.path.is_file():
             return
-        from dscheck.inputs import begins_like_spec
+        from dscheck.language.inputs import begins_like_spec
 
         if any(name and Path(os.path.realpath(name)) == self.path for name in inputs):
             raise click.UsageError(f"cannot write to {self.path.name}: it is an input; choose another file for -o")

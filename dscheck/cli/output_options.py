@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
 from dscheck.report.formats import FORMATS
 
 _TEXT_SUFFIXES = (".txt", ".log")  # Some formats use these too, but more often they name a copy of the text.

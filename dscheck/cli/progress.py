@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from time import monotonic
 
+from dscheck.base.progress import Observer, Progress, quiet
 from dscheck.cli.console import write_stderr
-from dscheck.progress import Observer, Progress, quiet
 
 SECONDS_BETWEEN_LINES = 10.0
 SECONDS_BETWEEN_REDRAWS = 0.1

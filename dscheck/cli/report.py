@@ -7,12 +7,12 @@ from pathlib import Path
 
 import click
 
+from dscheck.base.diagnostics import Severity
 from dscheck.cli.check_runner import with_options
 from dscheck.cli.console import reading, style_for, write_stderr
 from dscheck.cli.output_file import open_output, write_output
 from dscheck.cli.output_options import format_options
 from dscheck.cli.report_formats import note_omitted_runs, print_file_errors, print_omitted_caveats
-from dscheck.diagnostics import Severity
 from dscheck.report.diagrams.picture import Figure, figures_of
 from dscheck.report.errors import NoSuchResult
 from dscheck.report.formats import FORMATS, render_report

@@ -3,10 +3,10 @@
 import sys
 from contextlib import nullcontext
 
+from dscheck.base.diagnostics import UserError
+from dscheck.base.limits import LimitReached, OutOfTime, guarded
+from dscheck.base.options import Limits
 from dscheck.cli.console import style_for, write_stderr
-from dscheck.diagnostics import UserError
-from dscheck.limits import LimitReached, OutOfTime, guarded
-from dscheck.options import Limits
 from dscheck.report.diagrams.picture import figures_of
 from dscheck.report.errors import NoSuchResult
 from dscheck.report.formats import FORMATS, render_report

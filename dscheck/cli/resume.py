@@ -8,6 +8,8 @@ import click
 from click.core import ParameterSource
 
 from dscheck import pipeline
+from dscheck.base.options import CheckOptions, NativeOptions
+from dscheck.base.progress import Observer
 from dscheck.cli.check_runner import (
     CLUSTER_OPTION,
     DISK_OPTION,
@@ -18,8 +20,6 @@ from dscheck.cli.check_runner import (
     shared_options,
 )
 from dscheck.cli.grouped_help import GroupedCommand
-from dscheck.options import CheckOptions, NativeOptions
-from dscheck.progress import Observer
 from dscheck.results.verdict import Report
 
 

@@ -6,6 +6,9 @@ from typing import Any
 import click
 
 from dscheck import pipeline
+from dscheck.base.diagnostics import UserError
+from dscheck.base.options import CheckOptions, Limits
+from dscheck.base.progress import Observer
 from dscheck.cli.check_runner import (
     FORMAT_OPTIONS,
     QUIET_OPTION,
@@ -16,10 +19,7 @@ from dscheck.cli.check_runner import (
     with_options,
 )
 from dscheck.cli.completion import block_names
-from dscheck.diagnostics import UserError
-from dscheck.inputs import split_check_names
-from dscheck.options import CheckOptions, Limits
-from dscheck.progress import Observer
+from dscheck.language.inputs import split_check_names
 from dscheck.results.verdict import Report
 
 _EXAMPLE = """\

@@ -5,15 +5,15 @@ from pathlib import Path
 
 import click
 
-from dscheck import pipeline
+from dscheck.base.diagnostics import Refused, UserError
+from dscheck.base.options import CheckOptions
+from dscheck.base.source import SourceFile
 from dscheck.cli.check_runner import SET_OPTION
 from dscheck.cli.completion import check_names
 from dscheck.cli.console import reading, write_stderr, write_stdout
-from dscheck.diagnostics import Refused, UserError
 from dscheck.language.analysis import read_spec
-from dscheck.options import CheckOptions
+from dscheck.pipeline.show import show_generated, show_ir, show_reductions, show_syntax
 from dscheck.results.verdict import EXIT_MET
-from dscheck.source import SourceFile
 
 
 @click.command()
@@ -40,15 +40,15 @@ def show(file: str, stage: str, constants: Mapping[str, str], name: str | None) 
         with reading(file):
             match stage:
                 case "syntax":
-                    text = pipeline.show_syntax(Path(file))
+                    text = show_syntax(Path(file))
                 case "python":
-                    text = pipeline.show_generated(Path(file), options, "reference")
+                    text = show_generated(Path(file), options, "reference")
                 case "c":
-                    text = pipeline.show_generated(Path(file), options, "native")
+                    text = show_generated(Path(file), options, "native")
                 case "reductions":
-                    text = pipeline.show_reductions(Path(file), options)
+                    text = show_reductions(Path(file), options)
                 case _:
-                    text = pipeline.show_ir(Path(file), options)
+                    text = show_ir(Path(file), options)
             if constants and stage != "syntax" and Path(file).is_file():  # A pipe cannot be read twice.
                 _print_override_notes(file, name or None, constants)
     except Refused as error:

@@ -7,6 +7,9 @@ import click
 from click.core import ParameterSource
 
 from dscheck import pipeline
+from dscheck.base.options import CheckOptions, Limits, RandomRuns
+from dscheck.base.source import SourceFile
+from dscheck.base.wording import counted
 from dscheck.cli.check_runner import (
     FORMAT_OPTIONS,
     SET_OPTION,
@@ -22,13 +25,10 @@ from dscheck.cli.output_file import open_output, write_output
 from dscheck.host.files import path_relative_to
 from dscheck.language.analysis import read_spec
 from dscheck.model.durations import refuse_physical_clocks
-from dscheck.options import CheckOptions, Limits, RandomRuns
 from dscheck.results.verdict import EXIT_MET
-from dscheck.source import SourceFile
 from dscheck.traces.runner.specs import STEPPER, run_notes, system_of
 from dscheck.traces.simulation import as_json_lines
 from dscheck.traces.simulation import simulate as walks
-from dscheck.wording import counted
 
 _MAX_CHECKED_STEPS = 100_000  # With --judge, all states of a run stay in memory until it ends.
 

@@ -7,11 +7,11 @@ from typing import Any
 
 import click
 
+from dscheck.base.diagnostics import UserError
+from dscheck.base.wording import closest
 from dscheck.cli.check_runner import last_value, single_option
 from dscheck.cli.console import os_error_text
-from dscheck.diagnostics import UserError
 from dscheck.host.terminal import dscheck_command
-from dscheck.spelling import closest
 from dscheck.traces.events.event import ORDERS
 from dscheck.traces.formats.json_text import STRICT_RECORD_DECODER
 from dscheck.traces.formats.readers import READERS
@@ -67,7 +67,7 @@ def reject_specs(traces: Iterable[str]) -> None:
     """Raise a `UserError` if a spec is given as a trace, since it would be read as a text log."""
     for name in traces:
         if name.endswith(".dsc"):
-            from dscheck.inputs import begins_like_spec, holds_rules
+            from dscheck.language.inputs import begins_like_spec, holds_rules
 
             if Path(name).is_file() and holds_rules(Path(name)):
                 raise UserError(f"{name} is a rule file, not a trace", f"pass it as `--rules {name}`")

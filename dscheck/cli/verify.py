@@ -6,6 +6,7 @@ from typing import Any
 
 import click
 
+from dscheck.base.diagnostics import UserError
 from dscheck.cli.check_runner import (
     MAX_MEMORY_OPTION,
     SET_OPTION,
@@ -17,7 +18,6 @@ from dscheck.cli.check_runner import (
 from dscheck.cli.grouped_help import GroupedCommand
 from dscheck.cli.output_options import format_options
 from dscheck.cli.trace_options import READING_OPTIONS, initial_value, pairs_from, reading_from, reject_specs
-from dscheck.diagnostics import UserError
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
 from dscheck.traces.checks import MODELS, NAMES, could_precede
 from dscheck.traces.durations import Duration, has_unit, in_unit

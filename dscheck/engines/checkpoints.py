@@ -16,13 +16,13 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from dscheck.diagnostics import Diagnostic, UserError
+from dscheck.base.diagnostics import Diagnostic, UserError
+from dscheck.base.options import REDUCTIONS, CheckOptions, NativeOptions, SearchMode
+from dscheck.base.record import mutable
+from dscheck.base.source import SourceFile
 from dscheck.engines.errors import CheckpointError
 from dscheck.host.files import file_lock, sync_file, sync_folder
 from dscheck.host.terminal import dscheck_command
-from dscheck.options import REDUCTIONS, CheckOptions, NativeOptions, SearchMode
-from dscheck.record import mutable
-from dscheck.source import SourceFile
 from dscheck.version import version
 
 # A spec, or the name of an unreadable file with its diagnostic.

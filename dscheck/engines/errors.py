@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from dscheck.diagnostics import Refused, UserError
+from dscheck.base.diagnostics import Refused, UserError
 from dscheck.search.exploration import Exploration
 
 

@@ -10,14 +10,14 @@ from contextlib import suppress
 from itertools import islice
 from random import Random
 
+from dscheck.base.limits import LimitReached, guarded
+from dscheck.base.options import Limits
+from dscheck.base.property_kinds import Method
+from dscheck.base.record import record
 from dscheck.engines.generated.stepper import GeneratedStepper
-from dscheck.limits import LimitReached, guarded
 from dscheck.model.domains import Value, is_unbounded
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
-from dscheck.options import Limits
-from dscheck.property_kinds import Method
-from dscheck.record import record
 from dscheck.search.small_searches import walk
 from dscheck.search.stepper import Formulas, Stepper
 

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from dscheck.limits import SearchEnd
+from dscheck.base.limits import SearchEnd
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, PartialResults

@@ -3,10 +3,10 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from dscheck.base.internal_errors import NotConfirmed
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.reductions.permutations import NewIds, Symmetry, composed, inverse
-from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration

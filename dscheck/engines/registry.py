@@ -5,12 +5,12 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import end_of, guarded
 from dscheck.engines.errors import CheckpointError, InterpreterLimit
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.merging import merge, with_notes
 from dscheck.engines.request import Request
-from dscheck.limits import end_of, guarded
 from dscheck.model.layout import State
 from dscheck.model.system import System
 from dscheck.search.exploration import Coverage, Exploration

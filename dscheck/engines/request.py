@@ -5,13 +5,13 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
+from dscheck.base.options import Limits, NativeOptions, SearchMode
+from dscheck.base.progress import Observer
+from dscheck.base.record import record
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model.layout import State
 from dscheck.model.system import System
-from dscheck.options import Limits, NativeOptions, SearchMode
-from dscheck.progress import Observer
-from dscheck.record import record
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import Queries, queries_of
 

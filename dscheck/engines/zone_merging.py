@@ -2,7 +2,7 @@
 
 from enum import IntEnum
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.search.exploration import Coverage
 
 

@@ -12,14 +12,14 @@ from itertools import islice
 from math import log2
 from random import Random
 
+from dscheck.base.limits import LimitReached, guarded
+from dscheck.base.options import Limits
+from dscheck.base.property_kinds import Method
 from dscheck.engines.generated.stepper import GeneratedStepper
-from dscheck.limits import LimitReached, guarded
 from dscheck.model.constraints import restricted_rules
 from dscheck.model.layout import State, layout_of
 from dscheck.model.real_time import OVERDUE, ZONE
 from dscheck.model.system import System, Variable
-from dscheck.options import Limits
-from dscheck.property_kinds import Method
 from dscheck.search.small_searches import walk
 from dscheck.search.stepper import Formulas
 

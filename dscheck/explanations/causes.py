@@ -9,12 +9,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache
 
+from dscheck.base.record import record
 from dscheck.explanations.descriptions import Describer
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import layout_of
 from dscheck.model.physical_time import holds_times
 from dscheck.model.system import System
-from dscheck.record import record
 from dscheck.results.blame import blamed_steps, blamed_variables, blamed_writes
 from dscheck.results.counterexample import Branch, Cause, Counterexample, match_messages
 from dscheck.semantics.data_flow import Decision, Output, flow_of, slots_read

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Iterator
 from math import gcd
 
+from dscheck.base.record import record
 from dscheck.model import domains
 from dscheck.model.domains import Domain, Value
 from dscheck.model.effects import EVENT
@@ -16,7 +17,6 @@ from dscheck.model.lowering.sending import channel_name
 from dscheck.model.real_time import Operation, ZoneChange
 from dscheck.model.system import Rule, System, Variable
 from dscheck.model.values import as_json, message_fields, show, show_message
-from dscheck.record import record
 from dscheck.results.counterexample import Change, Counterexample, MessageEvent, Step, heard_text
 from dscheck.semantics.evaluate import Failed
 from dscheck.semantics.replay import Run

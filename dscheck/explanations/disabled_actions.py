@@ -7,6 +7,7 @@ from graphlib import CycleError, TopologicalSorter
 from itertools import islice
 from math import inf
 
+from dscheck.base.record import record
 from dscheck.explanations.needs import changes_needed, would_meet
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.traversal import children_of, conjuncts, parts_of
@@ -15,7 +16,6 @@ from dscheck.model.expressions import Apply, Bound, Collected, Expression, Invok
 from dscheck.model.layout import State
 from dscheck.model.system import Parameter, Rule, System
 from dscheck.model.values import show
-from dscheck.record import record
 from dscheck.results.counterexample import Reason, Step
 from dscheck.semantics.distance import distance
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, alternatives, evaluate, scope_of

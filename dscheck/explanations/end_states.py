@@ -10,17 +10,17 @@ from collections.abc import Iterator
 from contextlib import suppress
 from random import Random
 
+from dscheck.base.limits import Deadline, DeadlineExceeded, LimitReached, guarded
+from dscheck.base.options import Limits
+from dscheck.base.record import record
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.explanations.state_sample import TIMED_COST
-from dscheck.limits import Deadline, DeadlineExceeded, LimitReached, guarded
 from dscheck.model import domains
 from dscheck.model.constraints import constrained
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System, Variable
 from dscheck.model.values import show
-from dscheck.options import Limits
-from dscheck.record import record
 from dscheck.search.stepper import Formulas
 
 MAX_TRANSITIONS = 2_000

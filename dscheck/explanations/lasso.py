@@ -3,17 +3,17 @@
 from collections.abc import Callable, Iterator, Sequence
 from itertools import islice, product
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.record import record
 from dscheck.explanations.disabled_actions import DisabledStep, disabled_at
 from dscheck.explanations.obstacles import Obstacles, cycle_sample, obstacles_to
 from dscheck.explanations.temporal import TemporalExplanation, after_step
-from dscheck.internal_errors import NotConfirmed
 from dscheck.model.domains import Clock, Message, Stamp
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.timers import ODD_EPOCH
 from dscheck.model.system import Instance, Property, Rule, System
 from dscheck.model.values import show, show_message
-from dscheck.record import record
 from dscheck.results.counterexample import Reason
 from dscheck.search.exploration import Loop
 from dscheck.search.small_searches import reachable

@@ -3,13 +3,13 @@
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
+from dscheck.base.record import record
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Bool, Enum, Id, Optional, Value, contains, members
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Expression, Invoke, Let, Literal, Narrow, Read
 from dscheck.model.system import Rule
-from dscheck.record import record
 from dscheck.semantics.data_flow import slots_read
 from dscheck.semantics.distance import distance, unmet_parts
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate

@@ -11,6 +11,8 @@ from dataclasses import field, replace
 from functools import cache, partial
 from math import ceil
 
+from dscheck.base.record import mutable
+from dscheck.base.source import Span
 from dscheck.explanations.causes import Omission
 from dscheck.explanations.disabled_actions import DisabledStep, disabled_at, is_explained
 from dscheck.explanations.needs import (
@@ -29,14 +31,12 @@ from dscheck.model.domains import Value
 from dscheck.model.expressions import Apply, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import Rule, System
-from dscheck.record import mutable
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.data_flow import Output, Slots, flow_of
 from dscheck.semantics.evaluate import EvaluationScope, scope_of
 from dscheck.semantics.explain import source_of
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, rule_transitions
-from dscheck.source import Span
 
 _MAX_OBSTACLES = 7  # Lines.
 _MAX_CHANGES = 3  # The number of assignments along one chain.

@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from dscheck.base.internal_errors import NotConfirmed
 from dscheck.explanations.descriptions import Describer, failure_text
-from dscheck.internal_errors import NotConfirmed
 from dscheck.model.domains import contains
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import TRUE

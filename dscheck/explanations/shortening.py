@@ -6,13 +6,13 @@ from functools import lru_cache
 from itertools import pairwise
 from typing import NamedTuple
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.limits import LimitReached, SearchEnd, guarded
+from dscheck.base.options import Limits
+from dscheck.base.property_kinds import KINDS, Claim
 from dscheck.engines.generated.stepper import GeneratedStepper
-from dscheck.internal_errors import NotConfirmed
-from dscheck.limits import LimitReached, SearchEnd, guarded
 from dscheck.model.layout import State
 from dscheck.model.system import System
-from dscheck.options import Limits
-from dscheck.property_kinds import KINDS, Claim
 from dscheck.search.exploration import Exploration, PartialResults, Violation
 from dscheck.search.queries import DEADLOCK, queries_of
 from dscheck.semantics.evaluate import Failed, StepFailed

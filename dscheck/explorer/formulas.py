@@ -3,11 +3,12 @@
 from dataclasses import replace
 from functools import lru_cache
 
-from dscheck.diagnostics import SpecError, UserError
+from dscheck.base.diagnostics import SpecError, UserError
+from dscheck.base.source import SourceFile
 from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.position import Position
-from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
+from dscheck.language.inputs import overrides_of
 from dscheck.model.expressions import Apply
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
@@ -15,7 +16,6 @@ from dscheck.model.plans import plans_of
 from dscheck.model.system import System
 from dscheck.model.values import show
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
-from dscheck.source import SourceFile
 
 FORMULA = "the_nearest_state"  # The name of the added property.
 

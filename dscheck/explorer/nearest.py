@@ -3,17 +3,17 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits
+from dscheck.base.property_kinds import Method
 from dscheck.engines.strategy import explore_system
 from dscheck.explanations.descriptions import failure_text
 from dscheck.explorer.formulas import FORMULA, with_formula
 from dscheck.explorer.position import Position
-from dscheck.limits import SearchEnd
 from dscheck.model.expressions import Literal
 from dscheck.model.lowering.context import disjunction, enabled_somewhere, negation
 from dscheck.model.system import Property, Refinement, Rule, System
-from dscheck.options import Limits
-from dscheck.property_kinds import Method
 from dscheck.results.links import RunLink
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.replay import Run, replay

@@ -8,20 +8,21 @@ from functools import cached_property, lru_cache
 from itertools import islice
 from typing import NamedTuple
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.property_kinds import Claim, Method
+from dscheck.base.source import SourceFile
 from dscheck.explanations.descriptions import Describer, describe_run, describe_step, failure_text
 from dscheck.explanations.disabled_actions import NOT_DUE, DisabledStep, disabled_steps
 from dscheck.explanations.histories import explain_history
 from dscheck.explanations.lasso import LassoExplanation, explain_lasso
 from dscheck.explanations.real_time import gap_text
 from dscheck.explanations.refinement import explain_refinement
-from dscheck.internal_errors import NotConfirmed
 from dscheck.language.analysis import read_spec
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lower import lower
 from dscheck.model.system import Instance, Monitor, Property, Refinement, System, TimeLimit
-from dscheck.property_kinds import Claim, Method
 from dscheck.report.text.counterexample_as_text import effects_text
 from dscheck.results.counterexample import Counterexample, Reason, Step
 from dscheck.results.links import FORMAT_2, MAX_STEPS, Move, RunLink, spec_checksum
@@ -31,13 +32,12 @@ from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.fairness import is_fair_cycle, passed_over
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
-from dscheck.source import SourceFile
 from dscheck.timing.runs.history import extended, timed_run
 from dscheck.timing.runs.times import last_gap
 from dscheck.traces.runner.specs import plan_of
 from dscheck.verdicts.counterexamples import explain_bound
 from dscheck.verdicts.link_formats import LinkFormats
-from dscheck.verdicts.scenarios import runs_before
+from dscheck.verdicts.scenarios.replay import runs_before
 from dscheck.verdicts.timed_runs import shows_in_real_time, with_real_times
 
 MAX_OFFERED = 200  # Maximum number of transitions listed per rule.

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from pathlib import Path
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
 from dscheck.explanations.descriptions import describe_run
 from dscheck.explorer.position import Position
 from dscheck.host.files import path_relative_to
@@ -13,12 +13,12 @@ from dscheck.report.diagrams.svg import svg_document
 from dscheck.report.exports.scenario import scenario_text
 from dscheck.report.text.run_ending import violation_text
 from dscheck.results.run_as_diagram import diagram_of
-from dscheck.runs.covering import Case
-from dscheck.runs.labelled import SpecRuns
-from dscheck.runs.pytest_text import tests_as_text
 from dscheck.semantics.replay import Run
+from dscheck.test_generation.covering import Case
+from dscheck.test_generation.labelled import SpecRuns
+from dscheck.test_generation.pytest_text import tests_as_text
 from dscheck.traces.simulation import as_json_lines, recorded
-from dscheck.verdicts.scenarios import violated_at_end
+from dscheck.verdicts.scenarios.replay import violated_at_end
 
 SUFFIXES = (".jsonl", ".py", ".scenario", ".svg")
 

@@ -16,13 +16,14 @@ from string import Template
 from typing import Any
 from urllib.parse import parse_qsl
 
-from dscheck.diagnostics import SpecError, UserError
+from dscheck.base.diagnostics import SpecError, UserError
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.explorer.nearest import nearest
 from dscheck.explorer.position import Position
 from dscheck.explorer.saving import export_run
 from dscheck.explorer.view import expression_data, view_of
 from dscheck.host.files import path_relative_to
-from dscheck.options import Limits
 from dscheck.report.diagrams.viewer.run_view import (
     SOURCE_PANEL,
     STATE_PANELS,
@@ -32,7 +33,6 @@ from dscheck.report.diagrams.viewer.run_view import (
 )
 from dscheck.report.text.diagnostics_as_text import diagnostics_as_text
 from dscheck.results.links import parse_link
-from dscheck.source import SourceFile
 
 _HEADERS = {
     "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'",

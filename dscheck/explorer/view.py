@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
 from dscheck.explanations.descriptions import Describer
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.position import Position

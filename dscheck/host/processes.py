@@ -12,9 +12,7 @@ from math import inf
 from pathlib import Path
 from queue import Empty, SimpleQueue
 from threading import Event, Lock, Thread
-from typing import IO
-
-from dscheck.record import record
+from typing import IO, NamedTuple
 
 _MAX_OUTPUT_BYTES = 64 * 1024
 _POLL_SECONDS = 0.1  # On Windows, Ctrl-C does not interrupt a wait.
@@ -26,8 +24,7 @@ getattr(os, "killpg", os.kill)(int(sys.argv[1]), 9)
 """
 
 
-@record
-class Outcome:
+class Outcome(NamedTuple):
     """The result of running a program.
 
     Attributes:

@@ -1,1 +1,1 @@
-"""Integrations with other tools: pytest, model-based testing with Hypothesis, and syntax highlighting."""
+"""The modules that other tools load by name. The code behind them is in `testing` and `editors`."""

@@ -22,7 +22,7 @@ class _PlainImports:
 sys.meta_path.insert(0, _PlainImports)
 
 if hasattr(pytest, "StashKey"):  # Added in pytest 7, like the hook arguments that the plugin uses.
-    from dscheck.integrations.pytest_support.hooks import *  # noqa: F403 - pytest looks for hooks in this module
+    from dscheck.testing.pytest_support.hooks import *  # noqa: F403 - pytest looks for hooks in this module
 else:
 
     def pytest_terminal_summary(terminalreporter: "pytest.TerminalReporter") -> None:  # type: ignore[misc]

@@ -3,7 +3,8 @@
 from dataclasses import replace
 from functools import lru_cache
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.host.interpreter import deep_recursion, gc_paused
 from dscheck.language import syntax
 from dscheck.language.assumptions import check_assumptions
@@ -25,7 +26,6 @@ from dscheck.language.typechecking.expressions import infer_expression
 from dscheck.language.typechecking.referenced_specs import load_referenced_specs
 from dscheck.language.typechecking.statements import check_block
 from dscheck.language.typechecking.temporal import check_enabled_in_steps
-from dscheck.source import SourceFile
 
 MAX_ROUNDS = 10
 RECURSION_LIMIT = 50_000

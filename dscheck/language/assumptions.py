@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.findings import did_you_mean, quoted_names

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo, Tables
 from dscheck.language.message_flow import Sends, sender_type

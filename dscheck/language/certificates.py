@@ -9,7 +9,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from enum import IntEnum
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS
 from dscheck.language.checked import (
@@ -24,7 +25,6 @@ from dscheck.language.checked import (
 )
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import children, walk
-from dscheck.record import record
 
 # The polarity of each operand: 1 if the result increases with it, -1 if it decreases, 0 if neither.
 _POLARITIES = {"and": (1, 1), "or": (1, 1), "implies": (-1, 1), "+": (1, 1), "-": (1, -1), "&": (1, 1)}

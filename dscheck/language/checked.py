@@ -12,11 +12,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field
 from typing import Literal
 
-from dscheck.diagnostics import Diagnostic
+from dscheck.base.diagnostics import Diagnostic
+from dscheck.base.record import mutable, record
+from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax, types
 from dscheck.language.syntax.traversal import walk
-from dscheck.record import mutable, record
-from dscheck.source import SourceFile, Span
 
 # --- Resolved names ---
 

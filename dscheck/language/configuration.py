@@ -4,7 +4,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Literal
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.property_kinds import Method
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.checked import ProcessInfo
@@ -16,9 +19,6 @@ from dscheck.language.typechecking.declared_types import check_range
 from dscheck.language.typechecking.durations import check_duration, note_constants
 from dscheck.language.typechecking.expectations import check, check_condition
 from dscheck.language.types import Int
-from dscheck.property_kinds import Method
-from dscheck.record import record
-from dscheck.source import Span
 
 # Unlike the groups, the other settings can be shadowed by a constant.
 SETTINGS = (*SETTING_GROUPS, "deadlock", "timed", "clock", "within")

@@ -4,14 +4,14 @@ from collections.abc import Iterable, Iterator
 from dataclasses import field
 from functools import cached_property
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.record import mutable
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec, ProcessInfo
 from dscheck.language.findings import Findings
 from dscheck.language.omitted_features import UNION, located
 from dscheck.language.syntax.traversal import walk
-from dscheck.record import mutable
-from dscheck.source import Span
 
 SETTING_GROUPS = ("network", "faults", "timers", "only", "assumptions")
 """Setting names and prefixes that are reserved and cannot name a constant."""

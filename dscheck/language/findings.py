@@ -5,10 +5,9 @@ from collections.abc import Iterable
 from dataclasses import replace
 from functools import partialmethod
 
-from dscheck.diagnostics import Diagnostic, Fix, Label, Severity
-from dscheck.source import Span
-from dscheck.spelling import closest
-from dscheck.wording import listed
+from dscheck.base.diagnostics import Diagnostic, Fix, Label, Severity
+from dscheck.base.source import Span
+from dscheck.base.wording import closest, listed
 
 MAX_ERRORS = 20
 MAX_RELATED_LOCATIONS = 3

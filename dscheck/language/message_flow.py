@@ -6,12 +6,12 @@ Bodies are therefore checked repeatedly until the set of senders reaches a fixed
 
 from collections.abc import Mapping
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.scopes import Context
 from dscheck.language.types import Id, Type, Unknown
-from dscheck.source import Span
 
 
 class Sends:

@@ -5,8 +5,8 @@ None of their words is reserved. These errors only replace others, so a spec may
 
 from dataclasses import replace
 
-from dscheck.diagnostics import Diagnostic
-from dscheck.source import Span
+from dscheck.base.diagnostics import Diagnostic
+from dscheck.base.source import Span
 
 AWAIT = Diagnostic(
     "DS0131",

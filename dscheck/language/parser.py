@@ -3,7 +3,8 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.source import SourceFile, Span
 from dscheck.host.interpreter import gc_paused
 from dscheck.language import syntax
 from dscheck.language.grammar.indentation import MAX_BLOCKS, DedentError, DepthError, Indenter
@@ -23,7 +24,6 @@ from dscheck.language.grammar.tree_to_syntax import declaration
 from dscheck.language.grammar.trees import EMPTY, RejectedError, Tree
 from dscheck.language.keywords import reserved_names
 from dscheck.language.syntax_errors import text_errors
-from dscheck.source import SourceFile, Span
 
 MAX_DIAGNOSTICS = 20
 MAX_BRACKETS = 100

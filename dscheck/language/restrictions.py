@@ -4,11 +4,11 @@ Guards must precede effects, so that each step has a pure guard. The `after` dep
 acyclic.
 """
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.scopes import Context
-from dscheck.source import Span
 
 Helpers = dict[str, syntax.Helper]
 

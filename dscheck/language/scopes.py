@@ -8,13 +8,13 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import field, replace
 from typing import Literal
 
+from dscheck.base.record import mutable, record
+from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 from dscheck.language.checked import Expansion, OperationUses, ProcessInfo, Tables
 from dscheck.language.declarations import Declarations, report_shadowing
 from dscheck.language.findings import Findings
 from dscheck.language.types import Type, Unknown
-from dscheck.record import mutable, record
-from dscheck.source import SourceFile, Span
 
 ScopeKind = Literal["constant", "initial", "body", "property", "step", "bound", "assumption"]
 BodyKind = Literal["", "action", "handler", "timeout", "start", "recover", "crash"]

@@ -4,7 +4,7 @@ Integer ranges are not part of a static type: `0..N` depends on a constant, so t
 and checks every assignment. Enums are structural: a type is its set of values, and two enums may share a value.
 """
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 
 @record

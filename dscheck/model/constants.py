@@ -3,9 +3,9 @@
 import operator
 from collections.abc import Callable, Mapping
 
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.language import syntax
-from dscheck.record import record
-from dscheck.source import Span
 
 
 @record

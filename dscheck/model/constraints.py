@@ -7,13 +7,13 @@ is a self-loop. That keeps it from counting as a deadlock, and the number of the
 
 from dataclasses import replace
 
+from dscheck.base.property_kinds import Method
 from dscheck.model.analysis.rewriting import before_step, rewritten
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Set
 from dscheck.model.expressions import Apply, Conditional, Connective, Expression, Invoke, Let, Literal
 from dscheck.model.lowering.context import BOOL, negation
 from dscheck.model.system import Parameter, Property, Rule, System
-from dscheck.property_kinds import Method
 
 CONSTRAINT = "the constraint"  # An auxiliary invariant, which fails where the constraint has no value.
 

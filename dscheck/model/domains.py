@@ -21,7 +21,7 @@ from functools import cached_property
 from itertools import combinations, product
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 Value = Any  # The domain determines the representation.
 

@@ -5,15 +5,15 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from typing import TYPE_CHECKING
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.record import record
+from dscheck.base.wording import hint
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.durations import duration_bounds
 from dscheck.model.constants import Constant, NotConstantError, evaluate_constant
 from dscheck.model.overrides import Override, override_error
-from dscheck.record import record
-from dscheck.spelling import hint
 
 if TYPE_CHECKING:
     from fractions import Fraction

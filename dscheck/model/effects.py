@@ -9,8 +9,8 @@ transition per element, and fails with `choice` if the collection is empty.
 from dataclasses import field
 from typing import Literal as OneOf
 
+from dscheck.base.record import record
 from dscheck.model.expressions import Expression, Failure
-from dscheck.record import record
 
 
 @record

@@ -24,9 +24,9 @@ from collections.abc import Iterable
 from dataclasses import field
 from typing import Literal as OneOf
 
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.model.domains import Domain, Int, Set, Tuple, Value, inner_domains
-from dscheck.record import record
-from dscheck.source import Span
 
 # The strict operators. Arguments are evaluated from left to right, and `!` marks an operator that can fail.
 OPERATORS: dict[str, str] = {

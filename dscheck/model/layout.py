@@ -3,9 +3,9 @@
 from itertools import product
 from operator import mul
 
+from dscheck.base.record import record
 from dscheck.model.domains import Value, holds_stamps
 from dscheck.model.system import System, Variable
-from dscheck.record import record
 
 State = tuple[Value, ...]
 

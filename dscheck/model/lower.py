@@ -3,7 +3,7 @@
 Channels, clocks, timers and faults become plain variables and rules, so engines need no knowledge of them.
 """
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
 from dscheck.language import syntax
 from dscheck.language.certificates import builtins_called
 from dscheck.language.checked import CheckedSpec, ProcessInfo

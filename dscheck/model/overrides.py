@@ -2,14 +2,14 @@
 
 from collections.abc import Iterable, Mapping
 
-from dscheck.diagnostics import Diagnostic
+from dscheck.base.diagnostics import Diagnostic
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.types import Bool, Enumeration
 from dscheck.model.constants import Constant, EnumValue, NotConstantError, evaluate_constant, evaluate_enum
-from dscheck.record import record
-from dscheck.source import Span
 
 
 @record

@@ -13,10 +13,10 @@ The bounds of these zones may be strict: 2c + 1 stands for "at most c", and 2c f
 W. Yi, "Timed Automata: Semantics, Algorithms and Tools", 2004). `semantics/clock_zones.py` defines the operations.
 """
 
+from dscheck.base.source import Span
 from dscheck.model.domains import Domain, Int, Map, Record, inner_domains
 from dscheck.model.expressions import Apply, Expression, Literal, Read, fields_of
 from dscheck.model.real_time import NATURAL
-from dscheck.source import Span
 
 INTEGER = Int(-NATURAL.high, NATURAL.high)
 TIME = Record("time·", (("variable", INTEGER), ("shift", INTEGER)))

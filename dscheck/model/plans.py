@@ -4,7 +4,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import islice
 
-from dscheck.diagnostics import Diagnostic, Severity, SpecError
+from dscheck.base.diagnostics import Diagnostic, Severity, SpecError
+from dscheck.base.record import record
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.formatting.nodes import format_node
@@ -12,7 +13,6 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.overrides import Override, command_line_overrides, constants_under
 from dscheck.model.settings import Configuration, configure, full_key
-from dscheck.record import record
 
 IMPLICIT = "everything"
 MAX_SWEEP_CHECKS = 10_000

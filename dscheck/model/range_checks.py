@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
+from dscheck.base.source import Span
 from dscheck.model import domains
 from dscheck.model.analysis.failures import strictly
 from dscheck.model.analysis.intervals import join
@@ -21,7 +22,6 @@ from dscheck.model.expressions import (
     fields_of,
     tuple_of,
 )
-from dscheck.source import Span
 
 
 def fit(value: Expression, target: Domain, what: str, span: Span | None) -> Expression:

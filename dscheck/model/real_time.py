@@ -29,10 +29,10 @@ from dataclasses import field
 from enum import IntEnum
 from typing import TYPE_CHECKING, NamedTuple
 
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.model.domains import Domain, Int, List, Message, Optional, Record, Tuple, Value
 from dscheck.model.durations import Durations
-from dscheck.record import record
 
 if TYPE_CHECKING:
     from fractions import Fraction

@@ -8,7 +8,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Any, Literal, get_args
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.options import setting_text
+from dscheck.base.record import record
+from dscheck.base.source import Span
+from dscheck.base.wording import hint
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name, selected_assumptions
 from dscheck.language.checked import CheckedSpec
@@ -18,10 +22,6 @@ from dscheck.language.types import Enumeration
 from dscheck.model.constants import Constant, NotConstantError, evaluate_constant, evaluate_enum
 from dscheck.model.durations import Durations, resolve_durations
 from dscheck.model.overrides import Override, constants_under, override_error
-from dscheck.options import setting_text
-from dscheck.record import record
-from dscheck.source import Span
-from dscheck.spelling import hint
 
 NETWORK_BUDGETS = ("loss", "duplicate", "cut", "heal", "capacity")
 FAULT_BUDGETS = ("crash", "recover", "down", "byzantine", "pause")  # Each applies to one process set.

@@ -12,14 +12,14 @@ from dataclasses import field
 from math import prod
 from typing import Literal as OneOf
 
+from dscheck.base.property_kinds import KINDS, Claim, Method, PropertyKind
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile, Span
 from dscheck.model.domains import Bool, Domain, Id, Set
 from dscheck.model.effects import Effects
 from dscheck.model.expressions import Connective, Expression, Literal, Read
 from dscheck.model.real_time import Timing
 from dscheck.model.temporal import Formula
-from dscheck.property_kinds import KINDS, Claim, Method, PropertyKind
-from dscheck.record import record
-from dscheck.source import SourceFile, Span
 
 VariableRole = OneOf[
     "variable",

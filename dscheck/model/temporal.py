@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Literal, NamedTuple
 
+from dscheck.base.record import record
 from dscheck.model.expressions import Expression
-from dscheck.record import record
 
 Operator = Literal["not", "and", "or", "implies", "iff", "always", "eventually", "until", "~>"]
 

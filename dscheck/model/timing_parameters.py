@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax
 from dscheck.language.analysis import analyse
 from dscheck.language.blocks.exact_numbers import exact_value

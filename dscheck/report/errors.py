@@ -1,6 +1,6 @@
 """Errors raised while rendering a report."""
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
 
 
 class NoSuchResult(UserError):

@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.results.verdict import Report
 
 if TYPE_CHECKING:

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from typing import Any
 
+from dscheck.base.source import SourceFile, Span
 from dscheck.results.verdict import BlockKind, BlockResult, ClaimKind, ClaimResult, Outcome
-from dscheck.source import SourceFile, Span
 
 _OUTCOMES = {True: Outcome.HOLDS, False: Outcome.VIOLATED, None: Outcome.UNKNOWN}
 

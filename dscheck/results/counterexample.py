@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.results.timeline import Timeline
 
 

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 from dataclasses import field
 
-from dscheck.diagnostics import UserError
-from dscheck.record import record
+from dscheck.base.diagnostics import UserError
+from dscheck.base.record import record
 
 
 class GraphTooLarge(UserError, ValueError):

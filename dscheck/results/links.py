@@ -4,9 +4,9 @@ import re
 from urllib.parse import parse_qsl, urlencode
 from zlib import crc32
 
-from dscheck.diagnostics import UserError
-from dscheck.record import record
-from dscheck.source import SourceFile
+from dscheck.base.diagnostics import UserError
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
 
 MAX_STEPS = 2_000
 FORMAT_2 = "-2"

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Literal
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.results.notebook_display import ShownInNotebooks
 
 EventKind = Literal["local", "send", "receive"]

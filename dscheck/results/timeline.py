@@ -2,7 +2,7 @@
 
 from typing import Literal
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 
 @record

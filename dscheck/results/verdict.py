@@ -8,13 +8,13 @@ from dataclasses import field, replace
 from enum import StrEnum
 from typing import Any, Literal, TypeVar
 
-from dscheck.diagnostics import Diagnostic
-from dscheck.record import record
+from dscheck.base.diagnostics import Diagnostic
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.graph import StateGraph
 from dscheck.results.notebook_display import ShownInNotebooks
 from dscheck.results.spacetime import Diagram
-from dscheck.source import SourceFile
 
 
 class Outcome(StrEnum):

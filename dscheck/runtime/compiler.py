@@ -9,12 +9,12 @@ from collections.abc import Mapping, Sequence
 from functools import cache
 from pathlib import Path
 
+from dscheck.base.limits import default_memory_limit
+from dscheck.base.record import record
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import resident_bytes
 from dscheck.host.processes import Outcome, run_all
 from dscheck.host.terminal import split_command
-from dscheck.limits import default_memory_limit
-from dscheck.record import record
 from dscheck.runtime.errors import CompilerProblem
 
 NAMES = ("cc", "gcc", "clang")

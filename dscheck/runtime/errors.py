@@ -1,6 +1,6 @@
 """The error raised when the runtime is unavailable."""
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
 
 
 class CompilerProblem(Refused):

@@ -6,9 +6,9 @@ import os
 from functools import cache
 from pathlib import Path
 
+from dscheck.base.record import record
 from dscheck.host.cache_folder import VARIABLES, cache_folder
 from dscheck.host.files import is_private, world_writable_ancestor
-from dscheck.record import record
 from dscheck.runtime.errors import CompilerProblem
 
 

@@ -5,7 +5,7 @@ from functools import cache
 from pathlib import Path
 from typing import TypeAlias
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 RUNTIME = Path(__file__).with_name("c")
 FORMAT = "1"  # Changing this invalidates all cached libraries.

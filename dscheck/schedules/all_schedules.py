@@ -2,13 +2,15 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from dscheck.base.limits import Deadline, DeadlineExceeded
+from dscheck.base.options import Limits
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
+from dscheck.base.wording import counted
 from dscheck.language import syntax
 from dscheck.language.blocks.all_schedules import extent_of
 from dscheck.language.blocks.schedules import formulas_of
 from dscheck.language.syntax.traversal import walk
-from dscheck.limits import Deadline, DeadlineExceeded
-from dscheck.options import Limits
-from dscheck.record import record
 from dscheck.results.claims import block_of
 from dscheck.results.verdict import BlockResult, Caution, ClaimResult
 from dscheck.schedules.claims import ClaimContext, assignment, result_of, with_facts
@@ -17,8 +19,6 @@ from dscheck.schedules.enumeration import schedules_within
 from dscheck.schedules.execution import ClockKind, Execution, clocks_of
 from dscheck.schedules.formulas import Events, Vocabulary, evaluator_of, interpret, matcher_of, vocabulary_of
 from dscheck.schedules.vacuity import Premise, premises_of
-from dscheck.source import SourceFile
-from dscheck.wording import counted
 
 Claim = syntax.ScheduleForall | syntax.Find
 

@@ -4,9 +4,11 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from dscheck.base.limits import DeadlineExceeded
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
+from dscheck.base.wording import counted
 from dscheck.language import syntax
-from dscheck.limits import DeadlineExceeded
-from dscheck.record import record
 from dscheck.results.claims import block_of, claim_of
 from dscheck.results.spacetime import Diagram
 from dscheck.results.verdict import BlockResult, Caution, ClaimKind, ClaimResult
@@ -22,8 +24,6 @@ from dscheck.schedules.formulas import (
     value_text,
 )
 from dscheck.schedules.vacuity import Claim, premises_of
-from dscheck.source import SourceFile
-from dscheck.wording import counted
 
 _TUPLES = {1: "event", 2: "pair", 3: "triple"}
 

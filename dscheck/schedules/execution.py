@@ -8,8 +8,8 @@ because a `schedules` block computes them for every schedule up to a size.
 from collections.abc import Iterable, Sequence
 from typing import Literal, assert_never
 
+from dscheck.base.record import record
 from dscheck.language import syntax
-from dscheck.record import record
 from dscheck.results.spacetime import EventKind
 
 ClockKind = Literal["lamport", "vector", "version", "matrix"]

@@ -10,10 +10,10 @@ from dataclasses import replace
 from operator import eq, le, ne
 from typing import Any, Literal
 
+from dscheck.base.limits import NO_DEADLINE, Deadline
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.blocks.schedule_formulas import KIND_OF_CLOCK, Kind
-from dscheck.limits import NO_DEADLINE, Deadline
-from dscheck.record import record
 from dscheck.schedules.execution import ClockKind, ClockValue, Execution, Matrix, Vector, causality, clock_values, pasts
 
 Events = tuple[int, ...]

@@ -7,11 +7,12 @@ other lines against all explanations, and confirms every result of z3 by concret
 from collections.abc import Mapping
 from dataclasses import replace
 
-from dscheck.internal_errors import NotConfirmed
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.limits import Deadline, DeadlineExceeded
+from dscheck.base.options import Limits
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
-from dscheck.limits import Deadline, DeadlineExceeded
-from dscheck.options import Limits
-from dscheck.record import record
 from dscheck.results.claims import block_of, claim_of
 from dscheck.results.spacetime import Diagram
 from dscheck.results.verdict import BlockResult, ClaimResult, CoreLine
@@ -32,7 +33,6 @@ from dscheck.schedules.solving import (
 )
 from dscheck.schedules.symbolic import negation, term_of, unknowns_of
 from dscheck.schedules.vacuity import Claim, formula_of
-from dscheck.source import SourceFile
 
 
 @record

@@ -1,15 +1,15 @@
 """The entry point for a single `schedule` block."""
 
+from dscheck.base.limits import Deadline
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
-from dscheck.limits import Deadline
-from dscheck.options import Limits
 from dscheck.results.verdict import BlockResult
 from dscheck.schedules.claims import ClaimContext, block_result, claims_of, evaluate_claim
 from dscheck.schedules.drawing import diagram_of, shown_clocks
 from dscheck.schedules.execution import clocks_of, execution_of
 from dscheck.schedules.formulas import interpret, vocabulary_of
 from dscheck.schedules.puzzle import solve_puzzle
-from dscheck.source import SourceFile
 
 
 def check_schedule(source: SourceFile, block: syntax.Schedule, limits: Limits) -> BlockResult:

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from dscheck import smt
-from dscheck.limits import Deadline, DeadlineExceeded
-from dscheck.record import record
+from dscheck.base import smt
+from dscheck.base.limits import Deadline, DeadlineExceeded
+from dscheck.base.record import record
 from dscheck.schedules.execution import Execution, ExecutionMessage
 from dscheck.schedules.symbolic import Truth, Unknowns, disjunction, negation
 

@@ -11,12 +11,12 @@ from itertools import pairwise, permutations
 from operator import eq, ge, gt, le, lt, ne
 from typing import Any, assert_never
 
+from dscheck.base.limits import NO_DEADLINE, Deadline
+from dscheck.base.record import record
+from dscheck.base.smt import thread_context
 from dscheck.language import syntax
-from dscheck.limits import NO_DEADLINE, Deadline
-from dscheck.record import record
 from dscheck.schedules.execution import NO_EVENT, ClockKind, Execution
 from dscheck.schedules.formulas import Dialect, Interpretation, TimedRange, Vocabulary, evaluator_of, vocabulary_of
-from dscheck.smt import thread_context
 
 Truth = Any
 """A Python or z3 Boolean."""

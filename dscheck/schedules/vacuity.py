@@ -3,9 +3,9 @@
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
-from dscheck.record import record
-from dscheck.source import SourceFile
 
 Claim = syntax.Expect | syntax.ScheduleForall | syntax.Find
 

@@ -15,9 +15,9 @@ from array import array
 from collections.abc import Callable, Sequence
 from operator import mul
 
+from dscheck.base.property_kinds import Claim
+from dscheck.base.record import record
 from dscheck.model.expressions import Literal
-from dscheck.property_kinds import Claim
-from dscheck.record import record
 from dscheck.search.exploration import PartialResults
 from dscheck.search.queries import BoundQuery
 from dscheck.search.stepper import Stepper

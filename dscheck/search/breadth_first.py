@@ -11,12 +11,12 @@ import time
 from collections.abc import Callable, Collection
 from dataclasses import replace
 
+from dscheck.base.limits import LimitReached, SearchEnd, end_of, guarded, memory_limit, with_headroom
+from dscheck.base.options import Limits
+from dscheck.base.progress import Observer, Progress
 from dscheck.host.interpreter import gc_paused
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
-from dscheck.limits import LimitReached, SearchEnd, end_of, guarded, memory_limit, with_headroom
 from dscheck.model.layout import State
-from dscheck.options import Limits
-from dscheck.progress import Observer, Progress
 from dscheck.results.verdict import Statistics
 from dscheck.search.bounds import Graph, PendingBounds, Rounds
 from dscheck.search.exploration import Exploration, PartialResults

@@ -8,10 +8,10 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Any
 
-from dscheck.limits import MAX_CHANNEL_LENGTH, SearchEnd
+from dscheck.base.limits import MAX_CHANNEL_LENGTH, SearchEnd
+from dscheck.base.property_kinds import KINDS, Claim, Depth, Method, PropertyKind
+from dscheck.base.record import mutable, record
 from dscheck.model.system import Property
-from dscheck.property_kinds import KINDS, Claim, Depth, Method, PropertyKind
-from dscheck.record import mutable, record
 from dscheck.results.verdict import Outcome, Statistics
 from dscheck.semantics.evaluate import Failed
 from dscheck.semantics.replay import Schedule

@@ -20,7 +20,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple
 
-from dscheck.record import mutable
+from dscheck.base.record import mutable
 from dscheck.search.components import components
 
 _MAX_COMPONENTS = 32  # The number of nearest components in which to look for a short cycle.

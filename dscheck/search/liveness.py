@@ -3,10 +3,10 @@
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import field, replace
 
-from dscheck.limits import SearchEnd
+from dscheck.base.limits import SearchEnd
+from dscheck.base.property_kinds import Method
+from dscheck.base.record import mutable
 from dscheck.model.temporal import Formula
-from dscheck.property_kinds import Method
-from dscheck.record import mutable
 from dscheck.search.exploration import Loop, PartialResults
 from dscheck.search.fair_cycles import Lasso, find_lasso, with_exit
 from dscheck.search.graph_recording import FairGraphBuilder

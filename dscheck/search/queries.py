@@ -4,14 +4,14 @@ import builtins
 from collections import defaultdict
 from collections.abc import Callable
 
-from dscheck.limits import MAX_CHANNEL_LENGTH, MAX_DELAYED_CHANNEL_LENGTH
+from dscheck.base.limits import MAX_CHANNEL_LENGTH, MAX_DELAYED_CHANNEL_LENGTH
+from dscheck.base.property_kinds import KINDS, Method, PropertyKind
+from dscheck.base.record import record
 from dscheck.model.domains import Clock
 from dscheck.model.expressions import FAILURES, Expression
 from dscheck.model.layout import Layout, layout_of
 from dscheck.model.system import Obligation, Property, System
 from dscheck.model.temporal import Formula, atoms_of
-from dscheck.property_kinds import KINDS, Method, PropertyKind
-from dscheck.record import record
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.normalise import clocks_of
 

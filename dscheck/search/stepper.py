@@ -7,11 +7,11 @@ normalisation, and step properties are evaluated on it.
 from collections.abc import Callable, Iterable
 from typing import Protocol
 
+from dscheck.base.record import record
 from dscheck.model.domains import Value
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import State
 from dscheck.model.system import System
-from dscheck.record import record
 from dscheck.semantics.evaluate import Failed
 from dscheck.semantics.fairness import KeyedObligation
 

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import field, replace
 from typing import Any
 
+from dscheck.base.record import mutable, record
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Assert, Choose, Effects, ForEach, If, LetIn, Note, Write
@@ -15,7 +16,6 @@ from dscheck.model.expressions import Bound, Expression
 from dscheck.model.layout import State
 from dscheck.model.physical_time import NUMBERS
 from dscheck.model.system import System
-from dscheck.record import mutable, record
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements_of, evaluate, scope_of
 from dscheck.semantics.step import Transition
 

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field
 from typing import NamedTuple, assert_never
 
+from dscheck.base.record import mutable
 from dscheck.model.domains import Bag, Domain, List, Map, Set, Value, Vector, contains, order_key
 from dscheck.model.expressions import (
     Apply,
@@ -23,7 +24,6 @@ from dscheck.model.expressions import (
 from dscheck.model.layout import Layout, State, layout_of
 from dscheck.model.system import System
 from dscheck.model.values import show
-from dscheck.record import mutable
 from dscheck.semantics.operators import MEANINGS, Undefined, gathered
 
 

@@ -10,6 +10,8 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import field, replace
 from functools import cache
 
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Bool, Domain, Id, Message, Value, element_of
 from dscheck.model.expressions import (
@@ -30,12 +32,10 @@ from dscheck.model.layout import State
 from dscheck.model.real_time import WAITING
 from dscheck.model.system import System
 from dscheck.model.values import show
-from dscheck.record import record
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.data_flow import slots_read
 from dscheck.semantics.distance import distance
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
-from dscheck.source import Span
 
 _MAX_NON_WITNESSES = 4  # A false `exists` over at most this many elements explains each of them.
 _MAX_MEMBERS = 8  # The number of elements that a reason lists.

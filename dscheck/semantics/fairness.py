@@ -2,10 +2,10 @@
 
 from collections.abc import Sequence
 
+from dscheck.base.record import record
 from dscheck.model.domains import Clock, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Obligation, Rule, System
-from dscheck.record import record
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.normalise import Floors, clocks_within, floors_of, normalise
 from dscheck.semantics.step import Transition, transitions

@@ -9,6 +9,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping
 from typing import assert_never
 
+from dscheck.base.record import record
 from dscheck.model.domains import (
     Bag,
     Bool,
@@ -31,7 +32,6 @@ from dscheck.model.domains import (
     holds_stamps,
 )
 from dscheck.model.layout import Layout, State
-from dscheck.record import record
 
 
 @record

@@ -8,10 +8,10 @@ replayed is an internal error, never a verdict.
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
-from dscheck.internal_errors import NotConfirmed
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.record import record
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
-from dscheck.record import record
 from dscheck.semantics.evaluate import Failed
 from dscheck.semantics.fairness import Identity, identity, obligations_of
 from dscheck.semantics.normalise import floors_of, normalise

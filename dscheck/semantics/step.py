@@ -8,13 +8,13 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import assert_never
 
+from dscheck.base.record import mutable, record
 from dscheck.model.domains import Domain, Value, element_of
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
 from dscheck.model.expressions import Expression
 from dscheck.model.layout import Layout, State, layout_of
 from dscheck.model.real_time import CHANGES
 from dscheck.model.system import Parameter, Rule, System
-from dscheck.record import mutable, record
 from dscheck.semantics.evaluate import EvaluationScope, Failed, StepFailed, alternatives, elements, evaluate, scope_of
 
 

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from fractions import Fraction
 from itertools import combinations
 
-from dscheck.internal_errors import NotConfirmed
+from dscheck.base.internal_errors import NotConfirmed
 from dscheck.language import syntax
 from dscheck.language.blocks.evaluate import Plain, Run, comparison_holds, evaluate
 from dscheck.language.formatting.nodes import format_node

@@ -7,8 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import field
 from itertools import pairwise
 
+from dscheck.base.record import record
 from dscheck.language import syntax
-from dscheck.record import record
 from dscheck.timing.formulas import Formula, all_of, either_of
 from dscheck.timing.polynomial import (
     Assignment,

@@ -9,8 +9,8 @@ from collections.abc import Mapping, Sequence
 from fractions import Fraction
 from math import prod
 
-from dscheck.record import record
-from dscheck.smt import thread_context
+from dscheck.base.record import record
+from dscheck.base.smt import thread_context
 from dscheck.timing.formulas import Atom, Sign
 from dscheck.timing.intervals import Interval
 from dscheck.timing.polynomial import Polynomial, add, constant_of, multiply, number, scale, value_at

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator
 from fractions import Fraction
 from typing import Literal, assert_never
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.timing.polynomial import Assignment, Polynomial, constant_of, scale, subtract, value_at
 
 Sign = Literal["<", "<=", "==", "!="]

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from fractions import Fraction
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 
 @record

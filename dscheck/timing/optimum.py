@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from fractions import Fraction
 from math import ceil, floor
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.timing.constraints import not_before_zero, total_of
 from dscheck.timing.formulas import Atom, Formula, Sign, closed, compare
 from dscheck.timing.polynomial import Polynomial, number, scale, substitute, subtract, unknown, unknowns_of, value_at

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from fractions import Fraction
 from math import prod
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 Monomial = tuple[str, ...]
 """The names of the unknowns in a product, sorted. The empty tuple is the constant monomial."""

@@ -2,10 +2,10 @@
 
 from collections.abc import Mapping, Sequence
 
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.blocks.evaluate import Plain, Run
-from dscheck.record import record
-from dscheck.source import SourceFile
 from dscheck.timing.confirm import bindings_of, confirm, run_of
 from dscheck.timing.constraints import (
     Constraint,

@@ -3,17 +3,17 @@
 from fractions import Fraction
 from typing import Any
 
-from dscheck.internal_errors import NotConfirmed
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.options import setting_text
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.blocks.evaluate import Run, evaluate
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.formatting.nodes import format_node
 from dscheck.language.syntax.traversal import walk
-from dscheck.options import setting_text
 from dscheck.results.claims import claim_of
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
 from dscheck.results.verdict import ClaimKind, ClaimResult
-from dscheck.source import SourceFile
 from dscheck.timing.families import family_of
 from dscheck.timing.formulas import FALSE, TRUE, Formula, negate
 from dscheck.timing.optimum import optimum, simplest_schedule

@@ -3,14 +3,14 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.formatting.nodes import format_node
 from dscheck.language.syntax.traversal import walk
-from dscheck.options import Limits
 from dscheck.results.claims import block_of, claim_of
 from dscheck.results.verdict import BlockResult, Caution, ClaimResult
-from dscheck.source import SourceFile
 from dscheck.timing.formulas import FALSE
 from dscheck.timing.problem import Problem, find, problem_of, solver_for
 from dscheck.timing.quantities import Undecided, Value, formula_of

@@ -10,9 +10,9 @@ from functools import lru_cache
 from math import inf
 from typing import Any, assert_never
 
-from dscheck import smt
-from dscheck.limits import Deadline, DeadlineExceeded
-from dscheck.record import record
+from dscheck.base import smt
+from dscheck.base.limits import Deadline, DeadlineExceeded
+from dscheck.base.record import record
 from dscheck.timing.formulas import All, Atom, Either, Formula, atoms_of
 from dscheck.timing.polynomial import Polynomial, is_linear, unknowns_of
 from dscheck.timing.quantities import Undecided

@@ -3,11 +3,11 @@
 from dataclasses import replace
 from functools import partial
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.record import record
 from dscheck.language import syntax, types
 from dscheck.language.assumptions import assumption_name, owners_of
 from dscheck.language.syntax.traversal import walk
-from dscheck.record import record
 from dscheck.tla import countdowns, domains, effects
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Hazard

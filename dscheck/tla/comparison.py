@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Literal
 
-from dscheck.property_kinds import KINDS, Method
-from dscheck.record import record
+from dscheck.base.property_kinds import KINDS, Method
+from dscheck.base.record import record
 from dscheck.results.verdict import CheckResult, Outcome, PropertyResult
 from dscheck.tla import harness
 from dscheck.tla.export import Export

@@ -4,11 +4,11 @@ import re
 from collections import Counter
 from collections.abc import Collection
 
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.constants import evaluate_constant
 from dscheck.model.settings import Configuration
-from dscheck.record import record
 from dscheck.tla import domains
 from dscheck.tla import formulas as tla
 from dscheck.tla.document import Document

@@ -7,7 +7,7 @@ from collections.abc import Container, Iterable, Sequence
 from functools import cache
 from importlib.resources import files
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.tla import formulas as tla
 
 _KEYWORDS = """

@@ -5,7 +5,7 @@ A range check is omitted only if it is redundant for all values of the constants
 
 from collections.abc import Callable, Iterator
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.tla import formulas as tla
 
 

@@ -4,7 +4,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path, PurePath
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.checked import CheckedSpec, CounterMeaning
@@ -12,7 +13,6 @@ from dscheck.model.constants import Constant, EnumValue
 from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.plans import Plan
 from dscheck.model.settings import referenced_configuration
-from dscheck.record import record
 from dscheck.tla import countdowns, declarations, document
 from dscheck.tla.behaviour import define_behaviour
 from dscheck.tla.context import Context

@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 
+from dscheck.base.property_kinds import Method
+from dscheck.base.record import record
 from dscheck.language import checked as meanings
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
@@ -9,8 +11,6 @@ from dscheck.language.certificates import verified_kinds
 from dscheck.language.checked import CheckedSpec, Tables
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.settings import Configuration
-from dscheck.property_kinds import Method
-from dscheck.record import record
 
 NOW = meanings.WordMeaning("now")
 

@@ -6,7 +6,7 @@ A tree is printed as an action, as an initial predicate, or as the set of its ou
 from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Hazard
 from dscheck.tla.scope import ExportScope

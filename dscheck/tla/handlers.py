@@ -4,8 +4,8 @@ from collections import defaultdict
 from collections.abc import Callable, Sequence
 from functools import partial
 
+from dscheck.base.record import record
 from dscheck.language import syntax
-from dscheck.record import record
 from dscheck.tla import clocks, countdowns, effects, network
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context

@@ -8,7 +8,7 @@ import re
 from collections.abc import Collection, Sequence
 from pathlib import Path
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.tla import formulas as tla
 from dscheck.tla.export import Export, section
 from dscheck.tla.tlc import Output

@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 
+from dscheck.base.record import record
 from dscheck.language import syntax, types
-from dscheck.record import record
 from dscheck.tla import domains, effects, network
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Hazard

@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from typing import Literal
 
+from dscheck.base.record import record
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec
-from dscheck.record import record
 from dscheck.tla import domains
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Hazard

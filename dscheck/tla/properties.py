@@ -4,10 +4,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Literal
 
+from dscheck.base.record import record
 from dscheck.language import syntax, types
 from dscheck.language.syntax.traversal import is_temporal
 from dscheck.language.typechecking.referenced_specs import mapped_variable
-from dscheck.record import record
 from dscheck.tla import countdowns, domains, effects
 from dscheck.tla import formulas as tla
 from dscheck.tla.actions import constant_superset

@@ -4,9 +4,9 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import field, replace
 
+from dscheck.base.record import record
 from dscheck.language import syntax, types
 from dscheck.language.checked import Tables
-from dscheck.record import record
 from dscheck.tla import domains
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Hazard

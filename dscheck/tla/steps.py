@@ -4,8 +4,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import field, replace
 from functools import partial
 
+from dscheck.base.record import mutable, record
 from dscheck.language import syntax
-from dscheck.record import mutable, record
 from dscheck.tla import effects
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context

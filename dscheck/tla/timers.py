@@ -1,6 +1,6 @@
 """The entries of timers. A timer is a Boolean, or if it is indexed, the set of the indices that run."""
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.tla import domains
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Variable

@@ -7,9 +7,9 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
+from dscheck.base.record import record
 from dscheck.host.processes import run_dependent
-from dscheck.record import record
 
 JAR_VARIABLE = "TLA2TOOLS_JAR"
 _GET_TLC = f"download tla2tools.jar from https://github.com/tlaplus/tlaplus/releases and set {JAR_VARIABLE} to its path"

@@ -3,9 +3,9 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from dscheck.base.wording import counted, listed
 from dscheck.traces.events.event import Event, is_observation
 from dscheck.traces.finding import Witness
-from dscheck.wording import counted, listed
 
 _MAX_LENGTH = 60  # Two values of this length fit on one line of an explanation.
 

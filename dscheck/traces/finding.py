@@ -5,7 +5,7 @@ from dataclasses import field, replace
 from enum import StrEnum
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.results.spacetime import Diagram
 from dscheck.results.timeline import Timeline
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt

@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from dscheck.base.wording import counted, listed
 from dscheck.host.files import files_below
-from dscheck.wording import counted, listed
 
 # Files that are often kept beside logs. Any other file must be readable as a trace, so that none is silently missed.
 _NOT_TRACES = frozenset(

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import KW_ONLY, field
 from typing import Any, Literal, get_args
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.durations import Duration
 from dscheck.traces.formats.reading import ReadOptions
 

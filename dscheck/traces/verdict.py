@@ -2,7 +2,7 @@
 
 from dataclasses import field
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.results.notebook_display import ShownInNotebooks
 from dscheck.results.verdict import (
     EXIT_INTERNAL_ERROR,

@@ -5,13 +5,13 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import CheckOptions
+from dscheck.base.progress import Observer
+from dscheck.base.property_kinds import KINDS, Method
 from dscheck.engines.strategy import explore_system
-from dscheck.limits import SearchEnd
 from dscheck.model.lowering.context import FALSE
 from dscheck.model.system import System
-from dscheck.options import CheckOptions
-from dscheck.progress import Observer
-from dscheck.property_kinds import KINDS, Method
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.search.queries import DEADLOCK
 from dscheck.verdicts.timed_runs import doubt_about_fairness, has_times

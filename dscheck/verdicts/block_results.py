@@ -4,17 +4,17 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from time import perf_counter
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import CheckOptions
+from dscheck.base.progress import Observer, Progress
+from dscheck.base.smt import discard_thread_context
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.constants import numeric
 from dscheck.model.overrides import command_line_overrides
 from dscheck.model.settings import configure
-from dscheck.options import CheckOptions
-from dscheck.progress import Observer, Progress
 from dscheck.results.verdict import BlockKind, BlockResult, Outcome
-from dscheck.smt import discard_thread_context
 
 Block = syntax.Schedule | syntax.Schedules | syntax.Timing
 

@@ -5,25 +5,25 @@ from dataclasses import replace
 from functools import cache
 from typing import TYPE_CHECKING
 
+from dscheck.base.limits import Deadline, SearchEnd, end_of
+from dscheck.base.options import CheckOptions
+from dscheck.base.property_kinds import Method
 from dscheck.engines.registry import engine_named
 from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.formatting.nodes import format_node
-from dscheck.limits import Deadline, SearchEnd, end_of
 from dscheck.model.plans import Plan
 from dscheck.model.system import Assumption, System
-from dscheck.options import CheckOptions
-from dscheck.property_kinds import Method
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import BlockResult, Caution, CheckResult, Outcome, PropertyResult, Statistics
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.verdicts.expectations import CheckVerdict, assumption_texts, verdict_without_search
-from dscheck.verdicts.unused_faults import unused_faults
-from dscheck.verdicts.vacuity import cautions
+from dscheck.verdicts.vacuity.detection import cautions
+from dscheck.verdicts.vacuity.unused_faults import unused_faults
 
 if TYPE_CHECKING:
-    from dscheck.verdicts.near_misses import NearMisses
+    from dscheck.verdicts.vacuity.near_misses import NearMisses
 
 VACUITY = "vacuity and unused faults"
 _CONFIRM = "no exact run showed it within the budget; `--reduce inclusion,symmetry` searches them all"
@@ -120,7 +120,7 @@ def result_of(
     held = (prop for prop in result.properties if prop.outcome in {Outcome.HOLDS, Outcome.HOLDS_WITHIN})
     if default is None or all(prop.kind != "deadlock" for prop in held):
         return result
-    from dscheck.verdicts.default_final import with_accepted_ends
+    from dscheck.verdicts.vacuity.default_final import with_accepted_ends
 
     deadline = Deadline(options.limits.after(exploration.statistics.seconds).timeout)
     return with_accepted_ends(result, system, default, plan.expectation, deadline)
@@ -149,7 +149,7 @@ def _what_never_happens(
 
     @cache
     def near_misses() -> "NearMisses":
-        from dscheck.verdicts.near_misses import NearMisses
+        from dscheck.verdicts.vacuity.near_misses import NearMisses
 
         return NearMisses(system, goals)
 

@@ -3,22 +3,22 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.property_kinds import KINDS, Method
+from dscheck.base.source import Span
 from dscheck.explanations.descriptions import Describer, describe_run, failure_text, timer_of
 from dscheck.explanations.disabled_actions import explain_deadlock, lost_messages
 from dscheck.explanations.histories import explain_history, timeline_of
 from dscheck.explanations.obstacles import Obstacles, obstacles_to
 from dscheck.explanations.refinement import explain_refinement
-from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State, layout_of
 from dscheck.model.real_time import WAITING
 from dscheck.model.system import Monitor, Property, Refinement, System, TimeLimit
-from dscheck.property_kinds import KINDS, Method
 from dscheck.results.counterexample import Counterexample, Reason, Step
 from dscheck.search.exploration import Violation
 from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.replay import Run, Schedule, replay
-from dscheck.source import Span
 from dscheck.verdicts.next_command import NextCommands
 
 

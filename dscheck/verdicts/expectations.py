@@ -11,17 +11,17 @@ otherwise not judged.
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from dscheck.base.limits import MAX_CHANNEL_LENGTH, SearchEnd, memory_limit_text
+from dscheck.base.options import Limits
+from dscheck.base.property_kinds import KINDS, Claim, Depth, Method
+from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.language import syntax
-from dscheck.limits import MAX_CHANNEL_LENGTH, SearchEnd, memory_limit_text
 from dscheck.model.constraints import CONSTRAINT
 from dscheck.model.lowering.assumptions import DELAYS, released_name
 from dscheck.model.system import Assumption, System
-from dscheck.options import Limits
-from dscheck.property_kinds import KINDS, Claim, Depth, Method
-from dscheck.record import record
 from dscheck.results.verdict import EXHAUSTIVE, SEARCH_STOPPED, BlockResult, Outcome, PropertyResult
 from dscheck.search.exploration import Exploration
-from dscheck.wording import counted
 
 DEADLOCK = "deadlock"
 _PRUNED = (

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import islice
 
-from dscheck.diagnostics import SpecError, UserError
+from dscheck.base.diagnostics import SpecError, UserError
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lower import lower

@@ -2,14 +2,14 @@
 
 from pathlib import Path
 
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import CheckOptions, SearchMode
+from dscheck.base.record import record
 from dscheck.host.terminal import dscheck_command, split_command
 from dscheck.language.checked import CheckedSpec
-from dscheck.limits import SearchEnd
 from dscheck.model.lower import lower
 from dscheck.model.plans import Plan
 from dscheck.model.system import System
-from dscheck.options import CheckOptions, SearchMode
-from dscheck.record import record
 from dscheck.results.links import MAX_STEPS, Move, RunLink
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.replay import Run
@@ -73,7 +73,7 @@ class NextCommands:
             return ""
         cycle_length = None if loop_from is None else len(run.steps) - loop_from
         if system.starts_midway:
-            from dscheck.verdicts.scenarios import from_initial_state
+            from dscheck.verdicts.scenarios.replay import from_initial_state
 
             system = lower(self.checked, self.plan.configuration)
             run = from_initial_state(self.plan, system, run)

@@ -8,7 +8,10 @@ from dataclasses import replace
 from itertools import combinations_with_replacement, tee
 from pathlib import Path
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.limits import LimitReached, SearchEnd, guarded
+from dscheck.base.options import CheckOptions
+from dscheck.base.progress import Observer
 from dscheck.engines.parameterized.atoms import in_current_wording
 from dscheck.engines.parameterized.encodings import Encoding
 from dscheck.engines.parameterized.inference.learning import NotProved, infer_invariant
@@ -19,7 +22,6 @@ from dscheck.engines.strategy import explore_system
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.checked import CheckedSpec
-from dscheck.limits import LimitReached, SearchEnd, guarded
 from dscheck.model.constants import evaluate_constant
 from dscheck.model.lower import lower
 from dscheck.model.lowering.assumptions import assumed
@@ -28,8 +30,6 @@ from dscheck.model.overrides import Override
 from dscheck.model.plans import Plan
 from dscheck.model.settings import Configuration, configure
 from dscheck.model.system import System
-from dscheck.options import CheckOptions
-from dscheck.progress import Observer
 from dscheck.results.verdict import CheckResult, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.check_results import VACUITY, result_of, skipped_result

@@ -7,6 +7,10 @@ from decimal import ROUND_CEILING, ROUND_FLOOR, ROUND_HALF_EVEN, Context, Decima
 from fractions import Fraction
 from math import inf
 
+from dscheck.base.limits import LimitReached, guarded
+from dscheck.base.options import Limits, NativeOptions
+from dscheck.base.progress import Observer, Progress
+from dscheck.base.property_kinds import Method
 from dscheck.engines.probabilistic.analysis import extremes_of
 from dscheck.engines.probabilistic.native_recording import ChoiceRecorder
 from dscheck.engines.probabilistic.reachability import Extreme
@@ -15,12 +19,8 @@ from dscheck.engines.request import Request
 from dscheck.explanations.descriptions import describe_run, failure_text
 from dscheck.host.interpreter import gc_paused
 from dscheck.language import syntax
-from dscheck.limits import LimitReached, guarded
 from dscheck.model.constants import OPERATORS
 from dscheck.model.system import Property, System
-from dscheck.options import Limits, NativeOptions
-from dscheck.progress import Observer, Progress
-from dscheck.property_kinds import Method
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import CheckResult, Outcome, Probability, PropertyResult
 from dscheck.semantics.evaluate import StepFailed

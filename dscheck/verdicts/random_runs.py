@@ -4,13 +4,15 @@ import time
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import SearchEnd, end_of, guarded, memory_limit
+from dscheck.base.options import Limits, RandomRuns
+from dscheck.base.property_kinds import KINDS, Claim, Method
 from dscheck.engines.merging import with_notes
 from dscheck.engines.native.walks import walks
 from dscheck.explanations.shortening import Finding, Shrinker
 from dscheck.host.memory import peak_resident_bytes
 from dscheck.language import syntax
-from dscheck.limits import SearchEnd, end_of, guarded, memory_limit
 from dscheck.model.analysis.intervals import arithmetic
 from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.domains import Int
@@ -19,8 +21,6 @@ from dscheck.model.expressions import Apply, Expression, Literal, Read
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import BOOL, implication, negation
 from dscheck.model.system import Property, System, Variable
-from dscheck.options import Limits, RandomRuns
-from dscheck.property_kinds import KINDS, Claim, Method
 from dscheck.results.verdict import Statistics
 from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.search.queries import queries_of

@@ -3,13 +3,13 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+from dscheck.base.record import record
 from dscheck.explanations.descriptions import Describer
 from dscheck.model.constraints import restricted_rules
 from dscheck.model.domains import holds_stamps
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.model.values import show
-from dscheck.record import record
 from dscheck.results.graph import GraphEdge, GraphTooLarge, StateGraph
 from dscheck.search.small_searches import reachable
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of

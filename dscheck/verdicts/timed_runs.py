@@ -7,11 +7,11 @@ If that finds no other, the property is unknown.
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.limits import SearchEnd, end_of
 from dscheck.explanations.clock_readings import explain_skew, readings_in, with_numbers
 from dscheck.explanations.descriptions import describe_run
 from dscheck.explanations.real_time import explain_lateness, explain_times, with_times
-from dscheck.internal_errors import NotConfirmed
-from dscheck.limits import SearchEnd, end_of
 from dscheck.model.expressions import Literal
 from dscheck.model.layout import layout_of
 from dscheck.model.lowering.deadlines import number

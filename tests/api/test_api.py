@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.options import CheckOptions, Limits, NativeOptions
+from dscheck.base.options import CheckOptions, Limits, NativeOptions
 
 
 @pytest.fixture

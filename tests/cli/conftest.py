@@ -4,8 +4,8 @@ import dataclasses
 
 import pytest
 
+from dscheck.base.progress import quiet
 from dscheck.cli.commands import run
-from dscheck.progress import quiet
 
 
 @dataclasses.dataclass

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import CheckOptions, Limits
+from dscheck.base.progress import Progress
 from dscheck.cli import progress as progress_module
-from dscheck.diagnostics import SpecError
-from dscheck.options import CheckOptions, Limits
-from dscheck.progress import Progress
 from dscheck.report.formats import FORMATS
 from dscheck.report.serialization.records import to_json
 
@@ -269,7 +269,7 @@ def test_an_internal_error(stub_check, dscheck):
 
 def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypatch):
     """Covers an error in one check, in a whole file, and when no error log can be written."""
-    from dscheck import pipeline
+    from dscheck.pipeline import files
 
     def fails(checked, plan, *rest):
         if plan.name == "bad":
@@ -284,9 +284,9 @@ def test_an_internal_error_leaves_the_other_results(dscheck, tmp_path, monkeypat
     def no_place(**_):
         raise FileNotFoundError
 
-    stub, read = pipeline._check, pipeline.read_spec
-    monkeypatch.setattr(pipeline, "_check", fails)
-    monkeypatch.setattr(pipeline, "read_spec", fails_at_once)
+    stub, read = files.run_check, files.read_spec
+    monkeypatch.setattr(files, "run_check", fails)
+    monkeypatch.setattr(files, "read_spec", fails_at_once)
     monkeypatch.setattr("tempfile.mkstemp", no_place)
     spec = "protocol P\nshared var x: 0..1 = 0\ninvariant i: x == 0\n"
     checks = [f"check {name}: expect holds\n" for name in ("good", "bad", "last")]

@@ -1,7 +1,7 @@
 """`dscheck compare` lists differences and fails on regressions."""
 
 from dscheck.cli.commands import run
-from tests.support.lock_spec import repair
+from tests.support.fixtures.lock_spec import repair
 
 
 def test_two_reports_are_compared(lock_spec, capsys):

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from dscheck.tla.tlc import Output, Tlc
-from tests.support.tlc import needs_tlc
+from tests.support.oracles.tlc import needs_tlc
 
 SPEC = """protocol Count
 const LIMIT = 2

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import dscheck as package
-from tests.support.schemas import validate
+from tests.support.fixtures.schemas import validate
 
 SCHEMA = json.loads((Path(__file__).parents[2] / "docs" / "check-report.schema.json").read_text(encoding="utf-8"))
 BUG = "    on Acquire from c:\n"

@@ -12,12 +12,12 @@ from pathlib import Path
 
 import pytest
 
-SAMPLES = Path(__file__).parents[1] / "support" / "samples.py"
+SAMPLES = Path(__file__).parents[1] / "support" / "fixtures" / "sample_reports.py"
 DRIVER = """
 import dataclasses, runpy, sys, time
 import dscheck.pipeline
 from dscheck.cli.main import main
-from dscheck.progress import Progress
+from dscheck.base.progress import Progress
 
 SAMPLES = runpy.run_path({samples!r})["SAMPLES"]
 

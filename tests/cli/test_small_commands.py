@@ -7,11 +7,11 @@ import sys
 import pytest
 
 import dscheck as dscheck_package
+from dscheck.base.diagnostics import Diagnostic, Refused, SpecError
+from dscheck.base.source import SourceFile, Span
 from dscheck.cli import explain as explain_module
 from dscheck.cli.new import spec_text
-from dscheck.diagnostics import Diagnostic, Refused, SpecError
 from dscheck.language.parser import parse
-from dscheck.source import SourceFile, Span
 
 UGLY = "protocol X\nconst N=3\nprocess P[N]:\n    var x : 0..1=0\n    action go when x==0:\n        x=1\n"
 
@@ -164,7 +164,7 @@ class TestShow:
     )
     def test_each_stage(self, option, function, dscheck, monkeypatch):
         calls = []
-        monkeypatch.setattr(f"dscheck.pipeline.{function}", lambda *arguments: calls.append(arguments) or "shown")
+        monkeypatch.setattr(f"dscheck.cli.show.{function}", lambda *arguments: calls.append(arguments) or "shown")
         arguments = [option] if option else []
         assert dscheck("show", "x.dsc", "--set", "N=3", "--check", "two", *arguments) == (0, "shown\n", "")
         assert str(calls[0][0]) == "x.dsc"
@@ -176,7 +176,7 @@ class TestShow:
         def refuses(path, options, engine):
             raise Refused("`queue` cannot be packed")
 
-        monkeypatch.setattr("dscheck.pipeline.show_generated", refuses)
+        monkeypatch.setattr("dscheck.cli.show.show_generated", refuses)
         code, out, err = dscheck("show", "x.dsc", "--c")
         assert (code, out) == (2, "")
         assert "cannot compile x.dsc to bytecode: `queue` cannot be packed" in err
@@ -185,7 +185,7 @@ class TestShow:
         def fails(path, options):
             raise SpecError(SourceFile("x.dsc", "oops"), (Diagnostic("DS0101", "no", Span(0, 4), "here"),))
 
-        monkeypatch.setattr("dscheck.pipeline.show_ir", fails)
+        monkeypatch.setattr("dscheck.cli.show.show_ir", fails)
         code, out, err = dscheck("show", "x.dsc")
         assert (code, out) == (2, "")
         assert "^^^^ here" in err
@@ -194,7 +194,7 @@ class TestShow:
         def fails(path, options):
             raise FileNotFoundError(2, "No such file or directory")
 
-        monkeypatch.setattr("dscheck.pipeline.show_ir", fails)
+        monkeypatch.setattr("dscheck.cli.show.show_ir", fails)
         assert dscheck("show", "x.dsc")[0] == 2
 
 

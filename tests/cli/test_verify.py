@@ -12,7 +12,7 @@ import pytest
 
 from dscheck import verify
 from dscheck.report.text.traces_as_text import traces_as_text
-from tests.support.schemas import validate
+from tests.support.fixtures.schemas import validate
 
 ROOT = Path(__file__).parents[2]
 SCHEMA = json.loads((ROOT / "docs" / "verify-report.schema.json").read_text("utf-8"))

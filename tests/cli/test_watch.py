@@ -3,7 +3,7 @@
 from types import SimpleNamespace
 
 from dscheck.cli.commands import run
-from tests.support.lock_spec import repair
+from tests.support.fixtures.lock_spec import repair
 
 
 def test_a_spec_is_rechecked_when_it_changes(lock_spec, monkeypatch, capsys):

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
+from dscheck.base.source import SourceFile
 from dscheck.explorer.position import Position
 from dscheck.results.links import parse_link
-from dscheck.source import SourceFile
 
 HERE = Path(__file__).parent
 SAVED = json.loads((HERE / "released" / "renumbered_links.json").read_text("utf-8"))

@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.base.source import SourceFile
 from dscheck.cli import commands
 from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.rules.lowering import read_rules
-from dscheck.source import SourceFile
-from tests.support.manual import PAGES, ROOT, blocks
+from tests.support.fixtures.manual import PAGES, ROOT, blocks
 
 SECONDS = re.compile(r"\d+\.\d+ s\b")
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from dscheck.cli.commands import run as command_line
-from tests.support.manual import PAGES, WALKED, blocks
+from tests.support.fixtures.manual import PAGES, WALKED, blocks
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"

@@ -2,17 +2,17 @@
 
 import pytest
 
+from dscheck.base.options import Limits
 from dscheck.engines.generated import emit_effects
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.registry import ENGINES, EngineEntry, stepper_of
 from dscheck.engines.strategy import explore_system
 from dscheck.model.system import System
-from dscheck.options import Limits
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import queries_of
 from dscheck.semantics.replay import replay
-from tests.support.systems import ricart_agrawala
-from tests.support.unusual_systems import ZOO, array
+from tests.support.fixtures.systems import ricart_agrawala
+from tests.support.fixtures.unusual_systems import ZOO, array
 
 SYSTEMS = {
     **ZOO,

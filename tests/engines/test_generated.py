@@ -11,14 +11,14 @@ from dscheck.engines.generated.stepper import source_of
 from dscheck.engines.registry import ENGINES, UnknownEngine, engine_named, stepper_of
 from dscheck.search.queries import queries_of
 from dscheck.search.stepper import Formulas
-from tests.support.systems import ricart_agrawala
-from tests.support.unusual_systems import ZOO
+from tests.support.fixtures.systems import ricart_agrawala
+from tests.support.fixtures.unusual_systems import ZOO
 
 TESTS = Path(__file__).resolve().parents[1]
 PRINT = """
 import sys; sys.path.insert(0, sys.argv[1])
-from tests.support.systems import ricart_agrawala
-from tests.support.unusual_systems import ZOO
+from tests.support.fixtures.systems import ricart_agrawala
+from tests.support.fixtures.unusual_systems import ZOO
 from dscheck.engines.generated.stepper import source_of
 from dscheck.search.queries import queries_of
 for system in (ricart_agrawala(3), *ZOO.values()):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from dscheck.options import CheckOptions, Limits
+from dscheck.base.options import CheckOptions, Limits
 from dscheck.pipeline import check_text
 
 TIMER = """protocol P
@@ -120,7 +120,7 @@ def test_a_finite_system_that_reached_a_limit_is_not_reported_as_growing():
 
 @pytest.mark.parametrize(("constraint", "warnings"), [("", 1), ("constraint true", 0)])
 def test_a_long_search_is_warned_of_growth_once_while_it_runs(monkeypatch, constraint, warnings):
-    monkeypatch.setattr("dscheck.pipeline._SUSPICIOUS_SECONDS", 0)
+    monkeypatch.setattr("dscheck.pipeline.check._SUSPICIOUS_SECONDS", 0)
     reports = []
     options = CheckOptions(engine="reference", limits=Limits(timeout=0.7))
     check_text(f"{FLOOD}check c: {constraint} expect holds\n", options, observer=reports.append)

@@ -47,7 +47,7 @@ from dscheck.model.system import System, Variable
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.operators import MEANINGS
-from tests.support.systems import system
+from tests.support.fixtures.systems import system
 
 BOOL = Bool()
 SMALL = Int(-1, 2)

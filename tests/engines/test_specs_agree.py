@@ -5,15 +5,15 @@ from typing import Any
 
 import pytest
 
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.engines.registry import EngineEntry
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
-from dscheck.options import Limits
-from dscheck.source import SourceFile
 from tests.engines.test_agreement import OTHERS, found
-from tests.support.sweeps import one_in
+from tests.support.fixtures.sweeps import one_in
 
 ROOT = Path(__file__).resolve().parents[2]
 MOST = Limits(max_states=60)

@@ -9,7 +9,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.explanations import state_sample
-from tests.support import seeded_liveness
+from tests.support.fixtures import seeded_liveness
 
 LOCK = """protocol Lock
 const OPEN = true

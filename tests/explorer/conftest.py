@@ -4,8 +4,8 @@ import threading
 
 import pytest
 
+from dscheck.base.options import Limits
 from dscheck.explorer.server import ExplorerServer
-from dscheck.options import Limits
 
 
 @pytest.fixture

@@ -9,15 +9,15 @@ from random import Random
 
 import pytest
 
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.cli.commands import run
 from dscheck.explorer.formulas import values_along
 from dscheck.explorer.position import Position
 from dscheck.explorer.server import ExplorerServer
 from dscheck.explorer.view import view_of
-from dscheck.options import Limits
 from dscheck.results.links import RunLink, parse_link
-from dscheck.source import SourceFile
-from tests.support.sweeps import one_in
+from tests.support.fixtures.sweeps import one_in
 
 ALL = sorted((Path(__file__).resolve().parents[2] / "specs").glob("*.dsc"))
 SPECS = [path for path in ALL if "\nprocess " in path.read_text("utf-8")]

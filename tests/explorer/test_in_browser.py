@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.browser import in_view, resize, texts
+from tests.support.fixtures.browser import in_view, resize, texts
 
 
 def settled_text(tab, selector="#status"):

@@ -6,14 +6,14 @@ from dataclasses import replace
 import pytest
 
 import dscheck
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.explorer.nearest import nearest
 from dscheck.explorer.position import Position
 from dscheck.explorer.terminal import Terminal
 from dscheck.explorer.view import view_of
-from dscheck.options import Limits
 from dscheck.results.links import parse_link
-from dscheck.source import SourceFile
 
 SPEC = """protocol Blinker
 process Lamp:

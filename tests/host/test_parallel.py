@@ -45,7 +45,7 @@ AHEAD = {
 
 PROGRAM = """
 import re, sys
-from dscheck.options import CheckOptions
+from dscheck.base.options import CheckOptions
 from dscheck.report.text.as_text import report_as_text
 from dscheck.pipeline import check_paths
 
@@ -139,7 +139,7 @@ def test_a_worker_continues_after_a_slow_file(monkeypatch):
         stopped.set()
         return [ahead(0)]
 
-    monkeypatch.setattr("dscheck.pipeline.run_in_parallel", after_an_alarm)
+    monkeypatch.setattr("dscheck.pipeline.files.run_in_parallel", after_an_alarm)
     assert dscheck.check(Path(__file__).parents[2] / "specs" / "lost_update.dsc").ok
 
 

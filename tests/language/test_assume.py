@@ -4,10 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.language.formatting.formatter import format_spec
-from dscheck.source import SourceFile
 from tests.language.test_error_pages import PACKAGE, codes_of, examples
 
 PAGES = sorted((PACKAGE / "language" / "errors").glob("DS076*.md"))

@@ -2,9 +2,9 @@
 
 import pytest
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.source import SourceFile
 
 PLAIN = "P1: a, b sends m1, g\nP2: receives m1 as c\nclock lamport as L\nclock vector as V"
 

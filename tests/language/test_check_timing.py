@@ -4,11 +4,11 @@ from fractions import Fraction
 
 import pytest
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.language.blocks.exact_numbers import exact_value
 from dscheck.language.syntax import Decimal, Number
-from dscheck.source import SourceFile
 
 SPEC = """\
 protocol Example

@@ -2,13 +2,13 @@
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax, types
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import Expansion, LiteralMeaning, Tables
 from dscheck.language.syntax.traversal import walk
-from dscheck.source import SourceFile
-from tests.support.typed_spec import analyse_with, codes
+from tests.support.fixtures.typed_spec import analyse_with, codes
 
 
 def typed(tables: Tables, tree: object, text: str, source: SourceFile) -> list[types.Type]:

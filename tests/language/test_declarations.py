@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.spec_problems import indented, problems, warnings
+from tests.support.fixtures.spec_problems import indented, problems, warnings
 
 # --- declarations --------------------------------------------------------------------------------
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
 from dscheck.engines.strategy import explore_system
-from tests.support.reduced import compared, systems
+from tests.support.oracles.unreduced_search import compared, systems
 
 NAMED = """protocol Named
 shared var turn: Node = first

@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.rules.lowering import read_rules
-from dscheck.source import SourceFile
 
 ROOT = Path(__file__).parents[2]
 PACKAGE = ROOT / "dscheck"

@@ -5,21 +5,21 @@ from textwrap import indent
 
 import pytest
 
-from dscheck.diagnostics import SpecError
-from dscheck.inputs import overrides_of
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import CheckOptions
+from dscheck.base.source import SourceFile
+from dscheck.editors.lsp.document import ParsedDocument
+from dscheck.editors.lsp.names import name_at
+from dscheck.editors.lsp.references import references
 from dscheck.language.analysis import read_spec
 from dscheck.language.formatting.formatter import format_syntax
-from dscheck.lsp.document import ParsedDocument
-from dscheck.lsp.names import name_at
-from dscheck.lsp.references import references
+from dscheck.language.inputs import overrides_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
-from dscheck.options import CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
-from dscheck.source import SourceFile
-from tests.support.agreement import agrees_with_oracle
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
+from tests.support.oracles.agreement import agrees_with_oracle
 
 CASES = {path.stem: path.read_text("utf-8") for path in (Path(__file__).parents[1] / "cases/language").glob("*.dsc")}
 LARGER = {"binders", "functions", "record_sets"}

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.source import SourceFile
 
 SPECS = Path(__file__).resolve().parents[2] / "specs"
 WORDS = ["union", "=", "==", "!=", "/=", "&&", "x", "self", "then", ":", ")", "all", "none", "1"]

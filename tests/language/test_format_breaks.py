@@ -6,11 +6,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.formatting.formatter import format_spec, format_syntax
 from dscheck.language.parser import parse
-from dscheck.source import SourceFile
-from tests.support.any_spec import remarks, specs
+from tests.support.generators.syntax_trees import remarks, specs
 
 BROKEN = """\
 protocol P

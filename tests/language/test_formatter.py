@@ -7,13 +7,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.formatting.formatter import format_spec, format_syntax
 from dscheck.language.parser import parse
-from dscheck.source import SourceFile
-from tests.support.any_spec import expressions, remarks, specs
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
+from tests.support.generators.syntax_trees import expressions, remarks, specs
 
 
 @settings(max_examples=40, deadline=None)

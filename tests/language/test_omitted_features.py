@@ -2,9 +2,9 @@
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.source import SourceFile
 
 BODY = "protocol P\nmessage M\nprocess Worker:\n    var x: 0..1 = 0\n    action go:\n        "
 TOP = "protocol P\nrecord Put(v: bool)\nrecord Get(k: bool)\n"

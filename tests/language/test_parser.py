@@ -6,14 +6,14 @@ from dataclasses import fields
 import pytest
 from lark import Lark
 
+from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.grammar.indentation import Indenter
 from dscheck.language.grammar.tables import GRAMMAR
 from dscheck.language.keywords import HARD_KEYWORDS, RESERVED_CALLABLES, VALUES, WORDS
 from dscheck.language.parser import is_spec, parse
-from dscheck.source import SourceFile, Span
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
 
 EVERYTHING = """protocol Everything "a spec with each construct once"
 

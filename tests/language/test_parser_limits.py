@@ -7,13 +7,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.formatting.formatter import format_syntax
 from dscheck.language.grammar.indentation import MAX_BLOCKS
 from dscheck.language.keywords import KEYWORDS
 from dscheck.language.parser import MAX_BRACKETS, MAX_LEVELS, parse
-from dscheck.source import SourceFile
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
 
 SPEC = (Path(__file__).parents[2] / "specs" / "bully.dsc").read_text(encoding="utf-8")
 

@@ -2,9 +2,9 @@
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
 from dscheck.language.parser import MAX_DIAGNOSTICS, MAX_REPARSE_LENGTH
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
 
 HEAD = "protocol P\n\nmessage M\n\nprocess A[2]:\n"
 

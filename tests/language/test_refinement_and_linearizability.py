@@ -5,16 +5,16 @@ from types import SimpleNamespace
 
 import pytest
 
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import CheckOptions
+from dscheck.base.source import examples_folder
 from dscheck.cli.commands import run
-from dscheck.diagnostics import SpecError
 from dscheck.language.formatting.formatter import format_syntax
-from dscheck.options import CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
 from dscheck.report.text.status import TextOptions
-from dscheck.source import examples_folder
-from tests.support.agreement import system_of
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
+from tests.support.oracles.agreement import system_of
 
 ABSTRACT = """protocol Clock
 const N = 2

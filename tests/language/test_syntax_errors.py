@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.parser import MAX_DIAGNOSTICS, parse
-from dscheck.source import SourceFile
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
 
 PAGES = sorted((Path(__file__).parents[2] / "dscheck" / "language" / "errors").glob("DS01*.md"))
 BLOCK = re.compile(r"^```dsc (wrong|right)\n(.*?)^```$", re.MULTILINE | re.DOTALL)

@@ -2,12 +2,12 @@
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
 from dscheck.language.formatting.formatter import format_syntax
-from dscheck.source import SourceFile
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
 
 SPEC = """protocol P
 shared var a: bool = false

@@ -2,10 +2,10 @@
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
 from dscheck.language import syntax, types
 from dscheck.language.syntax.traversal import walk
-from tests.support.typed_spec import analyse_with, codes
+from tests.support.fixtures.typed_spec import analyse_with, codes
 
 NODE_STATEMENTS = {
     "number = N": [],

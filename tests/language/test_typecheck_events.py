@@ -2,11 +2,11 @@
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import EventMeaning
-from dscheck.source import SourceFile
-from tests.support.spec_problems import problems
+from tests.support.fixtures.spec_problems import problems
 
 SPEC = """\
 protocol Events

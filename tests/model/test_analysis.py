@@ -9,7 +9,7 @@ from dscheck.model.analysis.traversal import effects_in, free_names
 from dscheck.model.domains import Int
 from dscheck.model.effects import Write
 from dscheck.model.expressions import Apply, Bound, Let
-from tests.support.reduced import systems
+from tests.support.oracles.unreduced_search import systems
 
 SPEC = """
 protocol Analysed

@@ -2,11 +2,11 @@
 
 import pytest
 
+from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
-from dscheck.source import SourceFile
 
 SPEC = """protocol P
 record Entry(term: 0..3, vote: 0..2?)

@@ -7,7 +7,7 @@ import pytest
 
 import dscheck
 from dscheck.cli.commands import run
-from dscheck.runs.labelled import SpecRuns
+from dscheck.test_generation.labelled import SpecRuns
 
 pytestmark = pytest.mark.second_tier
 

@@ -6,16 +6,16 @@ from textwrap import indent
 
 import pytest
 
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
 from dscheck.model.lowering.context import TRUE
 from dscheck.model.plans import plans_of
-from dscheck.options import Limits
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import rule_transitions
-from dscheck.source import SourceFile
 
 SPEC = """protocol P
 message Ping(value: 0..2)

@@ -6,6 +6,7 @@ import re
 import pytest
 
 import dscheck
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import EventMeaning
 from dscheck.model.lower import lower
@@ -15,7 +16,6 @@ from dscheck.model.system import System
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.report.text.as_text import report_as_text
 from dscheck.report.text.status import TextOptions
-from dscheck.source import SourceFile
 
 A, B, C = EventMeaning("A", "a"), EventMeaning("B", "b"), EventMeaning("C", "c")
 CHAIN = [("A", "B"), ("B", "C")]

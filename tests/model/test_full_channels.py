@@ -4,17 +4,17 @@ from itertools import islice
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
-from dscheck.options import Limits
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import initial_states, transitions
-from dscheck.source import SourceFile
 
 SPEC = """protocol P
 message Ping, Pong

@@ -2,15 +2,15 @@
 
 import pytest
 
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import CheckOptions, Limits
 from dscheck.engines.strategy import explore_system
-from dscheck.limits import SearchEnd
-from dscheck.options import CheckOptions, Limits
 from dscheck.pipeline import check_text
 from dscheck.results.run_as_diagram import diagram_of
-from tests.support.agreement import system_of
-from tests.support.generator.indexed_timers import random_indexed_spec
-from tests.support.generator.timed import random_timed_spec, with_indexed_timers
-from tests.support.manual import ROOT
+from tests.support.fixtures.manual import ROOT
+from tests.support.generators.protocols.indexed_timers import random_indexed_spec
+from tests.support.generators.protocols.timed import random_timed_spec, with_indexed_timers
+from tests.support.oracles.agreement import system_of
 
 DETECTOR = (ROOT / "tests" / "cases" / "timed" / "indexed_timers.dsc").read_text("utf-8")
 MIXED = (ROOT / "tests" / "tla" / "cases" / "indexed_timers.dsc").read_text("utf-8")

@@ -4,25 +4,25 @@ from itertools import islice
 
 import pytest
 
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import CheckOptions, Limits
+from dscheck.base.source import SourceFile
 from dscheck.cli import commands
-from dscheck.diagnostics import SpecError
 from dscheck.engines.strategy import explore_system
 from dscheck.explorer.position import Position
 from dscheck.explorer.saving import export_run
-from dscheck.limits import SearchEnd
-from dscheck.options import CheckOptions, Limits
 from dscheck.pipeline import check_text
 from dscheck.report.exports.scenario import report_as_scenarios
 from dscheck.results.links import RunLink
 from dscheck.results.run_as_diagram import diagram_of
 from dscheck.results.verdict import Outcome
-from dscheck.source import SourceFile
 from dscheck.verdicts.timed_runs import in_real_time
-from tests.support.agreement import system_of
-from tests.support.generator.clocks import random_protocol, spec_of
-from tests.support.manual import ROOT
-from tests.support.native import same
-from tests.support.oracle.clocks import TooLarge, reached_goals
+from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.native import same
+from tests.support.generators.protocols.clocks import random_protocol, spec_of
+from tests.support.oracles.agreement import system_of
+from tests.support.oracles.interpreter.clocks import TooLarge, reached_goals
 
 
 def reached_by_zones(system, reduce):

@@ -2,11 +2,11 @@
 
 import pytest
 
-from dscheck.diagnostics import SpecError
-from dscheck.inputs import overrides_of
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
+from dscheck.language.inputs import overrides_of
 from dscheck.model.plans import plans_of
-from dscheck.source import SourceFile
 
 
 def plans(settings, overrides=()):

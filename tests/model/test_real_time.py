@@ -6,15 +6,15 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.base.options import CheckOptions, Limits, NativeOptions
+from dscheck.base.source import SourceFile
 from dscheck.engines.growth import growth_of
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.plans import plans_of
-from dscheck.options import CheckOptions, Limits, NativeOptions
 from dscheck.pipeline import check_paths, check_text, resume
 from dscheck.report.text.as_text import report_as_text
-from dscheck.source import SourceFile
-from tests.support.native import ROOT, confirm_runs, lowered, same, summary, system_of
+from tests.support.fixtures.native import ROOT, confirm_runs, lowered, same, summary, system_of
 
 pytestmark = pytest.mark.second_tier
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from dscheck import diagram_of
-from dscheck.options import REDUCTIONS, CheckOptions
+from dscheck.base.options import REDUCTIONS, CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
 

@@ -6,16 +6,16 @@ from textwrap import indent
 
 import pytest
 
+from dscheck.base.options import CheckOptions
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
-from dscheck.options import CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import initial_states, transitions
-from dscheck.source import SourceFile
-from tests.support.permutation import permuted
+from tests.support.oracles.permutation import permuted
 
 ROOT = Path(__file__).parents[2]
 SPEC = """protocol P

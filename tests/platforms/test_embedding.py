@@ -12,7 +12,7 @@ import pytest
 import z3
 
 import dscheck
-from dscheck import smt
+from dscheck.base import smt
 
 ROOT = Path(__file__).resolve().parents[2]
 SPECS = [ROOT / "specs" / f"{name}.dsc" for name in ("cristian", "lamport_worksheet", "lost_update", "ntp_offset")]

@@ -8,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import dscheck
-from tests.support.mutations import SPECS, mutated
+from tests.support.generators.mutations import SPECS, mutated
 
 TEXTS = [path.read_text("utf-8") for path in SPECS]
 HEAD = "protocol P\nprocess A:\n    var n: 0..3 = 0\n    action go:\n"

@@ -21,7 +21,7 @@ from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.writers.json_lines import write
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
 from dscheck.traces.runner.verification import verify
-from tests.support.schemas import validate
+from tests.support.fixtures.schemas import validate
 
 SCHEMA = json.loads((Path(__file__).parents[2] / "docs" / "verify-report.schema.json").read_text("utf-8"))
 NODES = st.sampled_from(["a", "b", "Client[0]", "é\x07"])

@@ -10,8 +10,15 @@ from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.runner.specs import STEPPER
 from dscheck.traces.simulation import simulate
-from tests.support.reduced import compared, systems
-from tests.support.voting import by_dscheck, by_the_oracle, by_the_oracle_in_order, handlers_of, text_of, with_tallies
+from tests.support.oracles.unreduced_search import compared, systems
+from tests.support.oracles.voting import (
+    by_dscheck,
+    by_the_oracle,
+    by_the_oracle_in_order,
+    handlers_of,
+    text_of,
+    with_tallies,
+)
 
 pytestmark = pytest.mark.second_tier
 

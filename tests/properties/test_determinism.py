@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.generator import random_spec
+from tests.support.generators.protocols import random_spec
 
 ROOT = Path(__file__).resolve().parents[2]
 CASES = sorted((ROOT / "tests" / "cases" / "semantics").glob("*.dsc"))

@@ -7,13 +7,13 @@ import pytest
 
 import dscheck
 from dscheck import Outcome
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits
 from dscheck.engines.strategy import explore_system
-from dscheck.limits import SearchEnd
-from dscheck.options import Limits
-from tests.support import oracle
-from tests.support.agreement import system_of
-from tests.support.generator import random_enrolment_spec, random_voting_spec
-from tests.support.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.protocols import random_enrolment_spec, random_voting_spec
+from tests.support.oracles import interpreter as oracle
+from tests.support.oracles.agreement import system_of
 
 MAX_ORACLE_STATES = 400
 MAX_STATES = 50_000

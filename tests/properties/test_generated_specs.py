@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.support.agreement import agrees_with_oracle
-from tests.support.generator import FEATURE_SETS, random_formulas, random_guards, random_spec
-from tests.support.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.protocols import FEATURE_SETS, random_formulas, random_guards, random_spec
+from tests.support.oracles.agreement import agrees_with_oracle
 
 pytestmark = pytest.mark.second_tier
 

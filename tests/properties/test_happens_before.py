@@ -12,6 +12,7 @@ from random import Random
 import networkx as nx
 import pytest
 
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lower import lower
@@ -19,7 +20,6 @@ from dscheck.model.plans import plans_of
 from dscheck.model.system import System
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
-from dscheck.source import SourceFile
 
 MOST_SENT = 8  # numbers of messages, each used once by its sender: a receipt tells its sending
 STEPS = 25

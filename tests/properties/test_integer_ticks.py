@@ -4,18 +4,18 @@ from itertools import islice
 
 import pytest
 
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits
 from dscheck.engines.strategy import explore_system
-from dscheck.limits import SearchEnd
 from dscheck.model.layout import layout_of
-from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import initial_states, transitions
-from tests.support import oracle
-from tests.support.agreement import oracle_valuation, system_of, valuation
-from tests.support.generator.timed import random_drifting_spec, random_timed_spec
-from tests.support.manual import ROOT
-from tests.support.merged_zones import compare_merged
+from tests.support.fixtures.manual import ROOT
+from tests.support.generators.protocols.timed import random_drifting_spec, random_timed_spec
+from tests.support.oracles import interpreter as oracle
+from tests.support.oracles.agreement import oracle_valuation, system_of, valuation
+from tests.support.oracles.exact_zones import compare_merged
 
 pytestmark = pytest.mark.second_tier
 

@@ -4,15 +4,15 @@ from dataclasses import replace
 
 import pytest
 
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits
+from dscheck.base.property_kinds import Claim
 from dscheck.engines.strategy import explore_system
-from dscheck.limits import SearchEnd
-from dscheck.options import Limits
-from dscheck.property_kinds import Claim
 from dscheck.results.verdict import Outcome
 from dscheck.verdicts.counterexamples import counterexample_of
-from tests.support.agreement import ENGINES, system_of
-from tests.support.generator import Features, random_liveness_spec
-from tests.support.liveness_oracle import TooLarge, explored, is_violated
+from tests.support.generators.protocols import Features, random_liveness_spec
+from tests.support.oracles.agreement import ENGINES, system_of
+from tests.support.oracles.liveness import TooLarge, explored, is_violated
 
 MAX_STATES = 9
 FEATURES = {

@@ -12,9 +12,10 @@ import pytest
 
 from dscheck.engines.strategy import explore_system
 from dscheck.language.keywords import HARD_KEYWORDS, VALUES
-from tests.support.agreement import assert_same_observations, observations, system_of
-from tests.support.generator import EVERYTHING, random_formulas, random_spec
-from tests.support.generator.context import (
+from tests.support.fixtures.parsing import parse_text
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.protocols import EVERYTHING, random_formulas, random_spec
+from tests.support.generators.protocols.context import (
     INT,
     PREAMBLE,
     Context,
@@ -25,10 +26,9 @@ from tests.support.generator.context import (
     Variable,
     indented,
 )
-from tests.support.generator.statements import Statements
-from tests.support.parsing import parse_text
-from tests.support.sweeps import seed_blocks
-from tests.support.transformations import flatten_generators, inline_calls, rename
+from tests.support.generators.protocols.statements import Statements
+from tests.support.generators.transformations import flatten_generators, inline_calls, rename
+from tests.support.oracles.agreement import assert_same_observations, observations, system_of
 
 ALL_FEATURES = replace(EVERYTHING, quorums=True, assumptions=True)
 LOCALS = ["x", "y", "z", "p"]  # the local names that the generator uses most

@@ -5,13 +5,18 @@ from math import inf
 import pytest
 
 import dscheck
+from dscheck.base.options import Limits
+from dscheck.base.source import examples_folder
 from dscheck.engines.strategy import explore_system
-from dscheck.options import Limits
-from dscheck.source import examples_folder
-from tests.support import oracle
-from tests.support.agreement import observations, oracle_valuation, system_of
-from tests.support.generator.properties import OPERATIONS, random_clients, random_refinement, random_trap_spec
-from tests.support.history_traces import history_trace
+from tests.support.fixtures.history_traces import history_trace
+from tests.support.generators.protocols.properties import (
+    OPERATIONS,
+    random_clients,
+    random_refinement,
+    random_trap_spec,
+)
+from tests.support.oracles import interpreter as oracle
+from tests.support.oracles.agreement import observations, oracle_valuation, system_of
 
 SEARCHES = [("reference", "none"), ("auto", "none"), ("auto", "all")]
 BLOCKS = [range(8), *(pytest.param(range(start, start + 40), marks=pytest.mark.slow) for start in (8, 48, 88))]

@@ -14,15 +14,21 @@ from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS
 from dscheck.language.formatting.formatter import format_syntax
 from dscheck.language.syntax.traversal import walk
-from tests.support.agreement import agrees_with_oracle
-from tests.support.generator import EVERYTHING, FEATURE_SETS, random_liveness_spec, random_spec, random_timed_spec
-from tests.support.generator.clocks import random_protocol, spec_of
-from tests.support.generator.properties import random_clients, random_refinement, random_trap_spec
-from tests.support.generator.temporal import random_cyclic_spec
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
+from tests.support.generators.protocols import (
+    EVERYTHING,
+    FEATURE_SETS,
+    random_liveness_spec,
+    random_spec,
+    random_timed_spec,
+)
+from tests.support.generators.protocols.clocks import random_protocol, spec_of
+from tests.support.generators.protocols.properties import random_clients, random_refinement, random_trap_spec
+from tests.support.generators.protocols.temporal import random_cyclic_spec
+from tests.support.oracles.agreement import agrees_with_oracle
 
 ROOT = Path(__file__).resolve().parents[2]
-FRONT_END = ("dscheck.language.syntax", "dscheck.language.analysis.read_spec", "dscheck.source.")
+FRONT_END = ("dscheck.language.syntax", "dscheck.language.analysis.read_spec", "dscheck.base.source.")
 
 # The type checker rejects these expressions in a protocol, and these blocks are never lowered.
 NEVER_LOWERED = {
@@ -45,17 +51,18 @@ def imported_names(package):
                 yield from (f"{node.module}.{alias.name}" for alias in node.names)
 
 
-@pytest.mark.parametrize(("package", "allowed"), [("oracle", FRONT_END), ("generator", ())])
+@pytest.mark.parametrize(("package", "allowed"), [("oracles/interpreter", FRONT_END), ("generators/protocols", ())])
 def test_imports_are_restricted(package, allowed):
     imported = [name for name in imported_names(package) if name.partition(".")[0] not in sys.stdlib_module_names]
     assert imported
-    assert [name for name in imported if not name.startswith((*allowed, f"tests.support.{package}."))] == []
+    own = f"tests/support/{package}/".replace("/", ".")
+    assert [name for name in imported if not name.startswith((*allowed, own))] == []
 
 
 def test_the_oracle_runs_without_the_model_package():
     script = (
         "import sys; sys.modules['dscheck.model'] = None\n"
-        "from tests.support.oracle import explore\n"
+        "from tests.support.oracles.interpreter import explore\n"
         "assert explore(sys.stdin.read(), 1000).is_complete"
     )
     spec = (ROOT / "specs" / "peterson.dsc").read_bytes()

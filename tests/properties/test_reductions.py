@@ -12,10 +12,10 @@ from dscheck.search.queries import queries_of
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import Transition, initial_states, transitions
-from tests.support.agreement import system_of
-from tests.support.generator import Features, random_formulas, random_spec
-from tests.support.permutation import permuted
-from tests.support.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.protocols import Features, random_formulas, random_spec
+from tests.support.oracles.agreement import system_of
+from tests.support.oracles.permutation import permuted
 
 MAX_STATES = 15  # approximately, per spec
 

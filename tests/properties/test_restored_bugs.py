@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.manual import ROOT
+from tests.support.fixtures.manual import ROOT
 
 FORMULAS = "test_generated_specs.py::test_deep_formulas_agree_with_the_oracle"
 GUARDS = "test_generated_specs.py::test_guards_agree_with_the_oracle"

@@ -8,11 +8,11 @@ from dataclasses import replace
 import pytest
 
 import dscheck
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits
 from dscheck.engines.strategy import explore_system
-from dscheck.limits import SearchEnd
-from dscheck.options import Limits
-from tests.support.agreement import system_of
-from tests.support.generator import FEATURE_SETS, random_liveness_spec, random_spec
+from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
+from tests.support.oracles.agreement import system_of
 
 MAX_STATES = 400
 VARIANTS = [

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
-from dscheck.source import SourceFile
-from tests.support.agreement import ENGINES
+from tests.support.oracles.agreement import ENGINES
 
 pytestmark = pytest.mark.second_tier
 

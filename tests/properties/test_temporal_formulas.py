@@ -5,14 +5,14 @@ from random import Random
 
 import pytest
 
-from dscheck.options import CheckOptions, Limits, NativeOptions
+from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.pipeline import check_text
-from tests.support import voting
-from tests.support.generator import FEATURE_SETS
-from tests.support.generator.temporal import random_cyclic_spec, random_formula, random_temporal_spec
-from tests.support.oracle import Undecided, verdicts
-from tests.support.oracle.behaviours import shortest_violations
-from tests.support.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.protocols import FEATURE_SETS
+from tests.support.generators.protocols.temporal import random_cyclic_spec, random_formula, random_temporal_spec
+from tests.support.oracles import voting
+from tests.support.oracles.interpreter import Undecided, verdicts
+from tests.support.oracles.interpreter.behaviours import shortest_violations
 
 MAX_LENGTH = 7
 

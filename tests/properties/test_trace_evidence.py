@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.logged_runs import (
+from tests.support.generators.logged_runs import (
     EVIDENCE,
     SKEW,
     by_node,

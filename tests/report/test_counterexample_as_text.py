@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 import dscheck
+from dscheck.base.source import SourceFile
 from dscheck.report.text.counterexample_as_text import counterexample_as_text
 from dscheck.report.text.run_ending import length_text, steps_text
 from dscheck.results.counterexample import Change, Counterexample, MessageEvent, Reason, Step
-from dscheck.source import SourceFile
 
 
 def render(*steps, initial=None, why=(), **options):

@@ -2,10 +2,10 @@
 
 import pytest
 
-from dscheck.diagnostics import Diagnostic, Fix, Label
+from dscheck.base.diagnostics import Diagnostic, Fix, Label
+from dscheck.base.source import SourceFile, Span
 from dscheck.report.text.columns import WIDTH, display_width
 from dscheck.report.text.diagnostics_as_text import diagnostic_as_text
-from dscheck.source import SourceFile, Span
 
 
 def shown(text, piece, label="here", **more):

@@ -11,8 +11,8 @@ from dscheck.report.diagrams.geometry import Point
 from dscheck.report.diagrams.layout import layout_of
 from dscheck.report.diagrams.picture import figures_of
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
-from tests.support.diagram_rules import broken_rules
-from tests.support.diagrams import DIAGRAMS, eventful, tall
+from tests.support.fixtures.diagrams import DIAGRAMS, eventful, tall
+from tests.support.oracles.diagram_rules import broken_rules
 
 ROOT = Path(__file__).parents[2]
 # The viewer shrinks a diagram to 55% at most, and has about 560 pixels for it in a window that is 900 high.

@@ -20,9 +20,9 @@ from dscheck.report.formats import FORMATS, render_report
 from dscheck.report.text.columns import printable
 from dscheck.results.graph import GraphEdge, StateGraph
 from dscheck.results.run_as_diagram import diagram_of
-from tests.support.samples import MUTEX_RUN
-from tests.support.schemas import validate
-from tests.support.trace_samples import REPORTS
+from tests.support.fixtures.sample_reports import MUTEX_RUN
+from tests.support.fixtures.sample_trace_reports import REPORTS
+from tests.support.fixtures.schemas import validate
 
 NAMES = ["blocks", "broken", "mixed", "unknown", "wrong"]
 

@@ -19,8 +19,8 @@ from dscheck.report.serialization.reports import SavedError, report_as_json, rep
 from dscheck.traces.histories.linearizability import timeline as timelines
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify
-from tests.support.browser import in_view, resize, texts
-from tests.support.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.browser import in_view, resize, texts
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 TRACES = Path(__file__).parents[2] / "traces"
 ETCD = TRACES / "logs" / "etcd_cas_register.jsonl"

@@ -10,8 +10,8 @@ from pathlib import Path
 import dscheck
 from dscheck.report.diagrams.viewer.report_page import report_as_html
 from dscheck.results.spacetime import Diagram
-from tests.support.diagrams import CRISTIAN
-from tests.support.samples import SAMPLES
+from tests.support.fixtures.diagrams import CRISTIAN
+from tests.support.fixtures.sample_reports import SAMPLES
 
 ROOT = Path(__file__).resolve().parents[2]
 SPEC = """\

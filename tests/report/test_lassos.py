@@ -13,7 +13,7 @@ from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.results.blame import blamed_steps
 from dscheck.results.counterexample import Change, Counterexample, Reason, Step
 from dscheck.results.run_as_diagram import diagram_of
-from tests.support.diagrams import FAULTS
+from tests.support.fixtures.diagrams import FAULTS
 
 STOPPED = replace(FAULTS, loop_from=None, stops=True)
 STEPS = tuple(

@@ -15,7 +15,7 @@ from dscheck.report.diagrams.picture import Figure
 from dscheck.report.exports.shiviz import vector_clocks
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
-from tests.support.seeded_logs import LOGS, VECTORS, calls
+from tests.support.fixtures.seeded_logs import LOGS, VECTORS, calls
 
 TRACES = Path(__file__).parents[2] / "traces"
 

@@ -8,7 +8,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import dscheck
-from dscheck.options import CheckOptions
+from dscheck.base.options import CheckOptions
+from dscheck.base.source import examples_folder
 from dscheck.pipeline import check_paths
 from dscheck.report.text.as_text import report_as_text
 from dscheck.report.text.columns import WIDTH, display_width
@@ -23,7 +24,6 @@ from dscheck.results.verdict import (
     Report,
     Statistics,
 )
-from dscheck.source import examples_folder
 
 PASS = CheckResult(
     "", {}, "holds", Outcome.HOLDS, EXHAUSTIVE, True, "native", Statistics(1, 0, 0, 0.0, 0, True), (), ()

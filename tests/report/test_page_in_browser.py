@@ -10,9 +10,9 @@ import dscheck
 from dscheck.report.diagrams.picture import Figure, Frame
 from dscheck.report.diagrams.viewer.report_page import page, report_as_html
 from dscheck.results.spacetime import Diagram, DiagramEvent
-from tests.support.browser import in_view, resize, texts
-from tests.support.diagrams import FAULTS, tall
-from tests.support.samples import SAMPLES
+from tests.support.fixtures.browser import in_view, resize, texts
+from tests.support.fixtures.diagrams import FAULTS, tall
+from tests.support.fixtures.sample_reports import SAMPLES
 
 SPECS = Path(__file__).parents[2] / "specs"
 LANE_NAMES = ".lane-names g:not(.omitted) text.head"

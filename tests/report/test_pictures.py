@@ -18,9 +18,9 @@ from dscheck.report.diagrams.svg import report_as_svg, svg_document
 from dscheck.report.diagrams.viewer.report_page import page, report_as_html
 from dscheck.results.run_as_diagram import diagram_of
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
-from tests.support.diagram_rules import broken_rules
-from tests.support.diagrams import DIAGRAMS, FAULTS, tall
-from tests.support.samples import MUTEX_RUN
+from tests.support.fixtures.diagrams import DIAGRAMS, FAULTS, tall
+from tests.support.fixtures.sample_reports import MUTEX_RUN
+from tests.support.oracles.diagram_rules import broken_rules
 
 SVG = "{http://www.w3.org/2000/svg}"
 DRAWN = [*DIAGRAMS.values(), diagram_of(MUTEX_RUN), *(tall(seed, 2 + seed % 6, 5 + 7 * seed) for seed in range(4))]

@@ -5,7 +5,7 @@ import pytest
 import dscheck
 from dscheck.results.counterexample import Counterexample, Step
 from dscheck.results.spacetime import Arrow, NetworkMark
-from tests.support.samples import CAMPAIGN, CRASH, DEADLOCK_RUN, LOSS, MUTEX_RUN, action, arrival, sent
+from tests.support.fixtures.sample_reports import CAMPAIGN, CRASH, DEADLOCK_RUN, LOSS, MUTEX_RUN, action, arrival, sent
 
 A, B = "Node[0]", "Node[1]"
 

@@ -14,10 +14,10 @@ from hypothesis import strategies as st
 from dscheck.api.checks import check_text
 from dscheck.report.serialization.records import from_json, to_json
 from dscheck.report.serialization.reports import SavedError, report_as_json, report_from_json
-from tests.support.diagrams import FAULTS
-from tests.support.samples import SAMPLES
-from tests.support.schemas import validate
-from tests.support.trace_samples import REPORTS
+from tests.support.fixtures.diagrams import FAULTS
+from tests.support.fixtures.sample_reports import SAMPLES
+from tests.support.fixtures.sample_trace_reports import REPORTS
+from tests.support.fixtures.schemas import validate
 
 ROOT = Path(__file__).parents[2]
 ALL_REPORTS = SAMPLES | REPORTS

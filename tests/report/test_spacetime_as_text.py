@@ -9,7 +9,7 @@ from dscheck.report.text.columns import IN_ASCII, WIDTH, display_width
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.spacetime_layout import drawing_order
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
-from tests.support.diagrams import DIAGRAMS, FAULTS, TANGLED, tall, worksheet
+from tests.support.fixtures.diagrams import DIAGRAMS, FAULTS, TANGLED, tall, worksheet
 
 _TEXT = st.text(st.characters(exclude_categories=["Cs"], exclude_characters="●▶◀✗…│─├┤┼┐┘└┌┬┴╶╴╷╵"), max_size=6)
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from dscheck.options import CheckOptions
+from dscheck.base.options import CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.report.diagrams.svg import report_as_svg
 from dscheck.report.text.counterexample_as_text import effects_text

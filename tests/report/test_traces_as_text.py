@@ -5,7 +5,7 @@ import pytest
 from dscheck.report.text.columns import WIDTH, display_width
 from dscheck.report.text.status import TextOptions
 from dscheck.report.text.traces_as_text import summary_of_traces, traces_as_text
-from tests.support.trace_samples import LONG, OVERLAP, REPORTS, report, trace
+from tests.support.fixtures.sample_trace_reports import LONG, OVERLAP, REPORTS, report, trace
 
 EVERYTHING = TextOptions(full_runs=True)
 QUIET = TextOptions(quiet=True)

@@ -15,7 +15,8 @@ from dscheck.report.text.differences import differences_as_text
 from dscheck.report.text.traces_as_text import traces_as_text
 from dscheck.results.verdict import Caution, Report, strictly
 from dscheck.traces.finding import TraceOutcome
-from tests.support import samples, trace_samples
+from tests.support.fixtures import sample_reports as samples
+from tests.support.fixtures import sample_trace_reports as trace_samples
 
 WARNINGS = st.lists(st.sampled_from([Caution("vacuity", "go never runs"), Caution("remark", "noted")]), max_size=2)
 MET = st.sampled_from([True, True, True, False, None])

@@ -2,13 +2,13 @@
 
 import pytest
 
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
-from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.schedules import all_schedules
 from dscheck.schedules.all_schedules import check_all_schedules
-from dscheck.source import SourceFile
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
 
 SHEET = """
 schedule sheet:

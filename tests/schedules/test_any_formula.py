@@ -3,9 +3,9 @@
 from hypothesis import event, given
 from hypothesis import strategies as st
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
 from dscheck.results.verdict import Outcome
-from tests.support.worksheet import run_schedule
+from tests.support.fixtures.worksheet import run_schedule
 
 LINES = """\
 P1: a sends m, b

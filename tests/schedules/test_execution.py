@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from dscheck.clocks import LamportClock, MatrixClock, VectorClock, VersionVector
 from dscheck.schedules.execution import Execution, ExecutionEvent, ExecutionMessage, causality, clock_values, pasts
-from tests.support.worksheet import WORKSHEET, sheet_from
+from tests.support.fixtures.worksheet import WORKSHEET, sheet_from
 
 
 def by_name(sheet, values):

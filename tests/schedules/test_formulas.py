@@ -8,7 +8,7 @@ from dscheck.language import syntax
 from dscheck.language.parser import MAX_LEVELS
 from dscheck.schedules.execution import clocks_of, execution_of
 from dscheck.schedules.formulas import choices, evaluator_of, interpret, matcher_of, relation, value_text, vocabulary_of
-from tests.support.worksheet import WORKSHEET, schedule_of
+from tests.support.fixtures.worksheet import WORKSHEET, schedule_of
 
 CLOCKS = WORKSHEET + "\nclock version as U\nclock matrix as M"
 

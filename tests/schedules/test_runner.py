@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.options import Limits
 from dscheck.results.spacetime import Arrow
 from dscheck.results.verdict import Outcome
 from dscheck.schedules.runner import check_schedule
-from dscheck.source import SourceFile
-from tests.support.worksheet import WORKSHEET, run_schedule
+from tests.support.fixtures.worksheet import WORKSHEET, run_schedule
 
 SPECS = Path(__file__).parents[2] / "specs"
 

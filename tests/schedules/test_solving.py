@@ -7,9 +7,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import dscheck
-from dscheck.internal_errors import NotConfirmed
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.options import Limits
+from dscheck.base.smt import thread_context
+from dscheck.base.source import SourceFile
 from dscheck.language import syntax
-from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.schedules import puzzle, solving
 from dscheck.schedules.execution import (
@@ -33,9 +35,7 @@ from dscheck.schedules.solving import (
     with_messages,
 )
 from dscheck.schedules.symbolic import term_of, unknowns_of
-from dscheck.smt import thread_context
-from dscheck.source import SourceFile
-from tests.support.parsing import parse_text
+from tests.support.fixtures.parsing import parse_text
 
 LANES = """
 schedule sheet:

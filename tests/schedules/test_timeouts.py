@@ -2,15 +2,15 @@
 
 import pytest
 
-from dscheck.limits import NO_DEADLINE, Deadline, DeadlineExceeded
-from dscheck.options import Limits
+from dscheck.base.limits import NO_DEADLINE, Deadline, DeadlineExceeded
+from dscheck.base.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.schedules.claims import ClaimContext, block_result
 from dscheck.schedules.drawing import diagram_of
 from dscheck.schedules.execution import clocks_of, execution_of
 from dscheck.schedules.formulas import TimedRange, interpret, vocabulary_of
 from dscheck.schedules.runner import check_schedule
-from tests.support.worksheet import schedule_of, source_of
+from tests.support.fixtures.worksheet import schedule_of, source_of
 
 TWELVE = "P1: a, b, c, d\nP2: e, f, g, h\nP3: i, j, k, l\nclock lamport as L\n"
 MANY = "p, q, r, s, t, u, v, w"  # 20 million choices among 12 events

@@ -4,10 +4,10 @@ import random
 
 import pytest
 
-from dscheck.options import Limits
+from dscheck.base.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.search.breadth_first import explore
-from tests.support.graphs import ExplicitGraph, bound_query, no_value, questions
+from tests.support.fixtures.graphs import ExplicitGraph, bound_query, no_value, questions
 
 
 def decide(

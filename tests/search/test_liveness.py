@@ -4,17 +4,17 @@ from dataclasses import replace
 
 import pytest
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits
+from dscheck.base.source import SourceFile
 from dscheck.engines.strategy import explore_system
-from dscheck.internal_errors import NotConfirmed
 from dscheck.language.analysis import read_spec
-from dscheck.limits import SearchEnd
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
-from dscheck.options import Limits
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, Loop
-from dscheck.source import SourceFile
 from dscheck.verdicts.counterexamples import counterexample_of
 
 COUNTER = """protocol Counter

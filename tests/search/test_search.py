@@ -5,12 +5,12 @@ from itertools import pairwise
 
 import pytest
 
-from dscheck.limits import SearchEnd
-from dscheck.options import Limits
-from dscheck.progress import Progress
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits
+from dscheck.base.progress import Progress
 from dscheck.results.verdict import Outcome
 from dscheck.search.breadth_first import explore
-from tests.support.graphs import BROKEN, ExplicitGraph, no_value, questions
+from tests.support.fixtures.graphs import BROKEN, ExplicitGraph, no_value, questions
 
 
 def chain(length: int) -> dict[int, list]:

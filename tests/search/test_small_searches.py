@@ -10,7 +10,7 @@ from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.search.components import components, on_cycles
 from dscheck.search.small_searches import reachable, walk
 from dscheck.search.stepper import Formulas
-from tests.support.reduced import systems
+from tests.support.oracles.unreduced_search import systems
 
 GRAPHS = [nx.gnm_random_graph(12, edges, seed=edges, directed=True) for edges in range(0, 40, 2)]
 COUNTER = """

@@ -3,9 +3,9 @@
 import pytest
 
 import dscheck
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.host.memory import resident_bytes
-from dscheck.internal_errors import NotConfirmed
-from dscheck.options import CheckOptions, Limits, NativeOptions
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
 from dscheck.search import automaton

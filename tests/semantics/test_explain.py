@@ -2,13 +2,13 @@
 
 import pytest
 
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.explain import entry_text, explain_formula
 from dscheck.semantics.step import initial_states
-from dscheck.source import SourceFile
 
 SPEC = """
 protocol Explained "a state to talk about"

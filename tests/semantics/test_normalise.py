@@ -26,8 +26,8 @@ from dscheck.model.system import Variable
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import initial_states, transitions
-from tests.support.systems import ricart_agrawala, system
-from tests.support.unusual_systems import ZOO
+from tests.support.fixtures.systems import ricart_agrawala, system
+from tests.support.fixtures.unusual_systems import ZOO
 
 STAMP, NODE = Stamp(), Id("Node", 2)
 V, W = Vector("Node", 2), Vector("Other", 1)

@@ -5,15 +5,15 @@ from itertools import pairwise
 
 import pytest
 
+from dscheck.base.internal_errors import NotConfirmed
 from dscheck.engines.strategy import explore_system
-from dscheck.internal_errors import NotConfirmed
 from dscheck.model.expressions import Failure
 from dscheck.model.layout import layout_of
 from dscheck.semantics.evaluate import Failed, evaluate, scope_of
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import Schedule, ScheduledStep, replay
-from tests.support.systems import ricart_agrawala
-from tests.support.unusual_systems import ZOO
+from tests.support.fixtures.systems import ricart_agrawala
+from tests.support.fixtures.unusual_systems import ZOO
 
 BROKEN = ricart_agrawala(2, tie_break=False)
 

@@ -4,8 +4,8 @@ from dscheck.model.domains import Set
 from dscheck.model.effects import Assert, Count, ForEach, If, Note, Require
 from dscheck.model.expressions import Failure, Literal
 from dscheck.semantics.step import initial_states, transitions
-from tests.support.systems import TRUE, apply, equal, less, number, ricart_agrawala
-from tests.support.unusual_systems import CHOSEN, SMALL, UP_TO_3, ZOO, A, B, X, choose, numbers, one, put, rule
+from tests.support.fixtures.systems import TRUE, apply, equal, less, number, ricart_agrawala
+from tests.support.fixtures.unusual_systems import CHOSEN, SMALL, UP_TO_3, ZOO, A, B, X, choose, numbers, one, put, rule
 
 
 def steps(name: str, number_of: int = 0):

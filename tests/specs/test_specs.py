@@ -14,7 +14,7 @@ import dscheck
 from dscheck import pipeline
 from dscheck.report.serialization.reports import report_as_json, report_from_json
 from dscheck.results.verdict import CheckResult, FileResult, Outcome, Report
-from tests.support.sweeps import one_in
+from tests.support.fixtures.sweeps import one_in
 
 SPECS = Path(__file__).parents[2] / "specs"
 COUNTS = Path(__file__).parent / "counts"

@@ -14,7 +14,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dscheck.results.verdict import BlockResult
-from tests.support.timing_blocks import claim, solve_block
+from tests.support.fixtures.timing_blocks import claim, solve_block
 
 pytestmark = pytest.mark.second_tier
 

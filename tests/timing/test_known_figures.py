@@ -4,7 +4,7 @@ from fractions import Fraction
 
 import pytest
 
-from tests.support.timing_blocks import claim, solve_block, values
+from tests.support.fixtures.timing_blocks import claim, solve_block, values
 
 CRISTIAN = """
     param dmin = 4

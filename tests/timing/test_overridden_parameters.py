@@ -2,7 +2,7 @@
 
 import pytest
 
-from dscheck.options import CheckOptions
+from dscheck.base.options import CheckOptions
 from dscheck.pipeline import check_text
 from dscheck.report.text.as_text import report_as_text
 

@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from dscheck.timing.elimination import roots_of
 from dscheck.timing.polynomial import Polynomial
 from dscheck.timing.quantities import Undecided
-from tests.support.timing_blocks import claim, solve_block
+from tests.support.fixtures.timing_blocks import claim, solve_block
 
 TRIED = [Fraction(number, 12) for number in range(7)]
 

@@ -6,7 +6,7 @@ import sys
 import pytest
 
 from dscheck import check_text
-from tests.support.timing_blocks import claim, solve_block, values
+from tests.support.fixtures.timing_blocks import claim, solve_block, values
 
 
 def lines_of(lines: str, query: str) -> list[str]:
@@ -232,7 +232,7 @@ def test_an_impossible_antecedent_is_vacuous(line: str, is_vacuous: bool) -> Non
 def test_roots_may_be_collected_together_with_their_context() -> None:
     program = """
 import gc
-from dscheck.smt import discard_thread_context
+from dscheck.base.smt import discard_thread_context
 from dscheck.timing.elimination import roots_of
 from dscheck.timing.polynomial import multiply, number, subtract, unknown
 from dscheck.timing.quantities import Undecided

@@ -7,12 +7,12 @@ from fractions import Fraction
 import pytest
 import z3
 
-from dscheck.internal_errors import NotConfirmed
+from dscheck.base.internal_errors import NotConfirmed
 from dscheck.results.verdict import Outcome
 from dscheck.timing.confirm import bindings_of, confirm, run_of
 from dscheck.timing.quantities import Undecided
 from dscheck.timing.unsat_cores import minimal_core
-from tests.support.timing_blocks import block_of, claim, solve_block, values
+from tests.support.fixtures.timing_blocks import block_of, claim, solve_block, values
 
 QUERIES = [
     ("a bound that is reached", "at a\nat b after a by [1, 5]", "max T(b) - T(a)", "5", 5, ""),

@@ -8,8 +8,8 @@ import pytest
 from dscheck.pipeline import check_names
 from dscheck.tla.export import export_check
 from dscheck.tla.tlc import SUCCESS, Tlc
-from tests.support.manual import ROOT
-from tests.support.tlc import assert_confirmed, cross_checked, generated_specs, needs_tlc, plan_of
+from tests.support.fixtures.manual import ROOT
+from tests.support.oracles.tlc import assert_confirmed, cross_checked, generated_specs, needs_tlc, plan_of
 
 pytestmark = [pytest.mark.second_tier, needs_tlc]
 

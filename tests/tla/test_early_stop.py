@@ -2,9 +2,9 @@
 
 import pytest
 
+from dscheck.pipeline.tla import compare_check
 from dscheck.tla.tlc import SUCCESS, TAUTOLOGY, TEMPORAL_VIOLATION, Output
-from dscheck.tla_pipeline import compare_check
-from tests.support.tlc import plan_of, unreduced
+from tests.support.oracles.tlc import plan_of, unreduced
 
 SPEC = """protocol Standby
 const SPARES = 0 in 0..2

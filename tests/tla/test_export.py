@@ -2,11 +2,11 @@
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
 from dscheck.tla import formulas
 from dscheck.tla.export import export_check
-from tests.support.manual import ROOT
-from tests.support.tlc import plan_of
+from tests.support.fixtures.manual import ROOT
+from tests.support.oracles.tlc import plan_of
 
 
 def shipped(spec, check=None):

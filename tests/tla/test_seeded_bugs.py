@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from tests.support.manual import ROOT
-from tests.support.tlc import needs_tlc
+from tests.support.fixtures.manual import ROOT
+from tests.support.oracles.tlc import needs_tlc
 
 LOWERING = Path(dscheck.__file__).parent / "model/lowering"
 

@@ -3,8 +3,8 @@
 import pytest
 
 from dscheck.tla.export import export_check
-from tests.support.temporal_tlc import FORMULAS, compare, protocol
-from tests.support.tlc import needs_tlc, plan_of
+from tests.support.oracles.temporal_tlc import FORMULAS, compare, protocol
+from tests.support.oracles.tlc import needs_tlc, plan_of
 
 
 def test_a_formula_with_until_is_listed_as_not_exported():

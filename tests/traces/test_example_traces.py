@@ -10,7 +10,7 @@ from dscheck.cli.commands import run
 from dscheck.report.serialization import reports
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.traces.checks import NAMES
-from tests.support.schemas import validate
+from tests.support.fixtures.schemas import validate
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = (ROOT / "traces" / "README.md").read_text("utf-8")

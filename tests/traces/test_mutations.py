@@ -22,7 +22,7 @@ from dscheck.traces.events.event import Event, OrderKind, Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
-from tests.support.executions import NODES, causes, claims_hold, executions, renumbered, trace_of, without
+from tests.support.generators.executions import NODES, causes, claims_hold, executions, renumbered, trace_of, without
 
 ACCEPTED, REJECTED, NOT_ASKED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.NOT_ASKED
 OWN = Path(__file__).parents[2] / "traces"
@@ -294,7 +294,7 @@ def test_mutations_of_logs_of_other_projects(row: int) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("name", ["lock_server_log_10000_1_happy.txt"])
 def test_a_grant_while_the_lock_is_held_is_seen_in_a_log(name: str) -> None:
-    from tests.support.log_mappings import POBSERVE
+    from tests.support.fixtures.log_mappings import POBSERVE
 
     (trace,) = read_traces([str(CORPUS / "pobserve" / name)], options=ReadOptions(mapping=POBSERVE))
     uses = [i for i, event in enumerate(trace.events) if event.lock is not None and event.holds is not None]

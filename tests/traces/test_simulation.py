@@ -15,7 +15,7 @@ from dscheck.traces.formats.reading import NO_OPTIONS
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.writers import json_lines as writer
 from dscheck.traces.simulation import simulate
-from tests.support.recorded import system_of, systems_of
+from tests.support.fixtures.conformance_inputs import system_of, systems_of
 
 CASES = [
     ("ricart_agrawala", "three"),

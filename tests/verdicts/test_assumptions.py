@@ -7,7 +7,7 @@ import pytest
 
 import dscheck
 from dscheck import pipeline
-from dscheck.options import CheckOptions, RandomRuns
+from dscheck.base.options import CheckOptions, RandomRuns
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.results.verdict import BlockResult, CheckResult, Outcome
 

@@ -6,7 +6,7 @@ import pytest
 
 import dscheck
 from dscheck import pipeline
-from dscheck.options import CheckOptions, Limits
+from dscheck.base.options import CheckOptions, Limits
 from dscheck.report.text.as_text import report_as_text
 
 BLOCKS = """\

@@ -3,16 +3,16 @@
 import pytest
 
 import dscheck
+from dscheck.base.options import Limits
 from dscheck.engines.strategy import explore_system
 from dscheck.model.constraints import constrained
-from dscheck.options import Limits
 from dscheck.verdicts.counterexamples import counterexample_of
 from dscheck.verdicts.expectations import after_pruning
-from tests.support import oracle
-from tests.support.agreement import system_of
-from tests.support.generator import FEATURE_SETS
-from tests.support.generator.specs import random_constrained_spec
-from tests.support.tlc import assert_confirmed, cross_checked, needs_tlc
+from tests.support.generators.protocols import FEATURE_SETS
+from tests.support.generators.protocols.specs import random_constrained_spec
+from tests.support.oracles import interpreter as oracle
+from tests.support.oracles.agreement import system_of
+from tests.support.oracles.tlc import assert_confirmed, cross_checked, needs_tlc
 
 COUNTER = """protocol Counter
 process P:

@@ -106,7 +106,7 @@ def test_ends_that_one_clock_may_forbid_are_not_claimed(drift, heading):
 
 
 def test_the_search_for_ends_stops_at_the_timeout(monkeypatch):
-    monkeypatch.setattr("dscheck.limits.Deadline.left", property(lambda self: 0.0 if self.seconds else 1.0))
+    monkeypatch.setattr("dscheck.base.limits.Deadline.left", property(lambda self: 0.0 if self.seconds else 1.0))
     assert ends_of(COUNTER, timeout=1000, engine="definition") == ["no end was found in a sample of the runs"]
 
 

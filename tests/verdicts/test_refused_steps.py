@@ -6,19 +6,19 @@ from random import Random
 import pytest
 
 import dscheck
+from dscheck.base.source import SourceFile
 from dscheck.explanations.descriptions import Describer
 from dscheck.language.analysis import read_spec
 from dscheck.model.layout import layout_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.semantics.step import initial_states, transitions
-from dscheck.source import SourceFile
-from dscheck.verdicts.possible_steps import can_denote_step, is_impossible
-from dscheck.verdicts.step_patterns import Fit, StepMatcher
-from tests.support.agreement import system_of
-from tests.support.generator import EVERYTHING, FEATURE_SETS, random_spec
-from tests.support.manual import ROOT
-from tests.support.sweeps import seed_blocks
+from dscheck.verdicts.scenarios.possible_steps import can_denote_step, is_impossible
+from dscheck.verdicts.scenarios.step_patterns import Fit, StepMatcher
+from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.protocols import EVERYTHING, FEATURE_SETS, random_spec
+from tests.support.oracles.agreement import system_of
 
 pytestmark = pytest.mark.second_tier
 

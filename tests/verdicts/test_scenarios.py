@@ -5,13 +5,13 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.base.source import SourceFile
 from dscheck.explorer.position import Position
 from dscheck.explorer.saving import export_run
 from dscheck.language.formatting.formatter import format_spec
 from dscheck.report.formats import FORMATS, render_report
 from dscheck.results.links import RunLink
-from dscheck.source import SourceFile
-from tests.support.generator import FEATURE_SETS, random_spec
+from tests.support.generators.protocols import FEATURE_SETS, random_spec
 
 LOCK = """protocol Lock
 

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from dscheck.cli.commands import run
-from tests.support.seeded_specs import BUGS, SPECS, report_text
+from tests.support.fixtures.seeded_specs import BUGS, SPECS, report_text
 
 
 @pytest.mark.parametrize("number", range(len(BUGS)))

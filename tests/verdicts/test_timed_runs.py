@@ -8,18 +8,18 @@ from functools import cache
 import pytest
 
 import dscheck
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.options import CheckOptions, Limits, RandomRuns
+from dscheck.base.source import SourceFile
 from dscheck.explorer.nearest import nearest
 from dscheck.explorer.position import Position
-from dscheck.internal_errors import NotConfirmed
-from dscheck.options import CheckOptions, Limits, RandomRuns
 from dscheck.pipeline import check_text
 from dscheck.report.formats import render_report
 from dscheck.report.serialization.reports import report_from_json
 from dscheck.results.counterexample import match_messages
 from dscheck.results.links import RunLink
 from dscheck.results.run_as_diagram import diagram_of
-from dscheck.source import SourceFile
 from dscheck.timing.runs.confirm import confirm
 from dscheck.timing.runs.history import timed_run
 from dscheck.timing.runs.times import times_of

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from typing import assert_never
 
+from dscheck.base.record import record
 from dscheck.engines.generated.names import Names
 from dscheck.engines.simplify import Simplifier, TooLong
 from dscheck.model.analysis.failures import is_fallible
@@ -23,7 +24,6 @@ from dscheck.model.expressions import (
     Quantified,
     Read,
 )
-from dscheck.record import record
 from dscheck.semantics.evaluate import elements_of
 
 _MAX_DEPTH = 64  # Python rejects 200 nested parentheses, and one level takes up to three.

@@ -20,6 +20,8 @@ from pathlib import Path
 from tempfile import TemporaryFile
 from typing import Any
 
+from dscheck.base.options import StoreKind
+from dscheck.base.record import mutable, record
 from dscheck.engines.checkpoints import PLAN, STATE, checkpoint_errors, read_document, write_document
 from dscheck.engines.errors import CheckpointError
 from dscheck.engines.native.bytecode.compiler import Compiled
@@ -27,8 +29,6 @@ from dscheck.engines.native.ffi import PROGRAM_PARTS
 from dscheck.engines.native.library import Buffer, NativeSearch, Part, Program
 from dscheck.engines.native.supervisor import SavedLevels
 from dscheck.host.files import open_for_update, sync_file, sync_folder
-from dscheck.options import StoreKind
-from dscheck.record import mutable, record
 from dscheck.version import version
 
 FORMAT = 3

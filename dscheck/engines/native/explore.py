@@ -2,7 +2,8 @@
 
 from dataclasses import replace
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import guarded
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.native.bytecode.compiler import compile_system
 from dscheck.engines.native.guided.scheduling import Companion, search_alone
@@ -13,7 +14,6 @@ from dscheck.engines.native.stores import search_with_store_fallback
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Request
 from dscheck.engines.zone_merging import ZoneMerging
-from dscheck.limits import guarded
 from dscheck.model.system import System
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import queries_of

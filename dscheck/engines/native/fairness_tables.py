@@ -8,6 +8,7 @@ from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any, Literal
 
+from dscheck.base.property_kinds import Method
 from dscheck.engines.native.ffi import (
     FAIR_COLUMNS,
     FAIR_PERMUTATION,
@@ -22,7 +23,6 @@ from dscheck.engines.native.model import NativeModel
 from dscheck.engines.native.product import MarkedGraph
 from dscheck.engines.native.queries import progress_formulas
 from dscheck.model.values import show
-from dscheck.property_kinds import Method
 from dscheck.search.fair_cycles import with_exit
 from dscheck.search.obligation_numbers import ObligationNumbers, ObligationSets
 from dscheck.search.queries import LivenessQuery

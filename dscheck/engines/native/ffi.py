@@ -9,8 +9,8 @@ from dataclasses import KW_ONLY
 from enum import IntEnum
 from typing import Any
 
+from dscheck.base.record import record
 from dscheck.engines.native.bytecode.image import Parts
-from dscheck.record import record
 
 FAILURE_KINDS = 6
 NO_LIMIT = 2**64 - 1

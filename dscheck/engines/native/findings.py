@@ -4,14 +4,14 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.property_kinds import PropertyKind
 from dscheck.engines.native.ffi import BoundStatus
 from dscheck.engines.native.library import NativeFinding, NativeSearch
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
-from dscheck.internal_errors import NotConfirmed
 from dscheck.model.expressions import FAILURES, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import System
-from dscheck.property_kinds import PropertyKind
 from dscheck.search.exploration import Coverage, PartialResults
 from dscheck.search.queries import DEADLOCK, BoundQuery, LivenessQuery, Queries
 from dscheck.search.stepper import Edge

@@ -5,6 +5,8 @@ from contextlib import ExitStack
 from dataclasses import replace
 from typing import TYPE_CHECKING, cast
 
+from dscheck.base.limits import LimitReached, SearchEnd
+from dscheck.base.record import record
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled
 from dscheck.engines.native.ffi import Overflow, ReportStruct, SearchOptions, Store
@@ -17,8 +19,6 @@ from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import MIN_PACED_LEVEL, Request
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
-from dscheck.limits import LimitReached, SearchEnd
-from dscheck.record import record
 from dscheck.results.verdict import Outcome, Statistics
 from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.semantics.evaluate import Failed

@@ -12,6 +12,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Protocol, Self
 
+from dscheck.base.record import record
 from dscheck.engines.native.bytecode.image import Image
 from dscheck.engines.native.ffi import (
     FUNCTIONS,
@@ -37,7 +38,6 @@ from dscheck.engines.native.ffi import (
     options_struct,
     queries_struct,
 )
-from dscheck.record import record
 from dscheck.runtime.folder import cache_location
 from dscheck.runtime.loading import load_runtime
 from dscheck.runtime.recipes import RUNTIME

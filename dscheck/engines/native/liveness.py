@@ -10,6 +10,10 @@ from functools import partial
 from itertools import compress
 from typing import TYPE_CHECKING, TypeVar, cast
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.limits import LimitReached, SearchEnd, end_of
+from dscheck.base.property_kinds import Method
+from dscheck.base.record import record
 from dscheck.engines.native.fairness_tables import FairnessTables
 from dscheck.engines.native.ffi import LASSO_LOST, LassoStruct, Status
 from dscheck.engines.native.findings import FindingNumbers
@@ -19,13 +23,9 @@ from dscheck.engines.native.product import ProductSearch
 from dscheck.engines.native.reconstruction import ScheduleBuilder
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Request
-from dscheck.internal_errors import NotConfirmed
-from dscheck.limits import LimitReached, SearchEnd, end_of
 from dscheck.model.domains import Id
 from dscheck.model.layout import State
 from dscheck.model.system import System
-from dscheck.property_kinds import Method
-from dscheck.record import record
 from dscheck.search.exploration import Loop, PartialResults
 from dscheck.search.liveness import CycleSchedule, grace_seconds
 from dscheck.search.queries import LivenessQuery, decisive_cycles

@@ -9,13 +9,13 @@ from contextlib import suppress
 from functools import cache
 from itertools import islice
 
+from dscheck.base.limits import memory_limit
 from dscheck.engines.effort import report_effort
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.local_steps import Batch, Input, Local, LocalStep, LocalStepper, Outcome
 from dscheck.engines.native.bytecode.compiler import compile_system
 from dscheck.engines.native.bytecode.pool import Pool
 from dscheck.engines.native.library import Program, runtime_library
-from dscheck.limits import memory_limit
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.search.queries import queries_of

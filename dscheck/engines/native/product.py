@@ -4,6 +4,7 @@ import ctypes
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from dscheck.base.record import record
 from dscheck.engines.native.ffi import (
     ADVANCE,
     NO_LABEL,
@@ -15,7 +16,6 @@ from dscheck.engines.native.ffi import (
 )
 from dscheck.engines.native.library import NativeSearch
 from dscheck.model.temporal import Formula
-from dscheck.record import record
 from dscheck.search.automaton import Automaton
 
 

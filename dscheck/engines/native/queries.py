@@ -3,10 +3,10 @@
 from collections.abc import Callable
 from dataclasses import replace
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.property_kinds import Claim
 from dscheck.engines.native.ffi import QUIET, NativeBoundQuery, NativeQueries
 from dscheck.model.expressions import FAILURES
-from dscheck.property_kinds import Claim
 from dscheck.search.queries import DEADLOCK, Queries
 
 # Coefficients are int32_t in search.h, and ctypes would silently truncate a larger one.

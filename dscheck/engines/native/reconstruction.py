@@ -6,12 +6,12 @@ so its runs are replayed from the initial state by choosing the successor with t
 
 from collections.abc import Callable, Iterable, Sequence
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.record import record
 from dscheck.engines.native.library import NativeFinding, NativeSearch
 from dscheck.engines.native.model import NativeModel
-from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State
 from dscheck.model.system import Obligation
-from dscheck.record import record
 from dscheck.search.stepper import Edge, FairEdge, Stepper
 from dscheck.semantics.fairness import Identity, identity
 from dscheck.semantics.replay import Schedule, ScheduledStep

@@ -7,12 +7,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 
+from dscheck.base.limits import SearchEnd, end_of
 from dscheck.engines.merging import merge, with_notes
 from dscheck.engines.native.job import SearchJob
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import Request
 from dscheck.engines.zone_merging import ZoneMerging
-from dscheck.limits import SearchEnd, end_of
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
 

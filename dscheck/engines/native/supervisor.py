@@ -9,14 +9,14 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Protocol
 
+from dscheck.base.limits import LimitReached, SearchEnd, end_of, memory_limit
+from dscheck.base.progress import Progress
+from dscheck.base.record import record
 from dscheck.engines.native.ffi import ReportStruct, Status
 from dscheck.engines.native.library import NativeSearch, Program
 from dscheck.engines.request import Level, Request
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import resident_bytes
-from dscheck.limits import LimitReached, SearchEnd, end_of, memory_limit
-from dscheck.progress import Progress
-from dscheck.record import record
 from dscheck.search.exploration import PartialResults
 
 _SLICE = 50  # Milliseconds per wait. This bounds the delay in noticing Ctrl-C or a timeout.

@@ -4,7 +4,7 @@ import ctypes
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.native.bytecode.compiler import compile_system
 from dscheck.engines.native.library import runtime_library

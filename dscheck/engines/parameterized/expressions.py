@@ -5,6 +5,8 @@ from copy import copy
 from dataclasses import replace
 from functools import partial, reduce
 
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.engines.parameterized.counting import distinct
 from dscheck.engines.parameterized.integers import Integers, counter_value
 from dscheck.engines.parameterized.logic import BOOL, INT, Term, Untranslatable, and_, applied, not_, number, or_
@@ -26,8 +28,6 @@ from dscheck.engines.parameterized.vocabulary import Vocabulary
 from dscheck.language import checked, syntax
 from dscheck.model import domains
 from dscheck.model.constants import EnumValue
-from dscheck.record import record
-from dscheck.source import Span
 
 _MAX_RECORD_CASES = 100
 _SETS_INSTEAD = "use a set with one `for`, or a quantifier: `exists p, q in Node: …`, `{p.x for p in Node}`"

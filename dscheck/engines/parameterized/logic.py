@@ -3,8 +3,8 @@
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
-from dscheck.record import record
-from dscheck.source import Span
+from dscheck.base.record import record
+from dscheck.base.source import Span
 
 BOOL = "Bool"
 INT = "Int"

@@ -9,9 +9,9 @@ from collections.abc import Iterable, Iterator
 from itertools import product
 from typing import Any, NamedTuple
 
-from dscheck import smt
+from dscheck.base import smt
+from dscheck.base.limits import Deadline, DeadlineExceeded
 from dscheck.engines.parameterized.logic import HEAVY
-from dscheck.limits import Deadline, DeadlineExceeded
 
 _MAX_CPU_SECONDS = 20.0  # per query, in case z3 does not count some of its work as effort
 

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 from itertools import product
 
+from dscheck.base.record import record
 from dscheck.model import domains
-from dscheck.record import record
 
 TWICE = "twice"
 HEAD = "head"

@@ -6,6 +6,8 @@ from contextlib import contextmanager
 from functools import partial, reduce
 from itertools import product
 
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.engines.parameterized.logic import (
     BOOL,
     INT,
@@ -27,8 +29,6 @@ from dscheck.engines.parameterized.logic import (
 from dscheck.engines.parameterized.symbols import shape_of
 from dscheck.engines.parameterized.vocabulary import Vocabulary
 from dscheck.model import domains
-from dscheck.record import record
-from dscheck.source import Span
 
 
 @record

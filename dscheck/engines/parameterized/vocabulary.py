@@ -5,6 +5,7 @@ from dataclasses import replace
 from math import prod
 from typing import NamedTuple
 
+from dscheck.base.source import Span
 from dscheck.engines.parameterized.constants import OpenConstants
 from dscheck.engines.parameterized.logic import (
     BOOL,
@@ -36,7 +37,6 @@ from dscheck.language.checked import ProcessInfo
 from dscheck.model import domains
 from dscheck.model.analysis.intervals import cardinality
 from dscheck.model.lowering.context import Lowering
-from dscheck.source import Span
 
 MAX_VALUES = 16  # values of a range or enum
 MAX_SHAPES = 256  # values of a set member or message, not counting its process IDs and timestamps

@@ -3,7 +3,10 @@
 from contextlib import closing, suppress
 from dataclasses import replace
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import LimitReached, OutOfMemory, SearchEnd
+from dscheck.base.options import NativeOptions
+from dscheck.base.progress import Progress
 from dscheck.engines.native.explore import explore_natively
 from dscheck.engines.native.library import runtime_library
 from dscheck.engines.probabilistic.construction import markov_model
@@ -14,12 +17,9 @@ from dscheck.engines.probabilistic.recording import RecordedGraph, record_in_pyt
 from dscheck.engines.registry import engine_named, stepper_of
 from dscheck.engines.request import Request
 from dscheck.host.memory import resident_bytes
-from dscheck.limits import LimitReached, OutOfMemory, SearchEnd
 from dscheck.model.constraints import restricted_rules
 from dscheck.model.lowering.context import negation
 from dscheck.model.system import Property
-from dscheck.options import NativeOptions
-from dscheck.progress import Progress
 
 
 def extremes_of(request: Request, prop: Property, recorder: ChoiceRecorder) -> tuple[Extreme, Extreme]:

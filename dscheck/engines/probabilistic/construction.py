@@ -10,10 +10,10 @@ from typing import NamedTuple
 
 import numpy as np
 
+from dscheck.base.internal_errors import NotConfirmed
 from dscheck.engines.probabilistic.decision_process import DecisionProcess, Label, Mask, Numbers
 from dscheck.engines.probabilistic.kernels import Kernels
 from dscheck.engines.probabilistic.recording import EdgeLabel, RecordedGraph
-from dscheck.internal_errors import NotConfirmed
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, System
 from dscheck.search.obligation_numbers import ObligationNumbers

@@ -10,6 +10,7 @@ from functools import cache, cached_property
 
 import numpy as np
 
+from dscheck.base.property_kinds import Method
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled, compile_system
 from dscheck.engines.native.ffi import QueryValue
@@ -22,7 +23,6 @@ from dscheck.model.effects import Count
 from dscheck.model.expressions import Literal
 from dscheck.model.layout import State
 from dscheck.model.system import Property, Rule, System
-from dscheck.property_kinds import Method
 from dscheck.search.queries import Queries
 from dscheck.semantics.fairness import KeyedObligation
 

@@ -1,10 +1,10 @@
 """Preconditions that several reductions share."""
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.options import ZONE_REDUCTIONS, Limits
+from dscheck.base.property_kinds import KINDS, Claim, Method
 from dscheck.model.domains import holds_stamps
 from dscheck.model.system import Property, System
-from dscheck.options import ZONE_REDUCTIONS, Limits
-from dscheck.property_kinds import KINDS, Claim, Method
 
 
 def unpreserved_properties(system: System, reduction: str) -> list[Property]:

@@ -5,11 +5,11 @@ from functools import reduce
 from itertools import combinations
 from operator import and_
 
+from dscheck.base.record import record
 from dscheck.model.domains import Bool, Enum, Int, List, Map, Optional, Record, Set
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
 from dscheck.model.lowering.context import TRUE, conjunction, disjunction, negation
 from dscheck.model.system import Variable
-from dscheck.record import record
 
 _BOOL = Bool()
 _Predicate = tuple[Apply, str, str]  # A comparison, its text, and the text of its negation.

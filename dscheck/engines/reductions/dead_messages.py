@@ -14,7 +14,9 @@ from operator import ne, or_
 from random import Random
 from typing import Self
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.property_kinds import Method
+from dscheck.base.record import record
 from dscheck.engines.effort import report_effort
 from dscheck.engines.errors import TakesLong
 from dscheck.engines.generated.stepper import GeneratedStepper
@@ -33,8 +35,6 @@ from dscheck.model.effects import Assert, Effects, ForEach, If, Require, Write
 from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Invoke, Literal, Read
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Definition, Property, Rule, System, Variable
-from dscheck.property_kinds import Method
-from dscheck.record import record
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import DEADLOCK
 from dscheck.search.small_searches import walk

@@ -10,7 +10,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Self
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.record import record
 from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_preserved, require_unlimited_depth
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem, lift_runs
@@ -24,7 +25,6 @@ from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Exp
 from dscheck.model.lowering.context import BOOL, TRUE, disjunction
 from dscheck.model.system import Rule, System, Variable
 from dscheck.model.values import show
-from dscheck.record import record
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.operators import MEANINGS
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
 from dscheck.engines.local_steps import LocalStepper, LocalStepperFactory
 from dscheck.engines.reductions import dead_messages, dead_variables, partial_order, symmetry
 from dscheck.engines.reductions.applicability import require_preserved

@@ -9,16 +9,16 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Protocol, Self, TypeVar
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.limits import guarded
+from dscheck.base.options import Limits
+from dscheck.base.record import record
 from dscheck.engines.errors import TakesLong
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
-from dscheck.internal_errors import NotConfirmed
-from dscheck.limits import guarded
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
-from dscheck.options import Limits
-from dscheck.record import record
 from dscheck.search.exploration import Coverage, Exploration, Violation
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import Schedule, ScheduledStep, replay, replay_from

@@ -13,7 +13,7 @@ from itertools import chain, count, product
 from math import inf, prod
 from typing import NamedTuple
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
 from dscheck.engines.effort import STEPS_PER_TRY, report_effort
 from dscheck.engines.errors import TakesLong
 from dscheck.engines.interpreter import PythonStepper

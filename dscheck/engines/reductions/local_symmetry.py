@@ -4,7 +4,7 @@ from collections.abc import Collection
 from dataclasses import replace
 from functools import cache
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
 from dscheck.engines.reductions.permutations import renamed
 from dscheck.engines.reductions.symmetry import with_strict_failures
 from dscheck.model.domains import Value

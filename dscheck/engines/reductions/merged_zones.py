@@ -8,14 +8,14 @@ from dataclasses import replace
 from itertools import islice
 from typing import Self
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import LimitReached, SearchEnd, guarded, memory_limit
+from dscheck.base.record import record
 from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_mergeable_zones
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
-from dscheck.limits import LimitReached, SearchEnd, guarded, memory_limit
 from dscheck.model.system import System
-from dscheck.record import record
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Coverage, Exploration
 from dscheck.semantics.replay import Schedule

@@ -13,7 +13,8 @@ from functools import cache
 from itertools import combinations
 from typing import NamedTuple
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.property_kinds import Claim, Method
 from dscheck.engines.effort import STEPS_PER_TRY, report_effort
 from dscheck.engines.local_steps import Input, Local, LocalStepper, LocalStepperFactory, Outcome, Patch, patched
 from dscheck.engines.precedence import Move, Precedence
@@ -28,7 +29,6 @@ from dscheck.model.domains import Bag, Domain, Message, Value, element_of, holds
 from dscheck.model.expressions import Apply, Literal, Read
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, Rule, System
-from dscheck.property_kinds import Claim, Method
 from dscheck.search.components import on_cycles
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 

@@ -9,19 +9,19 @@ from dataclasses import replace
 from functools import partial
 from typing import Self
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import SearchEnd, end_of
+from dscheck.base.property_kinds import Claim
+from dscheck.base.record import record
 from dscheck.engines.merging import not_searched, with_notes
 from dscheck.engines.reductions import partial_order
 from dscheck.engines.reductions.dead_messages import stuttering_invariants
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.reductions.partial_order import Order, coverage_mask
 from dscheck.engines.reductions.symmetry import refuse_order_dependent_failure, with_strict_failures
-from dscheck.limits import SearchEnd, end_of
 from dscheck.model.domains import Bool
 from dscheck.model.expressions import Apply, Expression
 from dscheck.model.system import Property, System
-from dscheck.property_kinds import Claim
-from dscheck.record import record
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
 

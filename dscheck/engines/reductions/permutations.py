@@ -12,7 +12,7 @@ from itertools import combinations, permutations, product
 from math import factorial, prod
 from typing import NamedTuple
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
 from dscheck.model.domains import (
     Bag,
     Domain,

@@ -5,7 +5,8 @@ from dataclasses import replace
 from math import factorial, prod
 from typing import Self
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.record import record
 from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_preserved, require_unlimited_depth
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
@@ -20,7 +21,6 @@ from dscheck.model.effects import Choose, Effect, ForEach, Require, Write
 from dscheck.model.expressions import Apply, Collected, Expression, Literal, Quantified
 from dscheck.model.lowering.context import BOOL, negation
 from dscheck.model.system import BYZANTINE_CHOICE, Property, System
-from dscheck.record import record
 from dscheck.search.exploration import Exploration
 
 

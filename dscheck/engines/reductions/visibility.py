@@ -5,7 +5,7 @@ from dataclasses import replace
 from itertools import count
 from typing import NamedTuple
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
 from dscheck.engines.simplify import Known, Simplifier, TooLong
 from dscheck.model.analysis.read_sets import read_by, reads_in
 from dscheck.model.analysis.rewriting import without_old

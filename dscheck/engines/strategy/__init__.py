@@ -13,16 +13,16 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 
+from dscheck.base.limits import SearchEnd, end_of
+from dscheck.base.options import ZONE_REDUCTIONS, Limits, NativeOptions, SearchMode, reductions_in
+from dscheck.base.progress import Observer
 from dscheck.engines.merging import FINISHED, with_findings, with_notes
 from dscheck.engines.registry import engine_named
 from dscheck.engines.request import GraphRecorder, Guide, Request
 from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.engines.strategy.reduced import ReducedSearch, search_with_requested
 from dscheck.engines.strategy.restarts import MIN_PERMUTATIONS, search_breadth_first
-from dscheck.limits import SearchEnd, end_of
 from dscheck.model.system import System
-from dscheck.options import ZONE_REDUCTIONS, Limits, NativeOptions, SearchMode, reductions_in
-from dscheck.progress import Observer
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import max_channel_length
 

@@ -10,14 +10,14 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import replace
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import OutOfMemory
+from dscheck.base.options import ZONE_REDUCTIONS, Limits
 from dscheck.engines.effort import listening
 from dscheck.engines.reductions.applicability import require_mergeable_zones
 from dscheck.engines.reductions.interface import AnalysisCache
 from dscheck.engines.request import MIN_PACED_LEVEL, Level, Request
 from dscheck.engines.strategy.reduced import context_of, refusals_of, showing_progress
-from dscheck.limits import OutOfMemory
-from dscheck.options import ZONE_REDUCTIONS, Limits
 
 # The reductions that need an analysis, each with the tries after which that is given up.
 # With a budget, the dead-message analysis begins only if random walks meet a delivery without effect.

@@ -6,7 +6,10 @@ from contextlib import AbstractContextManager
 from dataclasses import replace
 from functools import partial
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import SearchEnd, end_of, guarded
+from dscheck.base.options import REDUCTIONS, ZONE_REDUCTIONS
+from dscheck.base.progress import Progress
 from dscheck.engines.effort import listening
 from dscheck.engines.merging import FINISHED, not_searched, with_notes
 from dscheck.engines.reductions.interface import AnalysisCache, Reduction, ReductionContext, SearchProblem
@@ -14,9 +17,6 @@ from dscheck.engines.registry import coverage_of_walks, local_stepper, run_searc
 from dscheck.engines.request import Request
 from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.host.memory import resident_bytes
-from dscheck.limits import SearchEnd, end_of, guarded
-from dscheck.options import REDUCTIONS, ZONE_REDUCTIONS
-from dscheck.progress import Progress
 from dscheck.search.exploration import Exploration
 
 _REPORT_INTERVAL = 0.2  # seconds

@@ -17,18 +17,18 @@ from contextlib import suppress
 from dataclasses import replace
 from math import factorial, inf, prod
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.limits import SearchEnd, end_of
+from dscheck.base.options import NativeOptions, reductions_in
+from dscheck.base.property_kinds import KINDS, Claim, Method
 from dscheck.engines.merging import FINISHED, merge
 from dscheck.engines.reductions.applicability import require_local_analysis, require_preserved, unpreserved_properties
 from dscheck.engines.registry import run_search
 from dscheck.engines.request import GraphRecorder, Request
 from dscheck.engines.strategy.pacing import ANALYSES, AutoReductions
 from dscheck.engines.strategy.reduced import ReducedSearch, context_of, refusals_of, search_with_requested
-from dscheck.limits import SearchEnd, end_of
 from dscheck.model.system import System
 from dscheck.model.temporal import atoms_of
-from dscheck.options import NativeOptions, reductions_in
-from dscheck.property_kinds import KINDS, Claim, Method
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
 

@@ -1,9 +1,9 @@
 """The size limits of a `schedules` block."""
 
-from dscheck.diagnostics import Fix, Label
+from dscheck.base.diagnostics import Fix, Label
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.findings import Findings, did_you_mean
-from dscheck.record import record
 
 WORDS = ("processes", "events")
 MAX_PROCESSES = 8

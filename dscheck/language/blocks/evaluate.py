@@ -9,9 +9,9 @@ from math import inf, nan
 from operator import add, eq, ge, gt, le, lt, mul, ne, sub, truediv
 from typing import Any
 
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression
-from dscheck.record import record
 
 Plain = Fraction | float | bool
 """Floats are used only for positive and negative infinity."""

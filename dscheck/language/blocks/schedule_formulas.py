@@ -5,12 +5,12 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Literal
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS
 from dscheck.language.findings import Findings, quoted_names
 from dscheck.language.formatting.expressions import format_expression
-from dscheck.record import record
 
 Kind = Literal["truth", "number", "vector", "matrix", "event"]
 

@@ -4,14 +4,14 @@ from graphlib import CycleError, TopologicalSorter
 from itertools import pairwise
 from math import inf
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.blocks.exact_numbers import Bound, bound_value, exact_value, is_infinity
 from dscheck.language.blocks.timing_kinds import TimingScope, depends_on_events, infer_kind, require_kind
 from dscheck.language.blocks.timing_names import Names, names_of
 from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import Context
-from dscheck.source import Span
 
 
 def check_timing(block: syntax.Timing, ctx: Context) -> None:

@@ -2,12 +2,12 @@
 
 from typing import Literal
 
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.blocks.exact_numbers import exact_value, is_infinity
 from dscheck.language.blocks.timing_names import REAL_TIME, DeclarationKind, Kind, Names
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
-from dscheck.record import record
 
 FUNCTIONS = ("min", "max", "abs")
 WORDS = {"number": "a number", "truth": "a Boolean"}

@@ -5,14 +5,14 @@ from dataclasses import field
 from fractions import Fraction
 from typing import Literal
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.record import mutable
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.blocks.exact_numbers import constants_of
 from dscheck.language.findings import Findings
 from dscheck.language.scopes import Context
 from dscheck.language.types import Enumeration, Int, Unknown
-from dscheck.record import mutable
-from dscheck.source import Span
 
 DeclarationKind = Literal["a param", "a clock", "an event", "a let", "a query", "a given"]
 Kind = Literal["number", "truth", "unknown"]

@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import accumulate
 
+from dscheck.base.record import record
 from dscheck.language.grammar.layout import CLOSER, column
 from dscheck.language.grammar.tokens import LEXEME
-from dscheck.record import record
 
 MAX_WIDTH = 100
 """A statement that already has line breaks gets more if a line exceeds this width."""

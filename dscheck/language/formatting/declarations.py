@@ -3,10 +3,10 @@
 from collections.abc import Iterator, Sequence
 from typing import Literal
 
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression, format_formula
 from dscheck.language.formatting.nodes import HEADS, fill, format_node, joined_loops
-from dscheck.record import record
 
 Gap = Literal["none", "kept", "one"]
 Property = syntax.FormulaProperty | syntax.Final | syntax.Rule

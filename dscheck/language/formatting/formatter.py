@@ -7,13 +7,13 @@ from collections import deque
 from collections.abc import Iterator
 from dataclasses import replace
 
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 from dscheck.language.formatting.breaks import wrap_line
 from dscheck.language.formatting.declarations import Gap, Line, declaration_lines
 from dscheck.language.grammar.layout import column, comments, skip_blank
 from dscheck.language.parser import parse
-from dscheck.record import record
-from dscheck.source import SourceFile, Span
 
 INDENT = "    "
 _ALWAYS_APART = {"process", "scenario", "schedule", "schedules", "timing"}

@@ -3,9 +3,9 @@
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import QUANTIFIER, RANGE, SUM, format_binders, format_operand
-from dscheck.record import record
 
 _ARITHMETIC_FIELDS = frozenset({"low", "high", "drift", "offset", "delay"})
 """Fields where the grammar allows only arithmetic expressions without parentheses."""

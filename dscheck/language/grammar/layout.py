@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Literal
 
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.language.keywords import DECLARATIONS
-from dscheck.record import record
-from dscheck.source import Span
 
 PIECE = re.compile(r'"[^"\n]*"?|#[^\n]*|[()\[\]{}]|\n')
 BLANK = re.compile(r"(?:[ \t\n]|#[^\n]*)*")

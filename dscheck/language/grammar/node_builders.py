@@ -4,9 +4,9 @@ from collections.abc import Callable
 from types import EllipsisType
 from typing import Any, cast
 
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.grammar.trees import RejectedError, Token, Tree
-from dscheck.source import Span
 
 MAX_DIGITS = 18
 """A longer literal is almost certainly a typo, and Python refuses to convert more than 4,300 digits."""

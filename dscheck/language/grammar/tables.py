@@ -3,7 +3,7 @@
 from dataclasses import field
 from pathlib import Path
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 GRAMMAR = Path(__file__).with_name("grammar.lark")
 END = "$END"

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any, Literal, cast
 
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.grammar.indentation import MAX_BLOCKS, DepthError
 from dscheck.language.grammar.node_builders import (
@@ -24,7 +25,6 @@ from dscheck.language.grammar.node_builders import (
 )
 from dscheck.language.grammar.trees import RejectedError, Token, Tree
 from dscheck.language.syntax.traversal import is_temporal
-from dscheck.source import Span
 
 
 def declaration(tree: Tree) -> syntax.Declaration:

@@ -2,8 +2,8 @@
 
 from typing import Literal, Self, TypeAlias
 
-from dscheck.record import mutable
-from dscheck.source import Span
+from dscheck.base.record import mutable
+from dscheck.base.source import Span
 
 EMPTY = -1
 """The start and end offset of a tree that covers no text."""

@@ -7,7 +7,8 @@ from decimal import Decimal
 from itertools import count
 from typing import NamedTuple
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.source import SourceFile, Span
 from dscheck.language import syntax
 from dscheck.language.findings import Findings, nearest
 from dscheck.language.parser import parse
@@ -32,7 +33,6 @@ from dscheck.language.rules.terms import (
     exists,
     negation,
 )
-from dscheck.source import SourceFile, Span
 
 UNITS = {"ns": 1, "us": 10**3, "ms": 10**6, "s": 10**9, "min": 60 * 10**9, "h": 3600 * 10**9, "d": 86_400 * 10**9}
 

@@ -2,7 +2,7 @@
 
 import re
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 HOLE = re.compile(r"(\{[A-Za-z_]\w*\}|\.\.\.)", re.ASCII)
 _SKIP, _DISCARD = "...", "{_}"

@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator, Mapping
 
+from dscheck.base.record import record
 from dscheck.language.rules.templates import Template
-from dscheck.record import record
 
 ALL_EVENTS = "events"
 TIMESTAMP = "ts"

@@ -21,6 +21,10 @@ Every node has a `span`, which equality ignores, so that `parse(format(x)) == x`
 
 from typing import Literal
 
+from dscheck.base.property_kinds import KINDS, Kind, PropertyKind
+
+# Re-export all nodes, so that callers can write `syntax.Name`, `syntax.Send` and `syntax.Check`.
+from dscheck.base.record import record
 from dscheck.language.syntax.blocks import *  # noqa: F403
 from dscheck.language.syntax.blocks import Assume, Expect, Schedule, Schedules, Timing
 from dscheck.language.syntax.expressions import *  # noqa: F403
@@ -37,10 +41,6 @@ from dscheck.language.syntax.expressions import (
 )
 from dscheck.language.syntax.statements import *  # noqa: F403
 from dscheck.language.syntax.statements import Function, Member, Parameter, Variable
-from dscheck.property_kinds import KINDS, Kind, PropertyKind
-
-# Re-export all nodes, so that callers can write `syntax.Name`, `syntax.Send` and `syntax.Check`.
-from dscheck.record import record
 
 
 @record

@@ -9,8 +9,8 @@ assume    = Assume(timer, condition, block)
 
 from typing import Literal
 
+from dscheck.base.record import record
 from dscheck.language.syntax.expressions import Expression, Identifier, Node, RangeType
-from dscheck.record import record
 
 # --- Shared by schedules and timing blocks ---
 

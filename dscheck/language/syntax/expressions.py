@@ -3,8 +3,8 @@
 from dataclasses import field
 from typing import Literal
 
-from dscheck.record import record
-from dscheck.source import Span
+from dscheck.base.record import record
+from dscheck.base.source import Span
 
 NOWHERE = Span(0, 0)
 

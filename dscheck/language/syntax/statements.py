@@ -2,8 +2,8 @@
 
 from typing import Literal
 
+from dscheck.base.record import record
 from dscheck.language.syntax.expressions import Binder, Expression, Identifier, LocalValue, Node, Type
-from dscheck.record import record
 
 
 @record

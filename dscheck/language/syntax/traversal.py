@@ -5,8 +5,8 @@ from dataclasses import fields, is_dataclass, replace
 from functools import cache
 from typing import Any, TypeVar, cast
 
+from dscheck.base.source import Span
 from dscheck.language.syntax.expressions import Expression, Temporal
-from dscheck.source import Span
 
 _Node = TypeVar("_Node")
 _MAX_CACHED_WALKS = 512

@@ -5,7 +5,8 @@ from dataclasses import replace
 
 from lark import Lark, UnexpectedToken
 
-from dscheck.diagnostics import Diagnostic, Fix, Label
+from dscheck.base.diagnostics import Diagnostic, Fix, Label
+from dscheck.base.source import Span
 from dscheck.language.grammar.indentation import DEDENT, INDENT, NEWLINE
 from dscheck.language.grammar.lark_grammar import lark as lark_parser
 from dscheck.language.grammar.lark_grammar import parse_with_lark
@@ -17,7 +18,6 @@ from dscheck.language.syntax_errors.foreign_forms import diagnose_foreign_form, 
 from dscheck.language.syntax_errors.foreign_operators import diagnose_foreign_operator
 from dscheck.language.syntax_errors.repairs import best_repair, count_parsed, if_parses, spelling
 from dscheck.language.syntax_errors.text_errors import shortened, suggest_keyword, unmatched_bracket
-from dscheck.source import Span
 
 END = "$END"
 LAST_WORD = re.compile(r"\b(?P<word>[A-Za-z_]\w*)[ \t]*$")

@@ -4,8 +4,8 @@ from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
 
-from dscheck.diagnostics import Diagnostic, Fix, SpecError
-from dscheck.source import SourceFile, Span
+from dscheck.base.diagnostics import Diagnostic, Fix, SpecError
+from dscheck.base.source import SourceFile, Span
 
 MAX_SOURCE_LENGTH = 50_000  # characters; reanalysing a longer spec for each error would be noticeably slow
 

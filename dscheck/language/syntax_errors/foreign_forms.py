@@ -2,11 +2,11 @@
 
 import re
 
-from dscheck.diagnostics import Diagnostic, Fix
+from dscheck.base.diagnostics import Diagnostic, Fix
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.language.omitted_features import AS_STATEMENTS, UNION, located
 from dscheck.language.syntax_errors.edits import replacement
-from dscheck.record import record
-from dscheck.source import Span
 
 
 @record

@@ -2,9 +2,9 @@
 
 import re
 
-from dscheck.diagnostics import Diagnostic
+from dscheck.base.diagnostics import Diagnostic
+from dscheck.base.source import Span
 from dscheck.language.syntax_errors.edits import replacement
-from dscheck.source import Span
 
 OPERATORS = {
     "&&": "and", "||": "or", "<=>": "iff", "<->": "iff", "=>": "implies", "->": "implies", "==>": "implies",

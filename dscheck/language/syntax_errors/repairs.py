@@ -9,7 +9,7 @@ from lark import Lark, Token, UnexpectedToken
 from lark.lexer import PatternStr
 from lark.parsers.lalr_interactive_parser import InteractiveParser
 
-from dscheck.diagnostics import Fix
+from dscheck.base.diagnostics import Fix
 from dscheck.language.grammar.indentation import NEWLINE, DedentError, DepthError
 from dscheck.language.grammar.lark_grammar import LarkParserState, parse_with_lark, spellings
 from dscheck.language.grammar.layout import Chunk

@@ -3,7 +3,9 @@
 import re
 from dataclasses import replace
 
-from dscheck.diagnostics import Diagnostic, Fix, Label
+from dscheck.base.diagnostics import Diagnostic, Fix, Label
+from dscheck.base.source import Span
+from dscheck.base.wording import closest
 from dscheck.language import syntax
 from dscheck.language.grammar.indentation import DedentError
 from dscheck.language.grammar.layout import RULE_DECLARATION, WORD, Chunk, is_rule_file, skip_blank
@@ -12,8 +14,6 @@ from dscheck.language.grammar.trees import RejectedError
 from dscheck.language.keywords import DECLARATIONS, MEMBERS, RESERVED_MESSAGES, STATEMENTS
 from dscheck.language.omitted_features import AS_DECLARATIONS, located
 from dscheck.language.syntax_errors.edits import insertion, replacement
-from dscheck.source import Span
-from dscheck.spelling import closest
 
 MAX_WORD_LENGTH = 40
 """Longer words get no spelling suggestion, since the comparison would be slow."""

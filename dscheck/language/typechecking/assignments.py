@@ -1,6 +1,7 @@
 """Checks the targets and values of assignments."""
 
-from dscheck.diagnostics import Fix, Label
+from dscheck.base.diagnostics import Fix, Label
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import OwnVariableMeaning, SharedVariableMeaning
 from dscheck.language.findings import nearest
@@ -12,7 +13,6 @@ from dscheck.language.typechecking.names import WORDS
 from dscheck.language.typechecking.operators import combine
 from dscheck.language.typechecking.type_rules import fits
 from dscheck.language.types import Id, Type, Unknown
-from dscheck.source import Span
 
 
 def check_assign(ctx: Context, node: syntax.Assign) -> None:

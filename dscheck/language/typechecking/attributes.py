@@ -1,6 +1,6 @@
 """Resolves attributes: record fields, process variables, and `first` and `last` of a process set."""
 
-from dscheck.diagnostics import Fix, Label
+from dscheck.base.diagnostics import Fix, Label
 from dscheck.language import syntax
 from dscheck.language.checked import EndMeaning, FieldMeaning, ProcessInfo, ProcessSetMeaning, RemoteVariableMeaning
 from dscheck.language.findings import did_you_mean, quoted_names

@@ -4,13 +4,13 @@ A `bound` has the form `[A implies] L <= E` or `L >= E`, where L is linear in th
 `L until P`, where L is a weighted sum of counters.
 """
 
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import ConstantMeaning, CounterMeaning
 from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.expectations import check, check_condition
 from dscheck.language.types import Int
-from dscheck.source import Span
 
 FORM = "write `[condition implies] counters <= limit` or `counters >= limit`"
 

@@ -3,7 +3,8 @@
 from dataclasses import replace
 from typing import Literal
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.wording import counted
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS, Builtin
 from dscheck.language.checked import BuiltinMeaning, CounterMeaning, ProcessInfo
@@ -14,7 +15,6 @@ from dscheck.language.typechecking.expectations import check, infer_unwrapped, r
 from dscheck.language.typechecking.temporal import check_enabled
 from dscheck.language.typechecking.type_rules import element_of, join, phrase
 from dscheck.language.types import Bool, Id, Int, List, Map, Set, Type, Unknown
-from dscheck.wording import counted
 
 WHERE = {
     "state": "bodies and properties",

@@ -2,7 +2,9 @@
 
 from dataclasses import replace
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.source import Span
+from dscheck.base.wording import counted
 from dscheck.language import syntax
 from dscheck.language.builtins import BUILTINS
 from dscheck.language.checked import Expansion, RecordMeaning, Tables
@@ -14,8 +16,6 @@ from dscheck.language.typechecking.declared_types import static_type
 from dscheck.language.typechecking.derived_forms import infer_named_fields
 from dscheck.language.typechecking.expectations import check
 from dscheck.language.types import Record, Type, Unknown
-from dscheck.source import Span
-from dscheck.wording import counted
 
 MAX_CALL_DEPTH = 50
 _WITHOUT_RECURSION = (

@@ -1,6 +1,6 @@
 """Typing rules for collection literals, comprehensions, aggregates, indexing and slicing."""
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessSetMeaning
 from dscheck.language.scopes import Context

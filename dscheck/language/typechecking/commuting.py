@@ -9,7 +9,9 @@ checked as if they were inlined.
 from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.record import mutable, record
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import (
     BuiltinMeaning,
@@ -25,8 +27,6 @@ from dscheck.language.scopes import Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.type_rules import plain, process_within
 from dscheck.language.types import Int, List, Map, Set, Type, Unknown
-from dscheck.record import mutable, record
-from dscheck.source import Span
 
 _EFFECTS = syntax.Assign | syntax.Send | syntax.StartTimer | syntax.StopTimer | syntax.EmitEvent
 _MAX_INLINED_CALLS = 1_000  # The lowering rejects a body with fewer calls than this as too long.

@@ -1,6 +1,6 @@
 """Typing rules for equality, ordering and membership."""
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import LiteralMeaning
 from dscheck.language.scopes import Context

@@ -2,7 +2,7 @@
 
 from graphlib import CycleError, TopologicalSorter
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import CONSTANT, Context

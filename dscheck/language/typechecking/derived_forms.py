@@ -14,7 +14,7 @@ that occurs twice is copied, because its type and whether it may be `none` depen
 
 from dataclasses import replace
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.language.findings import quoted_names

@@ -2,7 +2,7 @@
 
 from collections.abc import Container
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import Tables
 from dscheck.language.scopes import CONSTANT, Context

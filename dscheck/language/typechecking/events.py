@@ -2,7 +2,8 @@
 
 from typing import assert_never
 
-from dscheck.diagnostics import Fix, Label
+from dscheck.base.diagnostics import Fix, Label
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import EventMeaning
 from dscheck.language.findings import quoted_names
@@ -12,7 +13,6 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.expectations import infer_unwrapped, report_mismatch
 from dscheck.language.typechecking.type_rules import fits
 from dscheck.language.types import Bool, Id, Type, Unknown
-from dscheck.source import Span
 
 LOGICAL_OPERATORS = {"->": "implies", "||": "or"}
 """The logical operator that each event operator denotes in other languages."""

@@ -1,6 +1,6 @@
 """Checks an expression against an expected type, and reports mismatches."""
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.type_rules import element_of, fits, phrase, plain

@@ -1,6 +1,6 @@
 """Name resolution in expressions, and errors for names that are unknown or not visible."""
 
-from dscheck.diagnostics import Fix, Label
+from dscheck.base.diagnostics import Fix, Label
 from dscheck.language import syntax
 from dscheck.language.checked import (
     ConstantMeaning,

@@ -1,6 +1,6 @@
 """Typing rules for logical, arithmetic and collection operators, and for conditional expressions."""
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.comparisons import infer_membership

@@ -6,7 +6,8 @@ Two specs share a record or a process set if both declare it under the same name
 from collections.abc import Callable
 from dataclasses import replace
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile, Span
 from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax, types
 from dscheck.language.checked import CheckedSpec
@@ -14,7 +15,6 @@ from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import CONSTANT, Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.expectations import check
-from dscheck.source import SourceFile, Span
 
 
 def load_referenced_specs(ctx: Context, read: Callable[[SourceFile], CheckedSpec]) -> None:

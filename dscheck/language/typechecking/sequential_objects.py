@@ -3,11 +3,11 @@
 from collections.abc import Mapping
 from typing import Literal
 
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.typechecking.type_rules import element_of
 from dscheck.language.types import Bool, Int, Optional, Set, Type, Unknown
-from dscheck.record import record
 
 RESULT = "result"
 CALLER = "caller"

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from typing import assert_never
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.scopes import Context

@@ -5,7 +5,8 @@ If the spec declares a name `always`, `eventually` or `enabled`, that name wins 
 
 from dataclasses import replace
 
-from dscheck.diagnostics import Label
+from dscheck.base.diagnostics import Label
+from dscheck.base.wording import counted
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning, Tables, walk_with_callees
 from dscheck.language.findings import Findings
@@ -13,7 +14,6 @@ from dscheck.language.scopes import Context, Scope
 from dscheck.language.syntax.traversal import is_temporal, walk
 from dscheck.language.typechecking.expectations import bind_all, check, check_condition
 from dscheck.language.types import Bool, Type, Unknown
-from dscheck.wording import counted
 
 
 def check_leads_to(ctx: Context, node: syntax.Progress) -> None:

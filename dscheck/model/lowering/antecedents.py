@@ -2,9 +2,9 @@
 
 from collections.abc import Iterable, Iterator
 
+from dscheck.base.source import SourceFile, Span
 from dscheck.model.expressions import Connective, Expression, Let, Quantified
 from dscheck.model.lowering.context import BOOL, disjunction
-from dscheck.source import SourceFile, Span
 
 _Place = tuple[Span, Span | None]  # The locations of an implication and of its left side.
 

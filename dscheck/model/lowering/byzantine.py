@@ -10,6 +10,8 @@ from collections.abc import Iterator
 from itertools import combinations, product
 from math import comb, prod
 
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.model import domains
 from dscheck.model.analysis.intervals import cardinality
@@ -30,8 +32,6 @@ from dscheck.model.expressions import (
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, disjunction, negation
 from dscheck.model.range_checks import fit
 from dscheck.model.system import BYZANTINE_CHOICE, Variable
-from dscheck.record import record
-from dscheck.source import Span
 
 MAX_BYZANTINE_CHOICES = 20_000
 """The limit on the values of one kind of message, and on the sets of Byzantine processes. All are enumerated."""

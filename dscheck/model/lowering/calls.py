@@ -2,6 +2,7 @@
 
 from typing import Literal as OneOf
 
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import BuiltinMeaning
 from dscheck.model import domains
@@ -14,7 +15,6 @@ from dscheck.model.lowering.enabled import is_enabled
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sets import subsets
 from dscheck.model.range_checks import unwrap
-from dscheck.source import Span
 
 # These fold to a constant when the fault cannot occur, but their arguments must still be evaluated.
 FAULT_PREDICATES = frozenset({"up", "crashed", "linked", "honest", "signed", "said"})

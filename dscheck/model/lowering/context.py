@@ -4,7 +4,10 @@ from collections.abc import Iterable
 from dataclasses import field
 from functools import cached_property
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.property_kinds import Method
+from dscheck.base.record import mutable
+from dscheck.base.source import Span
 from dscheck.language import syntax, types
 from dscheck.language.certificates import builtins_called, verified_kinds
 from dscheck.language.checked import CheckedSpec, ProcessInfo, walk_with_callees
@@ -17,9 +20,6 @@ from dscheck.model.lowering.event_tracking import Tracking
 from dscheck.model.physical_time import TIME
 from dscheck.model.settings import Configuration
 from dscheck.model.system import Rule, System, Variable
-from dscheck.property_kinds import Method
-from dscheck.record import mutable
-from dscheck.source import Span
 
 BOOL = domains.Bool()
 TRUE = Literal(True, BOOL)

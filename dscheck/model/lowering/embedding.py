@@ -9,6 +9,7 @@ from dataclasses import fields, replace
 from itertools import count
 from typing import Any
 
+from dscheck.base.source import Span
 from dscheck.language.checked import CheckedSpec
 from dscheck.model import domains
 from dscheck.model.analysis.intervals import join, max_elements
@@ -32,7 +33,6 @@ from dscheck.model.lowering.failure_conditions import as_list, compare, failure_
 from dscheck.model.lowering.flattening import entry_at, flat_map
 from dscheck.model.lowering.scope import internal
 from dscheck.model.system import Parameter, Rule, System, Variable
-from dscheck.source import Span
 
 MAX_LOOP_ITERATIONS = 16  # Loops are unrolled.
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
+from dscheck.base.source import Span
 from dscheck.model.domains import Domain
 from dscheck.model.expressions import Apply, Bound, Expression, Invoke, Quantified
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction
@@ -9,7 +10,6 @@ from dscheck.model.lowering.failure_conditions import true_or_failing
 from dscheck.model.lowering.scope import fresh_name, internal
 from dscheck.model.range_checks import unified
 from dscheck.model.system import Definition, Rule
-from dscheck.source import Span
 
 
 def is_enabled(lowering: Lowering, action: tuple[str, str], arguments: Sequence[Expression], span: Span) -> Expression:

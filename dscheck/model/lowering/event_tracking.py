@@ -4,8 +4,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import Literal
 
+from dscheck.base.record import record
 from dscheck.language.checked import EventMeaning
-from dscheck.record import record
 
 
 @record

@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial, reduce
 from typing import Literal as OneOf
 
+from dscheck.base.source import Span
 from dscheck.language import checked, syntax, types
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.model import domains
@@ -44,7 +45,6 @@ from dscheck.model.lowering.sets import all_records, in_interval, included, inte
 from dscheck.model.lowering.symmetry_whitelist import audit_expression
 from dscheck.model.physical_time import START, TIME, later, reading_variable
 from dscheck.model.range_checks import as_member, fit, unified, unwrap, with_typed_elements, with_typed_empties
-from dscheck.source import Span
 
 _DIFFERENCE = domains.Record("difference·", (("left", TIME), ("right", TIME)))  # Only a comparison takes one.
 

@@ -1,5 +1,6 @@
 """Builds the union or concatenation of many collections, and the merge of two maps, from binary IR operators."""
 
+from dscheck.base.source import Span
 from dscheck.model import domains
 from dscheck.model.analysis.intervals import MANY, join, max_elements
 from dscheck.model.domains import Domain, Int, element_of
@@ -18,7 +19,6 @@ from dscheck.model.expressions import (
 from dscheck.model.lowering.context import BOOL
 from dscheck.model.lowering.failure_conditions import compare, item_at, length
 from dscheck.model.lowering.scope import internal
-from dscheck.source import Span
 
 MERGE_BASE = internal("base", BOOL).name  # bound to the left operand of `+` on maps
 

@@ -9,6 +9,8 @@ everywhere once it is no longer the latest.
 from dataclasses import replace
 from typing import Literal as OneOf
 
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.language.checked import EventMeaning
 from dscheck.model import domains
 from dscheck.model.domains import Domain
@@ -17,8 +19,6 @@ from dscheck.model.expressions import Apply, Bound, Expression, Invoke, Let, Lit
 from dscheck.model.lowering.context import BOOL, FALSE, Lowering, conjunction, negation
 from dscheck.model.lowering.event_tracking import Comparison
 from dscheck.model.system import Definition, Variable
-from dscheck.record import record
-from dscheck.source import Span
 
 FIELD = "·knows "
 """The name prefix of the hidden message fields that carry knowledge."""

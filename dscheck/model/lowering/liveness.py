@@ -11,6 +11,8 @@ progress F               every run from an initial state satisfies the temporal 
 from collections.abc import Iterator
 from typing import cast
 
+from dscheck.base.property_kinds import Method
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import is_temporal
 from dscheck.model import domains
@@ -25,8 +27,6 @@ from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.system import Instance, Property
 from dscheck.model.temporal import Atom, Compound, Formula, Operator, asserted_parts, premise_of
 from dscheck.model.values import show
-from dscheck.property_kinds import Method
-from dscheck.source import Span
 
 _MAX_VALUES = 1024  # For one parameter.
 

@@ -15,6 +15,7 @@ Unlike with `duplicate up to k`, one delivery can account for two equal sends.
 
 from collections.abc import Iterable, Iterator
 
+from dscheck.base.record import record
 from dscheck.language import syntax, types
 from dscheck.language.checked import LiteralMeaning, OwnVariableMeaning
 from dscheck.language.syntax.traversal import walk
@@ -24,7 +25,6 @@ from dscheck.model.expressions import Apply, Bound, Expression, Failure, Literal
 from dscheck.model.lowering.calls import cut_variable, is_linked
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
 from dscheck.model.system import Parameter, Rule, Variable
-from dscheck.record import record
 
 Ends = tuple[Expression, Expression]  # The sender and the receiver.
 

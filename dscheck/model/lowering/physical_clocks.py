@@ -14,6 +14,8 @@ from fractions import Fraction
 from itertools import takewhile
 from math import ceil
 
+from dscheck.base.property_kinds import Claim, Method
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.model.analysis.intervals import as_interval
 from dscheck.model.analysis.rewriting import map_effects, rewritten_in
@@ -30,8 +32,6 @@ from dscheck.model.lowering.time_comparisons import Comparisons, first_compariso
 from dscheck.model.physical_time import HORIZON, NUMBERS, START, TIME, amount_of, holds_times, reading_variable
 from dscheck.model.real_time import BOUND, CHANGES, OVERDUE, ZONE, Operation
 from dscheck.model.system import Definition, Property, Rule, System, Variable
-from dscheck.property_kinds import Claim, Method
-from dscheck.source import Span
 
 _OBSERVED = "observed·"
 _UNSUPPORTED = frozenset({Method.FAIR_CYCLES, Method.TRAPS, Method.PROBABILITIES})

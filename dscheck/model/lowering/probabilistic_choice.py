@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
+from dscheck.base.source import Span
 from dscheck.model.analysis.failures import can_fail
 from dscheck.model.analysis.intervals import as_interval, max_elements
 from dscheck.model.analysis.read_sets import reads_in
@@ -24,7 +25,6 @@ from dscheck.model.expressions import (
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction, implication
 from dscheck.model.lowering.flattening import MERGE_BASE
 from dscheck.model.range_checks import fit
-from dscheck.source import Span
 
 _EQUAL_KEYS = "two weights have the same key; choose a distinct enum value for each case instead"
 

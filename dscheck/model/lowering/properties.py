@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import replace
 
+from dscheck.base.record import mutable
 from dscheck.language import checked, syntax
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.analysis.intervals import arithmetic, as_interval, max_elements
@@ -25,7 +26,6 @@ from dscheck.model.lowering.refinement import refinement_properties
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.within import within_property
 from dscheck.model.system import Property, System, Variable
-from dscheck.record import mutable
 
 ZERO = Literal(0, Int(0, 0))
 QUIET = "quiet"

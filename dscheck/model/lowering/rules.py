@@ -8,6 +8,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from itertools import takewhile
 
+from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.checked import ProcessInfo
 from dscheck.language.clock_ticks import ticks_clock
@@ -45,8 +47,6 @@ from dscheck.model.lowering.signatures import forging_paths, honest_paths, hones
 from dscheck.model.lowering.statements import lower_block
 from dscheck.model.system import FaultVariant, Parameter, Rule, Variable
 from dscheck.model.timer_entries import Entry, is_running, setting
-from dscheck.record import record
-from dscheck.source import Span
 
 
 @record

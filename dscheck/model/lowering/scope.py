@@ -3,11 +3,11 @@
 from collections.abc import Callable, Container, Mapping
 from dataclasses import field, replace
 
+from dscheck.base.record import mutable, record
 from dscheck.language import syntax
 from dscheck.language.checked import Tables
 from dscheck.model.domains import Domain
 from dscheck.model.expressions import Bound, Expression
-from dscheck.record import mutable, record
 
 
 @mutable

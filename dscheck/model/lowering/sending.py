@@ -7,6 +7,7 @@ and make some state spaces infinite.
 
 from dataclasses import replace
 
+from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.model import domains
 from dscheck.model.domains import Domain, Int
@@ -30,7 +31,6 @@ from dscheck.model.lowering.happens_before import knowledge_fields, sent_knowled
 from dscheck.model.lowering.persistent_messages import keep, mailbox_of
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.range_checks import fit
-from dscheck.source import Span
 
 BOTH = Literal(frozenset((False, True)), domains.Set(BOOL))
 ONE = Literal(1, Int(1, 1))

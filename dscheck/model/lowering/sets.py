@@ -3,6 +3,7 @@
 from dataclasses import replace
 from itertools import chain, combinations
 
+from dscheck.base.source import Span
 from dscheck.model import domains
 from dscheck.model.analysis.failures import strictly
 from dscheck.model.analysis.intervals import MANY, as_interval, cardinality, hull
@@ -19,7 +20,6 @@ from dscheck.model.expressions import (
 )
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction, negation
 from dscheck.model.lowering.scope import internal
-from dscheck.source import Span
 
 MAX_RANGE_SIZE = 100_000
 """The size limit for a range or record type that is iterated over or stored."""

@@ -4,6 +4,7 @@ The duration is evaluated in place, as the value of a `LetIn` around the write t
 bodies thus see an ordinary write, and `lowering/real_time.py` later finds the duration there.
 """
 
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.typechecking.durations import start_bounds
 from dscheck.model.analysis.intervals import as_interval
@@ -20,7 +21,6 @@ from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.physical_time import TIME, reading_variable
 from dscheck.model.range_checks import fit, unwrap
 from dscheck.model.timer_entries import Entry, entry_set_by, setting
-from dscheck.record import record
 
 _DURATION = "duration!"
 _UNTIL = "until!"

@@ -6,6 +6,7 @@ Helpers are inlined, and `return` is turned into branches, so effects need no ju
 from collections.abc import Sequence
 from dataclasses import replace
 
+from dscheck.base.source import Span
 from dscheck.language import checked, syntax
 from dscheck.model import domains
 from dscheck.model.analysis.folding import constant_truth
@@ -22,7 +23,6 @@ from dscheck.model.lowering.sending import lower_send
 from dscheck.model.lowering.starts import lower_timer_statement
 from dscheck.model.lowering.symmetry_whitelist import audit_loop
 from dscheck.model.range_checks import fit, unwrap
-from dscheck.source import Span
 
 
 def lower_block(lowering: Lowering, block: syntax.Block, scope: LoweringScope, *, torn: bool = False) -> Effects:

@@ -10,6 +10,7 @@ This module considers values and successor states. `engines.reductions.symmetry`
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from dscheck.base.source import Span
 from dscheck.language import syntax, types
 from dscheck.language.checked import BuiltinMeaning, EndMeaning, Tables
 from dscheck.language.syntax.traversal import walk
@@ -21,7 +22,6 @@ from dscheck.model.effects import Choose, ForEach, LetIn, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
 from dscheck.model.lowering.context import Lowering
 from dscheck.model.lowering.preconditions import is_indexed_by
-from dscheck.source import Span
 
 _SYMMETRIC_NODES = (
     syntax.Number | syntax.Name | syntax.TupleOf | syntax.SetOf | syntax.ListOf | syntax.MapOf

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from graphlib import CycleError, TopologicalSorter
 
+from dscheck.base.property_kinds import Method
 from dscheck.language import syntax
 from dscheck.model.analysis.traversal import conjuncts, effects_in
 from dscheck.model.domains import Id, Record, Set
@@ -19,7 +20,6 @@ from dscheck.model.lowering.sending import channels, message_domain
 from dscheck.model.lowering.within import observed, observer_kinds
 from dscheck.model.system import Rule
 from dscheck.model.timer_entries import entry_of, is_running
-from dscheck.property_kinds import Method
 
 _UNSUPPORTED = {
     # A class has a path to the goal if some of its valuations has, so it can hide a trap.

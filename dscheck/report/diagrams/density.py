@@ -1,6 +1,6 @@
 """The horizontal measures of a space-time diagram, in a roomy and a narrow variant."""
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 
 @record

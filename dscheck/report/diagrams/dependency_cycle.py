@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.diagrams.markup import element, escaped
 from dscheck.report.diagrams.text_measure import wrapped
 from dscheck.traces.finding import TraceFinding

@@ -11,7 +11,7 @@ from heapq import heappop, heappush
 from itertools import pairwise, product
 from math import hypot
 
-from dscheck.record import mutable
+from dscheck.base.record import mutable
 from dscheck.report.diagrams.geometry import Box, Point, RowIndex, contains, crosses, length_inside, square
 
 _BEND = 8.0  # The cost of a bend, in pixels of length.

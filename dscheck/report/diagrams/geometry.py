@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from math import hypot
 from typing import Generic, TypeVar
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 _Item = TypeVar("_Item")
 _BAND = 64.0  # Height of a band of `RowIndex`.

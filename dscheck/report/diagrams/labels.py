@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from typing import Literal, get_args
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.diagrams.geometry import Box, Point
 from dscheck.report.diagrams.text_measure import text_width, wrapped
 from dscheck.report.text.columns import printable

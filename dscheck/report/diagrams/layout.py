@@ -8,7 +8,7 @@ from bisect import bisect_left
 from collections.abc import Iterator, Mapping, Sequence
 from math import inf
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.diagrams.density import MAX_ROOMY_WIDTH, NARROW, ROOMY, Density
 from dscheck.report.diagrams.geometry import Box, Point
 from dscheck.report.diagrams.labels import SIDES, Label, LabelLine, Side, event_lines, label_box, side_of

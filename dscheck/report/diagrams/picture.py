@@ -3,7 +3,8 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 
-from dscheck.record import record
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
 from dscheck.report.diagrams.dependency_cycle import CycleStep, cycle_of
 from dscheck.report.diagrams.history.captions import history_title
 from dscheck.report.errors import NoSuchResult
@@ -17,7 +18,6 @@ from dscheck.results.run_as_diagram import diagram_of
 from dscheck.results.spacetime import Arrow, Diagram, arrows_by_event
 from dscheck.results.timeline import Timeline
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report
-from dscheck.source import SourceFile
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.verdict import TraceReport
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.diagrams.detours import Obstacles
 from dscheck.report.diagrams.geometry import Box, Point, RowIndex, crosses, grown, length_of, overlap, square
 from dscheck.report.diagrams.labels import Label

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from math import hypot
 from typing import Literal
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.diagrams.geometry import Point
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.diagrams.labels import LabelLine
 from dscheck.report.diagrams.routes import radius_of
 from dscheck.results.spacetime import Diagram

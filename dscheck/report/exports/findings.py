@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Literal
 
-from dscheck.diagnostics import Severity
-from dscheck.record import record
+from dscheck.base.diagnostics import Severity
+from dscheck.base.record import record
 from dscheck.report.text.as_text import result_as_text
 from dscheck.report.text.assumptions import caveats, notes_on_files
 from dscheck.report.text.run_ending import violation_text

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterable, Mapping
 
-from dscheck.property_kinds import KINDS, Claim
+from dscheck.base.property_kinds import KINDS, Claim
 from dscheck.report.errors import NoSuchResult
 from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import CheckResult, Report

@@ -4,8 +4,9 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import field, replace
 from typing import Annotated, Any, Literal, get_args
 
-from dscheck.diagnostics import Diagnostic, Fix, Label
-from dscheck.record import record
+from dscheck.base.diagnostics import Diagnostic, Fix, Label
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile, Span
 from dscheck.results.counterexample import Branch, Cause, Change, Counterexample, MessageEvent, Reason, Step
 from dscheck.results.graph import GraphEdge, StateGraph
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, NetworkMark, TimerSpan
@@ -21,7 +22,6 @@ from dscheck.results.verdict import (
     Report,
     Statistics,
 )
-from dscheck.source import SourceFile, Span
 from dscheck.traces.finding import Omission, TraceFinding, TraceOutcome, Witness
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 

@@ -8,7 +8,7 @@ from functools import cache
 from types import UnionType
 from typing import Annotated, Any, Literal, get_args, get_origin, get_type_hints
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.serialization.forms import FORMS, Form, MalformedReport
 
 _PLAIN = Form()

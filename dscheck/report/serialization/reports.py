@@ -2,7 +2,7 @@
 
 import json
 
-from dscheck.diagnostics import UserError
+from dscheck.base.diagnostics import UserError
 from dscheck.report.serialization.forms import MalformedReport
 from dscheck.report.serialization.records import from_json, to_json
 from dscheck.results.verdict import Report

@@ -3,7 +3,8 @@
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from dscheck.diagnostics import Severity
+from dscheck.base.diagnostics import Severity
+from dscheck.base.wording import counted
 from dscheck.host.terminal import shell_command
 from dscheck.report.text.assumptions import caveats_of_passes, notes_on_files
 from dscheck.report.text.columns import WIDTH, display_width, flow, printable, sentence_lines
@@ -22,7 +23,6 @@ from dscheck.results.verdict import (
     Report,
     Statistics,
 )
-from dscheck.wording import counted
 
 _MAX_NAME_WIDTH = 32
 

@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from dscheck.record import record
+from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.results.verdict import EXIT_MET, BlockResult, CheckResult, FileResult, Report, check_exit_code
-from dscheck.wording import counted
 
 if TYPE_CHECKING:
     from dscheck.traces.verdict import TraceReport

@@ -3,13 +3,13 @@
 import re
 from collections.abc import Iterator
 
+from dscheck.base.wording import counted
 from dscheck.report.text.columns import WIDTH, display_width, flow, pad, printable, sentence_lines
 from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.report.text.status import KEY, LEFT, Line, TextOptions, duration, keyed, remarks
 from dscheck.report.text.style import Role, Style
 from dscheck.results.spacetime import Diagram
 from dscheck.results.verdict import BlockResult, ClaimResult, FileResult, Outcome
-from dscheck.wording import counted
 
 _MAX_CLAIM_WIDTH = 52
 _MAX_TIME_LINES = 2

@@ -7,6 +7,7 @@ from dataclasses import replace
 from itertools import groupby
 from typing import Literal
 
+from dscheck.base.source import SourceFile
 from dscheck.report.text.changed_parts import changed_parts
 from dscheck.report.text.columns import WIDTH, beside, display_width, flow, pad, printable, sentence_lines
 from dscheck.report.text.run_ending import (
@@ -20,7 +21,6 @@ from dscheck.report.text.run_ending import (
 from dscheck.report.text.style import Style, plain
 from dscheck.results.blame import cause_reasons
 from dscheck.results.counterexample import Counterexample, MessageEvent, Reason, Step, expires_in, match_messages
-from dscheck.source import SourceFile
 
 _INDENT = 4
 _MAX_LABEL_WIDTH = WIDTH * 48 // 100

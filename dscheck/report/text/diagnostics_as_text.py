@@ -2,11 +2,11 @@
 
 from collections.abc import Iterable, Sequence
 
-from dscheck.diagnostics import Diagnostic, Fix, Label, Severity
-from dscheck.record import record
+from dscheck.base.diagnostics import Diagnostic, Fix, Label, Severity
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile, Span
 from dscheck.report.text.columns import WIDTH, display_width, printable
 from dscheck.report.text.style import Role, Style, plain
-from dscheck.source import SourceFile, Span
 
 _BEFORE_CARET = 40  # Cells of context kept to the left of the caret when a long line is truncated.
 _MINIMUM_GUTTER = 2

@@ -3,14 +3,14 @@
 from collections import Counter
 from collections.abc import Iterator
 
-from dscheck.diagnostics import Severity
+from dscheck.base.diagnostics import Severity
+from dscheck.base.wording import counted
 from dscheck.report.text.assumptions import caveats_of_passes
 from dscheck.report.text.columns import printable
 from dscheck.report.text.run_ending import with_length
 from dscheck.report.text.status import status
 from dscheck.results.verdict import CheckResult, Report
 from dscheck.traces.verdict import TraceReport
-from dscheck.wording import counted
 
 _GOOD = {"met", "accepted"}
 _Facts = dict[str, str]  # The compared attributes of one result. The empty key holds its verdict.

@@ -5,13 +5,13 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from dscheck.base.wording import counted, listed
 from dscheck.report.text.assumptions import Qualifier, qualifiers
 from dscheck.report.text.columns import WIDTH, display_width, flow, pad, printable
 from dscheck.report.text.run_ending import deciding_run, with_length
 from dscheck.report.text.status import LEFT, qualifier_lines
 from dscheck.report.text.style import Style
 from dscheck.results.verdict import EXHAUSTIVE, BlockResult, CheckResult, FileResult, Outcome
-from dscheck.wording import counted, listed
 
 _MAX_LISTED_WIDTH = 20  # Properties whose names take more cells are only counted.
 _MAX_SUMMARY_WIDTH = 44  # A longer summary does not widen its column.

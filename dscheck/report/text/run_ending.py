@@ -4,10 +4,10 @@ import re
 from collections.abc import Sequence
 from itertools import groupby
 
+from dscheck.base.wording import counted
 from dscheck.results.counterexample import Counterexample, Reason
 from dscheck.results.spacetime import Diagram
 from dscheck.results.verdict import CheckResult
-from dscheck.wording import counted
 
 REPEATS = "the following steps repeat forever"
 STOPS = "may stop here forever"

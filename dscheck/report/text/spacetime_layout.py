@@ -9,7 +9,7 @@ from collections import Counter, deque
 from collections.abc import Sequence
 from dataclasses import replace
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.text.columns import display_width, printable
 from dscheck.results.spacetime import Arrow, Diagram
 

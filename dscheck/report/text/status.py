@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator
 from dataclasses import KW_ONLY
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.text.assumptions import Qualifier, qualifiers
 from dscheck.report.text.columns import WIDTH, beside, pad, printable, sentence_lines
 from dscheck.report.text.style import Role, Style, plain

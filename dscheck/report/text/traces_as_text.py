@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
+from dscheck.base.wording import counted
 from dscheck.report.text.assumptions import caveats_of_passes, separate_runs_note
 from dscheck.report.text.columns import WIDTH, beside, display_width, flow, pad, printable, sentence_lines
 from dscheck.report.text.status import TextOptions, duration
@@ -16,7 +17,6 @@ from dscheck.report.text.style import Role, Style, plain
 from dscheck.traces.account import Cause
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness, is_of_rule
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
-from dscheck.wording import counted
 
 _LEFT = 10  # The width of the outcome column.
 _KEY = 8  # The width of keys such as `core`.

@@ -9,10 +9,10 @@ from fractions import Fraction
 from itertools import pairwise
 from typing import NamedTuple
 
-from dscheck.internal_errors import NotConfirmed
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.record import record
 from dscheck.model.domains import Value
 from dscheck.model.real_time import Operation, ZoneChange
-from dscheck.record import record
 from dscheck.timing.runs.history import Clock, TimedRun, renamed
 
 

@@ -10,9 +10,9 @@ from fractions import Fraction
 from itertools import pairwise
 from typing import Literal
 
+from dscheck.base.record import record
 from dscheck.model.domains import Value
 from dscheck.model.real_time import Operation, ZoneChange
-from dscheck.record import record
 from dscheck.timing.formulas import FALSE, Formula, compare
 from dscheck.timing.polynomial import Polynomial, number, scale, subtract, unknown
 from dscheck.timing.runs.history import Clock, TimedRun, reading_name, renamed

@@ -5,13 +5,13 @@ from dataclasses import replace
 from fractions import Fraction
 from typing import TypeVar
 
+from dscheck.base.record import record
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lowering.context import TRUE
 from dscheck.model.real_time import ZONE, History, Operation, Timing, ZoneChange
 from dscheck.model.start_states import starting_in
 from dscheck.model.system import Instance, Property, System, TimeLimit
-from dscheck.record import record
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_timing, rule_transitions

@@ -9,6 +9,7 @@ from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
+from dscheck.base.record import record
 from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.domains import List, Value, element_of
 from dscheck.model.effects import Effect, Effects, If, LetIn, Require, Write
@@ -17,7 +18,6 @@ from dscheck.model.layout import layout_of
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, conjunction, negation
 from dscheck.model.real_time import CHANGES, OVERDUE, ZONE, Operation, ZoneChange
 from dscheck.model.system import Rule, System, Variable
-from dscheck.record import record
 from dscheck.timing.runs.constraints import RunConstraints
 from dscheck.timing.runs.history import TimedRun
 from dscheck.timing.runs.times import is_possible, minimal_core, solver_of

@@ -8,12 +8,12 @@ from collections.abc import Iterator
 from contextlib import suppress
 from fractions import Fraction
 
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.durations import duration_bounds
 from dscheck.model.constants import NotConstantError, evaluate_constant
 from dscheck.model.real_time import NOW
-from dscheck.record import record
 from dscheck.timing.formulas import Formula, compare
 from dscheck.timing.polynomial import Polynomial, add, is_linear, multiply, number, scale, subtract, unknown, value_at
 from dscheck.timing.runs.constraints import Countdown, Limit, RunConstraints, Side

@@ -6,7 +6,7 @@ from dataclasses import replace
 from fractions import Fraction
 from math import ceil, floor
 
-from dscheck.internal_errors import NotConfirmed
+from dscheck.base.internal_errors import NotConfirmed
 from dscheck.model.system import Property, System, TimeLimit
 from dscheck.semantics.replay import Run, Schedule, replay
 from dscheck.timing.formulas import Formula, atoms_of, compare, holds

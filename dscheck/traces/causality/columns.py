@@ -9,9 +9,9 @@ from functools import cached_property, wraps
 from itertools import pairwise
 from typing import TypeVar
 
+from dscheck.base.limits import default_memory_limit
+from dscheck.base.record import record
 from dscheck.host.memory import resident_bytes
-from dscheck.limits import default_memory_limit
-from dscheck.record import record
 from dscheck.traces.events.arrays import Numbers, grouped_order, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import PackedEvents, packed

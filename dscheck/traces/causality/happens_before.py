@@ -12,7 +12,7 @@ from collections import deque
 from functools import cached_property
 from typing import Literal
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, matched_messages

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import cached_property
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.columns import Columns, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before

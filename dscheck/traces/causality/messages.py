@@ -10,7 +10,7 @@ from functools import cached_property
 from operator import attrgetter
 from typing import Any, NamedTuple
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, packed

@@ -5,7 +5,7 @@ K. Marzullo, S. Owicki: Maintaining the time in a distributed system. PODC 1983.
 
 from collections.abc import Mapping
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.causality.columns import Columns, int64_array, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.durations import NANOSECONDS

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, require_memory
 from dscheck.traces.causality.happens_before import NoOrder, check_recorded_vectors, may_receive, rebuilt
 from dscheck.traces.causality.messages import Matching

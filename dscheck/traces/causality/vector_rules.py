@@ -11,7 +11,7 @@ F. Mattern: Virtual time and global states of distributed systems. 1989.
 
 from collections.abc import Iterator
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Marks, Matrix, Numbers, np
 
 GAP = "gap"

@@ -1,6 +1,6 @@
 """The registry of trace checks. The runner handles conformance separately, because it needs a spec."""
 
-from dscheck.spelling import hint
+from dscheck.base.wording import hint
 from dscheck.traces.account import EVERY_SUBJECT, Subject
 from dscheck.traces.checks import (
     causality,

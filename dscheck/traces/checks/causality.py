@@ -14,7 +14,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from dscheck.limits import LimitReached
+from dscheck.base.limits import LimitReached
+from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.file_order import effect_before_cause
@@ -57,7 +58,6 @@ from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, accepted, assuming, rejected, unknown
-from dscheck.wording import counted
 
 CHECK = "causality"
 EFFECT_FIRST = "effect before cause"

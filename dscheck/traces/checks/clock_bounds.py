@@ -14,6 +14,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
+from dscheck.base.wording import counted
 from dscheck.traces.account import Cause, Doubt, Subject
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import CLOCKS_AGREE, DECLARE_SKEW, IF_CLOCKS_AGREE
@@ -50,7 +51,6 @@ from dscheck.traces.real_time.lease_overlap import (
     released_sections,
 )
 from dscheck.traces.real_time.proofs import contradiction, describe_step, steps_of
-from dscheck.wording import counted
 
 CHECK = "clock-bounds"
 

@@ -2,8 +2,8 @@
 
 from collections.abc import Callable
 
-from dscheck.diagnostics import UserError
-from dscheck.record import record
+from dscheck.base.diagnostics import UserError
+from dscheck.base.record import record
 from dscheck.traces.account import Cause, Doubt, Subject
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, unknown

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain
 
-from dscheck.record import record
-from dscheck.spelling import hint
+from dscheck.base.record import record
+from dscheck.base.wording import counted, hint
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.delivery_order import (
@@ -65,7 +65,6 @@ from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
-from dscheck.wording import counted
 
 CHECK = "delivery"
 UNSENT = "received but not sent"

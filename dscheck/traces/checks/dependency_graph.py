@@ -6,6 +6,7 @@ from functools import partial
 from itertools import chain
 from typing import Any
 
+from dscheck.base.wording import counted
 from dscheck.host.interpreter import gc_paused
 from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
@@ -72,7 +73,6 @@ from dscheck.traces.histories.models.object_type import Assumptions
 from dscheck.traces.histories.models.registers import REGISTER
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER, steps_in, transaction_caveats
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
-from dscheck.wording import counted
 
 CHECK = "isolation"
 UNTRACEABLE = "no dependency graph"

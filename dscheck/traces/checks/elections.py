@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
 from typing import NamedTuple
 
-from dscheck.record import mutable, record
+from dscheck.base.record import mutable, record
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.events.event import (
     ENTRY_POSITIONS,

@@ -10,7 +10,8 @@ from dataclasses import replace
 from itertools import compress, repeat
 from typing import Literal
 
-from dscheck.record import record
+from dscheck.base.record import record
+from dscheck.base.wording import counted, listed
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
 from dscheck.traces.causality.history_order import repeated_number, rests_on_timestamps, why_files_overlap
@@ -69,7 +70,6 @@ from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.time_formatting import format_duration
-from dscheck.wording import counted, listed
 
 INPUT = "input"  # the name of findings about the input as a whole
 MISSING_FIELD = "missing field"

@@ -6,8 +6,9 @@ from itertools import islice
 from numbers import Number
 from typing import Any
 
+from dscheck.base.record import record
+from dscheck.base.wording import counted, listed
 from dscheck.host.terminal import shell_command
-from dscheck.record import record
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.history_order import after_skipped_number
 from dscheck.traces.checks.definition import words_of
@@ -93,7 +94,6 @@ from dscheck.traces.histories.starting_values import (
     with_starting_values,
 )
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.wording import counted, listed
 
 _DEFAULT_SEARCH_SECONDS = 60.0
 MALFORMED = "malformed history"

@@ -7,7 +7,7 @@ level. If that fails and the reason was a repeated value, the origins of the val
 import time
 from dataclasses import replace
 
-from dscheck.spelling import hint
+from dscheck.base.wording import hint
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks import dependency_graph, linearizability
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion

@@ -12,8 +12,9 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
+from dscheck.base.limits import BudgetExhausted, LimitReached, WorkBudget
+from dscheck.base.wording import counted, listed
 from dscheck.host.interpreter import gc_paused
-from dscheck.limits import BudgetExhausted, LimitReached, WorkBudget
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import order_is_uncertain
 from dscheck.traces.checks import dependency_graph, sequential
@@ -59,7 +60,6 @@ from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
 from dscheck.traces.options import UNSET, VerifyOptions, names_a_spec
-from dscheck.wording import counted, listed
 
 CHECK = "linearizability"
 

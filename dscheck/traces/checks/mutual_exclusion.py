@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import CLOCKS_AGREE, DECLARE_SKEW, IF_CLOCKS_AGREE, is_declared_total
@@ -44,7 +45,6 @@ from dscheck.traces.real_time.lease_overlap import (
 )
 from dscheck.traces.real_time.proofs import steps_of
 from dscheck.traces.time_formatting import format_duration
-from dscheck.wording import counted
 
 CHECK = "mutual-exclusion"
 ACQUIRED_TWICE = "acquired twice"

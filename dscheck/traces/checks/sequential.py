@@ -12,8 +12,9 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-from dscheck.limits import LimitReached
-from dscheck.record import record
+from dscheck.base.limits import LimitReached
+from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks.definition import TraceCheck
@@ -40,7 +41,6 @@ from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.shrinking import minimize
 from dscheck.traces.histories.models.object_type import Call, ObjectType
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.wording import counted
 
 CHECK = "sequential-consistency"
 NODES = 200_000

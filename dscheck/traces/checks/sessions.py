@@ -12,7 +12,8 @@ from dataclasses import replace
 from graphlib import CycleError, TopologicalSorter
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks.definition import TraceCheck
@@ -33,7 +34,6 @@ from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.models.registers import EMPTY, READ, WRITE
 from dscheck.traces.histories.starting_values import UNSEEN
 from dscheck.traces.options import UNSET, VerifyOptions
-from dscheck.wording import counted
 
 CHECK = "session-guarantees"
 READ_YOUR_WRITES = "read your writes"

@@ -6,6 +6,7 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import chain, pairwise, starmap
 
+from dscheck.base.wording import counted
 from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.columns import columns_of
@@ -36,7 +37,6 @@ from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.time_formatting import format_duration
-from dscheck.wording import counted
 
 CHECK = "single-leader"
 TWO_LEADERS = "two leaders of a term"

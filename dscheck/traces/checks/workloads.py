@@ -12,8 +12,8 @@ from decimal import MAX_PREC, Context, localcontext
 from functools import partial
 from itertools import chain, islice
 
+from dscheck.base.wording import counted, hint, listed
 from dscheck.host.terminal import shell_command
-from dscheck.spelling import hint
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import invocations_may_be_swapped, order_is_uncertain, order_of_operations
 from dscheck.traces.causality.known_order import KnownOrder
@@ -70,7 +70,6 @@ from dscheck.traces.histories.workloads.workload import (
     Workload,
 )
 from dscheck.traces.options import WORKLOADS, VerifyOptions
-from dscheck.wording import counted, listed
 
 CHECK = "workload"
 _MAX_LISTED = 10  # values per category in a message; `data` has all

@@ -5,13 +5,13 @@ Recorded arguments, senders and message fields fix parameter values, so the sear
 
 from collections.abc import Iterator, Mapping
 
+from dscheck.base.record import record
 from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Choose, LetIn
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, Rule, System
-from dscheck.record import record
 from dscheck.traces.conformance.constraints import EventConstraint, MessagePattern, RecordedStep
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import process_set

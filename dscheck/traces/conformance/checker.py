@@ -12,10 +12,10 @@ delivery whose id no send has may consume any message that is `kept` or was not 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from dscheck.base.record import record
 from dscheck.host.interpreter import gc_paused
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, System
-from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import initial_states
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt

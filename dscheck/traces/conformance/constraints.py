@@ -4,9 +4,9 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Any, NamedTuple
 
+from dscheck.base.record import mutable, record
 from dscheck.model.domains import Domain, Value
 from dscheck.model.layout import State
-from dscheck.record import mutable, record
 from dscheck.semantics.step import Binding, EvaluatedNote
 from dscheck.traces.conformance.steps import Actor, Process, process_set
 from dscheck.traces.events.event import EVERYWHERE, Event

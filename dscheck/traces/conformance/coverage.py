@@ -4,9 +4,10 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import fields
 
+from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.model.domains import Optional
 from dscheck.model.system import System
-from dscheck.record import record
 from dscheck.traces.conformance.event_classes import NATIVE_FIELDS, EventClasses, flat_value
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.steps import persistent_kinds
@@ -15,7 +16,6 @@ from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.wording import counted
 
 _STEP_FIELDS = ("node", "kind", "msg", "peer", "action", "args", "vars", "vars_before", "src")
 _ORDER_FIELDS = ("seq", "ts", "ts_err", "vc")

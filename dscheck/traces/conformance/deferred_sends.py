@@ -10,9 +10,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import TypeVar
 
+from dscheck.base.record import record
 from dscheck.model.domains import Value
 from dscheck.model.layout import State
-from dscheck.record import record
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import Transition, initial_notes
 from dscheck.traces.conformance.constraints import RecordedStep, SentMessage, ends_of

@@ -4,9 +4,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
 
+from dscheck.base.wording import hint
 from dscheck.model.domains import Optional
 from dscheck.model.system import TALLY
-from dscheck.spelling import hint
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.conformance.constraints import (
     EventConstraint,

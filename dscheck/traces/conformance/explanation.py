@@ -10,11 +10,12 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Any
 
+from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.model.analysis.traversal import conjuncts, parts_of
 from dscheck.model.expressions import Expression, Let, Literal, Read
 from dscheck.model.layout import State
 from dscheck.model.system import Rule
-from dscheck.record import record
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.step import Transition
@@ -43,7 +44,6 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import column_of, sequence_numbers
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
-from dscheck.wording import counted
 
 NAME = "conformance"
 _MAX_LINE_LENGTH = 150  # characters per line

@@ -3,7 +3,7 @@
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.conformance.candidates import CandidateRules, argument_readings
 from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep

@@ -10,14 +10,14 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import field, replace
 from typing import Any
 
+from dscheck.base.record import record
+from dscheck.base.wording import listed
 from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.effects import Choose
 from dscheck.model.system import Rule, System
-from dscheck.record import record
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.events.event import NETWORK, Place
-from dscheck.wording import listed
 
 _MAX_NAMES = 6
 _ASSIGNMENT_HINT = "Assign it with --node NODE=PROCESS"

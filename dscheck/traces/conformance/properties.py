@@ -4,11 +4,11 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from operator import itemgetter
 
+from dscheck.base.property_kinds import KINDS, Method
+from dscheck.base.record import record
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, System
-from dscheck.property_kinds import KINDS, Method
-from dscheck.record import record
 from dscheck.results.counterexample import Reason
 from dscheck.search.stepper import Formulas, StepperFactory
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of

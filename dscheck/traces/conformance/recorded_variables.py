@@ -3,9 +3,9 @@
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from typing import Any
 
+from dscheck.base.options import setting_text
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System
-from dscheck.options import setting_text
 from dscheck.traces.conformance.constraints import (
     ObservedValue,
 )

@@ -15,8 +15,8 @@ from functools import cache
 from heapq import heappop, heappush
 from itertools import count
 
+from dscheck.base.record import mutable, record
 from dscheck.model.layout import State
-from dscheck.record import mutable, record
 from dscheck.traces.conformance.moves import Configuration, Moves, Unrecorded
 from dscheck.traces.conformance.properties import Properties, PropertyViolation
 from dscheck.traces.conformance.step_order import Cut, StepOrder

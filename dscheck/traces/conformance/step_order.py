@@ -4,7 +4,7 @@ from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from operator import ge, itemgetter
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.causality.known_order import KnownOrder
 from dscheck.traces.conformance.constraints import Link, RecordedStep
 from dscheck.traces.conformance.grouping import GroupedSteps

@@ -7,13 +7,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
 
+from dscheck.base.record import record
 from dscheck.model.analysis.step_log import LOG, Logged, append_to_log, with_logging
 from dscheck.model.domains import Bag, Domain, Id, Int, List, Message, Set, Value, element_of
 from dscheck.model.effects import Choose, Note, Write
 from dscheck.model.expressions import Expression, Literal, tuple_of
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import TALLY, Rule, System, Variable
-from dscheck.record import record
 from dscheck.search.stepper import Edge, Formulas, StepperFactory
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition, transitions
 from dscheck.traces.known_parameters import with_known

@@ -7,6 +7,7 @@ must hold for all interleavings, and is confirmed by a search with partial-order
 from dataclasses import replace
 from functools import cached_property
 
+from dscheck.base.wording import counted
 from dscheck.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import TableTooLarge, columns_of
@@ -31,7 +32,6 @@ from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unconfirmed, unknown
-from dscheck.wording import counted
 
 _TOO_MANY = "too many"
 _RECORD_MORE = "Record more variables, events or message ids."

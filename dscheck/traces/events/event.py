@@ -11,7 +11,7 @@ from enum import Enum, auto
 from functools import cached_property
 from typing import Any, Literal, get_args
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 EventKind = Literal["internal", "send", "recv", "invoke", "ok", "fail", "info"]
 OrderKind = Literal["total", "causal", "per-node"]

@@ -12,7 +12,7 @@ from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
 from functools import cached_property, partial
 from typing import Any, Literal, overload
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, np
 from dscheck.traces.events.event import NOTHING, Event, Place
 from dscheck.traces.events.packed_events import (

@@ -15,7 +15,7 @@ from itertools import chain, count, filterfalse
 from operator import attrgetter, itemgetter
 from typing import Any, NamedTuple, overload
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import (
     ALIKE,

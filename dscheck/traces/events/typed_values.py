@@ -26,10 +26,10 @@ from itertools import islice, product
 from math import prod
 from typing import Any, Protocol, assert_never
 
+from dscheck.base.record import record
 from dscheck.model import domains
 from dscheck.model.domains import Domain, Value, contains, members, order_key
 from dscheck.model.values import show
-from dscheck.record import record
 from dscheck.traces.events.recorded_values import plain
 
 MAX_VALUES = 1_000  # the largest number of matches that are enumerated for one recorded value

@@ -12,7 +12,7 @@ from math import inf
 from operator import itemgetter
 from typing import Any, Literal
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, as_doubt
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, has_unrecorded_causes

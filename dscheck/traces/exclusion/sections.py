@@ -15,7 +15,8 @@ from itertools import pairwise
 from operator import attrgetter
 from typing import Literal, NamedTuple
 
-from dscheck.record import record
+from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import HappensBefore
@@ -25,7 +26,6 @@ from dscheck.traces.events.event import Event, Trace, is_observation
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, packed
 from dscheck.traces.finding import Witness
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.wording import counted
 
 OverlapKind = Literal["overlap seen", "overlap possible"]
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Any
 
-from dscheck.spelling import closest
+from dscheck.base.wording import closest
 from dscheck.traces.account import detail
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import first_occurrences, np

@@ -12,13 +12,13 @@ from math import inf
 from pathlib import Path, PurePath
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
+from dscheck.base.wording import listed
 from dscheck.traces.durations import in_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ORDERS, OrderKind, Place, TraceHeader
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.wording import listed
 
 FORMAT_FAMILY = "dscheck-trace/"
 # Without these fields of a header, a violation could be missed.

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from typing import Literal
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, OrderKind, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import nodes_in

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from itertools import chain
 from pathlib import Path
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np

@@ -10,7 +10,7 @@ from functools import partial
 from itertools import pairwise
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import about_times
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError

@@ -16,7 +16,7 @@ from decimal import Decimal, InvalidOperation
 from functools import cache, lru_cache
 from typing import Any, Literal, NamedTuple
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import about_times
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened

@@ -10,12 +10,12 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
+from dscheck.base.wording import counted
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OK, Operation, OperationTable, history_of
 from dscheck.traces.histories.models.containers import DRAIN, ENQUEUE, drained_values
 from dscheck.traces.histories.models.object_type import ignored_argument
-from dscheck.wording import counted
 
 _STEP = ", step "  # in an operation id, between the drain and the number of the step
 

@@ -5,7 +5,7 @@ from enum import IntEnum
 from types import TracebackType
 from typing import Any, Self
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Numbers, np
 
 UNSET_COUNT = -(1 << 63)

@@ -2,7 +2,7 @@
 
 import ctypes
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Numbers, np
 
 _TIME_RANGE = 1 << 30

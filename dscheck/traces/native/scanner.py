@@ -4,7 +4,7 @@ import ctypes
 from collections.abc import Mapping, Sequence
 from enum import IntEnum
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Numbers, np
 
 

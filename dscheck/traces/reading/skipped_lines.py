@@ -8,7 +8,8 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import field, replace
 from typing import Any
 
-from dscheck.record import mutable
+from dscheck.base.record import mutable
+from dscheck.base.wording import counted
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Fact, FileEdges, LineCounts, Place, Trace
@@ -26,7 +27,6 @@ from dscheck.traces.reading.signals import (
     reports_lost_lines,
     resembles_event,
 )
-from dscheck.wording import counted
 
 _SKIP = "or pass --skip-unmatched (in a mapping file, `unmatched = skip`) to ignore this."
 _REMEDIES = {

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 from itertools import compress
 from typing import Any
 
+from dscheck.base.wording import listed
 from dscheck.traces.account import Assumption, AssumptionKind, Subject
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
@@ -13,7 +14,6 @@ from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGE
 from dscheck.traces.reading.detection.log_fields import aliases_in
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.whole_operations import FIELDS_OF_OPERATIONS
-from dscheck.wording import listed
 
 _MAIN_FIELDS = ("node", "role", "term", "group", "lock", "hold", "kind", "f", "key", "value", "msg", "action", "ts")
 _SHOWN_FIELDS = tuple(dict.fromkeys((*_MAIN_FIELDS, *FIELDS, *FIELDS_OF_OPERATIONS)))

@@ -11,7 +11,7 @@ from fractions import Fraction
 from math import lcm
 from operator import itemgetter
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import Cause
 from dscheck.traces.causality.columns import Columns, columns_of
 from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, matching_of

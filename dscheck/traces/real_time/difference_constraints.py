@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from heapq import heappop, heappush
 from itertools import pairwise
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Numbers, np
 
 

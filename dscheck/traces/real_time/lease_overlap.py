@@ -9,6 +9,7 @@ from fractions import Fraction
 from functools import cached_property
 from math import inf
 
+from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import has_unrecorded_causes
@@ -42,7 +43,6 @@ from dscheck.traces.real_time.bounds_on_time import (
 from dscheck.traces.real_time.difference_constraints import NegativeCycle, Times
 from dscheck.traces.real_time.proofs import ProofStep, clock_witness, contradiction, describe_steps, steps_of
 from dscheck.traces.time_formatting import format_duration, format_timeline
-from dscheck.wording import counted
 
 OUTLASTS_LEASE = "held beyond its lease"
 

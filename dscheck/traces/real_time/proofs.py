@@ -3,13 +3,13 @@
 from collections.abc import Callable, Sequence
 from fractions import Fraction
 
-from dscheck.record import record
+from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.traces.event_descriptions import described, placed, witness
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import Fault, Witness
 from dscheck.traces.real_time.bounds_on_time import BoundKind, TimeSystem
 from dscheck.traces.time_formatting import format_duration, format_timestamp
-from dscheck.wording import counted
 
 _MAX_STEPS = 6  # Further steps are only counted.
 _MERGEABLE = frozenset({BoundKind.CLOCK_SLOW, BoundKind.CLOCK_FAST, BoundKind.NODE_ORDER, BoundKind.FILE_ORDER})

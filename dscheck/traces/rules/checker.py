@@ -4,6 +4,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 
+from dscheck.base.record import record
+from dscheck.base.wording import closest, counted, listed
 from dscheck.language.findings import nearest
 from dscheck.language.rules.terms import (
     ALL_EVENTS,
@@ -24,8 +26,6 @@ from dscheck.language.rules.terms import (
     terms_of,
     uses,
 )
-from dscheck.record import record
-from dscheck.spelling import closest
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, as_doubt
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total
 from dscheck.traces.event_descriptions import listed_values, shortened
@@ -36,7 +36,6 @@ from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, Witness, a
 from dscheck.traces.formats.time_bases import MIXED_AT, has_plain_times, scale_name, time_bases_of
 from dscheck.traces.rules.columns import MISSING, Log
 from dscheck.traces.rules.evaluation import UNBOUNDED, Bindings, Evaluation, TooMuchWork, rows_of
-from dscheck.wording import counted, listed
 
 _ORDERING = ("->", "||")
 _TIMING = ("since", "elapsed", "remaining")

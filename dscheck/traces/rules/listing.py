@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from difflib import SequenceMatcher
 
+from dscheck.base.record import record
 from dscheck.language.rules.templates import HOLE, problem_of
-from dscheck.record import record
 from dscheck.traces.formats.readers import choose, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine

@@ -4,9 +4,9 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from dscheck.base.limits import OutOfMemory, OutOfTime, alarm, guarded, memory_limit
+from dscheck.base.options import Limits
 from dscheck.host.memory import resident_bytes
-from dscheck.limits import OutOfMemory, OutOfTime, alarm, guarded, memory_limit
-from dscheck.options import Limits
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.finding import TraceFinding, unknown
 

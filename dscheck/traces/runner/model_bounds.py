@@ -9,11 +9,11 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.limits import LimitReached
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
-from dscheck.limits import LimitReached
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 
 OUTGROWN = "outgrown"  # in the data of a finding: the larger constants with which the trace is accepted

@@ -8,8 +8,8 @@ from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
 from pkgutil import iter_modules
 
+from dscheck.base.wording import hint
 from dscheck.host.terminal import shell_command
-from dscheck.spelling import hint
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.options import VerifyOptions, names_a_spec
 

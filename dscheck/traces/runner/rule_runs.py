@@ -7,9 +7,9 @@ from functools import cache, partial
 from pathlib import Path
 from time import perf_counter
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.language.rules.lowering import read_rules
-from dscheck.source import SourceFile
 from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, is_of_rule

@@ -10,20 +10,21 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from dscheck.diagnostics import Diagnostic, SpecError
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.options import setting_text
+from dscheck.base.property_kinds import KINDS
+from dscheck.base.source import SourceFile
+from dscheck.base.wording import listed
 from dscheck.engines.registry import engine_named, stepper_of
-from dscheck.inputs import overrides_of
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
+from dscheck.language.inputs import overrides_of
 from dscheck.model.lower import lower
 from dscheck.model.plans import Plan, overridden_keys, plans_of
 from dscheck.model.settings import Configuration
 from dscheck.model.system import System
 from dscheck.model.untimed import lower_without_time
-from dscheck.options import setting_text
-from dscheck.property_kinds import KINDS
 from dscheck.search.stepper import StepperFactory
-from dscheck.source import SourceFile
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import names_a_spec
 from dscheck.traces.conformance.checker import conforms
@@ -40,7 +41,6 @@ from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.model_bounds import with_outgrown_bounds, without_ranges
 from dscheck.traces.verdict import Unreadable
-from dscheck.wording import listed
 
 _MAX_LISTED = 6
 STEPPER: StepperFactory = partial(stepper_of, engine_named("auto"))

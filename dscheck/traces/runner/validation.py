@@ -6,7 +6,7 @@ Headers come from several readers, from mapping files and from programs. All of 
 from collections.abc import Collection, Iterator
 from typing import Any
 
-from dscheck.spelling import closest
+from dscheck.base.wording import closest, listed
 from dscheck.traces.account import Cause, Doubt, detail
 from dscheck.traces.checks import MODELS, NAMES, WrongQuestion, names_a_spec
 from dscheck.traces.checks.evidence import INPUT
@@ -30,7 +30,6 @@ from dscheck.traces.formats.header_fields import (
 from dscheck.traces.formats.readers import itf, json_lines
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
-from dscheck.wording import listed
 
 _CHOICES: dict[str, Collection[str]] = {
     "order": ORDERS,

@@ -10,11 +10,11 @@ from time import perf_counter
 from traceback import walk_tb
 from typing import TYPE_CHECKING
 
-from dscheck.diagnostics import SpecError
-from dscheck.internal_errors import describe_internal_error
-from dscheck.limits import LimitReached
-from dscheck.progress import Observer, Progress, quiet
-from dscheck.spelling import closest
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.internal_errors import describe_internal_error
+from dscheck.base.limits import LimitReached
+from dscheck.base.progress import Observer, Progress, quiet
+from dscheck.base.wording import closest
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order

@@ -20,6 +20,7 @@ from itertools import chain, groupby, pairwise
 from pathlib import Path
 from typing import Any
 
+from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
 from dscheck.traces.errors import TraceError
@@ -41,7 +42,6 @@ from dscheck.traces.reading.mapping.mapped_headers import with_located_mapping
 from dscheck.traces.reading.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.runs.joining import Part, joined
-from dscheck.wording import listed
 
 _MERGE_REQUESTED = "The files are one run, as requested."
 _MERGE_PRESUMED = "The inputs are assumed to be one run, because they are listed together."

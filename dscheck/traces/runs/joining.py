@@ -13,8 +13,9 @@ from itertools import chain, pairwise
 from pathlib import Path
 from typing import Any, Literal
 
+from dscheck.base.record import record
+from dscheck.base.wording import listed
 from dscheck.host.terminal import shell_command
-from dscheck.record import record
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
@@ -59,7 +60,6 @@ from dscheck.traces.runs.rotations import (
     with_common_node_key,
     with_nodes_of_other_rotations,
 )
-from dscheck.wording import listed
 
 _CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")

@@ -12,7 +12,7 @@ from math import inf
 from operator import itemgetter
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Fact, FileEdges, Place

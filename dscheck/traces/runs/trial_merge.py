@@ -9,7 +9,7 @@ from dataclasses import replace
 from itertools import compress, product
 from math import prod
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE
 from dscheck.traces.checks.evidence import INPUT, MESSAGE_CHECKS

@@ -11,7 +11,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from dscheck.property_kinds import KINDS
+from dscheck.base.property_kinds import KINDS
 from dscheck.search.bounds import Graph, Rounds
 from dscheck.search.queries import BoundQuery
 from dscheck.semantics.evaluate import StepFailed

@@ -7,11 +7,10 @@ from typing import NamedTuple
 
 import pytest
 
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits, NativeOptions
 from dscheck.engines.strategy import explore_system
-from dscheck.limits import SearchEnd
-from dscheck.options import Limits, NativeOptions
-from tests.support.generator import FEATURE_SETS, random_spec
-from tests.support.native import (
+from tests.support.fixtures.native import (
     PEERS,
     checks_of_specs,
     confirm_runs,
@@ -21,7 +20,8 @@ from tests.support.native import (
     system_of,
     without_graph,
 )
-from tests.support.sweeps import one_in
+from tests.support.fixtures.sweeps import one_in
+from tests.support.generators.protocols import FEATURE_SETS, random_spec
 
 
 class Setup(NamedTuple):

@@ -7,23 +7,23 @@ from typing import Any
 
 import pytest
 
+from dscheck.base.limits import SearchEnd, memory_limit_text
+from dscheck.base.options import Limits, NativeOptions, StoreKind
+from dscheck.base.source import SourceFile
 from dscheck.engines.native.job import collision_assumption
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
-from dscheck.limits import SearchEnd, memory_limit_text
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
 from dscheck.model.system import System
-from dscheck.options import Limits, NativeOptions, StoreKind
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.replay import replay
-from dscheck.source import SourceFile
 from dscheck.verdicts.counterexamples import counterexample_of
 from dscheck.verdicts.expectations import awaited
-from tests.support.native import LIMITS, SYSTEMS, checks_of_specs, lowered, same, shallow
-from tests.support.sweeps import one_in
-from tests.support.systems import ricart_agrawala
-from tests.support.unusual_systems import ZOO
+from tests.support.fixtures.native import LIMITS, SYSTEMS, checks_of_specs, lowered, same, shallow
+from tests.support.fixtures.sweeps import one_in
+from tests.support.fixtures.systems import ricart_agrawala
+from tests.support.fixtures.unusual_systems import ZOO
 
 pytestmark = pytest.mark.second_tier
 

@@ -6,19 +6,19 @@ from contextlib import suppress
 
 import pytest
 
+from dscheck.base.limits import LimitReached, SearchEnd
+from dscheck.base.options import Limits, NativeOptions
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.explore import explore_natively
 from dscheck.engines.request import Request
 from dscheck.engines.strategy import explore_system
-from dscheck.limits import LimitReached, SearchEnd
 from dscheck.model.system import System
-from dscheck.options import Limits, NativeOptions
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.replay import replay
-from tests.support.generator import FEATURE_SETS, random_spec
-from tests.support.native import LIMITS, ROOT, SYSTEMS, same, system_of
-from tests.support.nested_specs import nested_protocol
-from tests.support.systems import ricart_agrawala
+from tests.support.fixtures.native import LIMITS, ROOT, SYSTEMS, same, system_of
+from tests.support.fixtures.systems import ricart_agrawala
+from tests.support.generators.nested_specs import nested_protocol
+from tests.support.generators.protocols import FEATURE_SETS, random_spec
 
 SMALL = ROOT / "tests" / "cases" / "semantics"
 

@@ -24,7 +24,7 @@ from dscheck.engines.native.partitioned import partition
 from dscheck.runtime.cache import load_library
 from dscheck.runtime.folder import cache_location
 from dscheck.runtime.recipes import RUNTIME, Recipe, texts
-from tests.support.systems import ricart_agrawala
+from tests.support.fixtures.systems import ricart_agrawala
 
 STRUCTS = {
     "image": ffi.ImageStruct,

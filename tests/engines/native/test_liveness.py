@@ -10,20 +10,20 @@ from typing import Any
 
 import pytest
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits, NativeOptions
+from dscheck.base.source import SourceFile
 from dscheck.engines.native import liveness
 from dscheck.engines.strategy import explore_system
-from dscheck.internal_errors import NotConfirmed
-from dscheck.limits import SearchEnd
 from dscheck.model.system import System
-from dscheck.options import Limits, NativeOptions
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
-from dscheck.source import SourceFile
 from dscheck.verdicts.counterexamples import counterexample_of
 from tests.properties.test_semantics_cases import CASES, systems_of
-from tests.support.generator import FEATURE_SETS, random_liveness_spec
-from tests.support.native import system_of
-from tests.support.runtime_library import MODELS, RUNTIME, WARNINGS
+from tests.support.fixtures.native import system_of
+from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec
+from tests.support.oracles.runtime_library import MODELS, RUNTIME, WARNINGS
 
 ROOT = Path(__file__).resolve().parents[3]
 LOCK = ROOT / "bench" / "liveness.dsc"

@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.native.bytecode.compiler import compile_system
 from dscheck.engines.native.library import runtime_library
@@ -12,9 +12,9 @@ from dscheck.engines.native.model import NativeModel
 from dscheck.engines.reductions.permutations import Symmetry
 from dscheck.engines.reductions.symmetry import symmetric_sets
 from dscheck.search.queries import queries_of
-from tests.support.generator import FEATURE_SETS, random_spec
-from tests.support.native import checks_of_specs, lowered, system_of, without_graph
-from tests.support.reduced import random_protocol
+from tests.support.fixtures.native import checks_of_specs, lowered, system_of, without_graph
+from tests.support.generators.protocols import FEATURE_SETS, random_spec
+from tests.support.oracles.unreduced_search import random_protocol
 
 MAX_BYTES = 1 << 30
 # The threads share an eighth of the memory for their tables, so with this many every table has the least size.

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.runtime_library import (
+from tests.support.oracles.runtime_library import (
     NOWHERE,
     QUIET,
     Copy,

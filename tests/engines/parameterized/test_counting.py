@@ -9,7 +9,7 @@ import z3
 from dscheck.engines.parameterized import obligations
 from dscheck.engines.parameterized.cardinalities import named, set_axioms
 from dscheck.verdicts import parameterized
-from tests.support.parameterized import disable_instance_search, no_search
+from tests.support.fixtures.parameterized import disable_instance_search, no_search
 
 PROTOCOLS = Path(__file__).resolve().parents[2] / "cases" / "every_size" / "protocols"
 QUICK = {"conditional_initial_value", "gather", "sense_barrier"}

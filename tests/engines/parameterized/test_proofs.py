@@ -15,7 +15,7 @@ import dscheck
 from dscheck.engines.parameterized import obligations
 from dscheck.engines.parameterized.inference import samples
 from dscheck.verdicts import parameterized
-from tests.support.parameterized import disable_instance_search, no_search
+from tests.support.fixtures.parameterized import disable_instance_search, no_search
 
 pytestmark = pytest.mark.second_tier
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.parameterized import disable_instance_search
+from tests.support.fixtures.parameterized import disable_instance_search
 
 SPEC = """protocol P
 const N = 2

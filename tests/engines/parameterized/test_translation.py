@@ -9,7 +9,8 @@ from random import Random
 
 import pytest
 
-from dscheck.diagnostics import SpecError
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
 from dscheck.engines.parameterized import symbols
 from dscheck.engines.parameterized.constants import constant_text
 from dscheck.engines.parameterized.inference.circuit import FALSE, TRUE, Circuit, Formulas, Solver
@@ -24,8 +25,7 @@ from dscheck.model.lowering.context import Lowering
 from dscheck.model.plans import plans_of
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.step import initial_states, transitions
-from dscheck.source import SourceFile
-from tests.support.generator import Features, random_spec
+from tests.support.generators.protocols import Features, random_spec
 
 pytestmark = pytest.mark.second_tier
 

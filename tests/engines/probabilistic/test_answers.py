@@ -8,8 +8,8 @@ import pytest
 import dscheck
 from dscheck.engines.probabilistic import solving
 from dscheck.traces.simulation import simulate
-from tests.support.markov import with_bounds_only
-from tests.support.reduced import systems
+from tests.support.fixtures.markov import with_bounds_only
+from tests.support.oracles.unreduced_search import systems
 
 CASES = sorted((Path(__file__).resolve().parents[2] / "cases" / "chance").glob("*.dsc"))
 COIN = """protocol Coin

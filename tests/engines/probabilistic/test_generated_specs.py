@@ -6,10 +6,10 @@ from itertools import count, islice
 import pytest
 
 import dscheck
-from tests.support import oracle
-from tests.support.generator import EVERYTHING, Features, random_markov_spec
-from tests.support.markov import assert_encloses, exact_extremes, with_bounds_only
-from tests.support.oracle.markov import max_probability, min_cost
+from tests.support.fixtures.markov import assert_encloses, exact_extremes, with_bounds_only
+from tests.support.generators.protocols import EVERYTHING, Features, random_markov_spec
+from tests.support.oracles import interpreter as oracle
+from tests.support.oracles.interpreter.markov import max_probability, min_cost
 
 MAX_STATES = 300
 FEATURES = [

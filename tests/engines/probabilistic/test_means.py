@@ -3,14 +3,14 @@
 import pytest
 
 import dscheck
+from dscheck.base.limits import OutOfTime
 from dscheck.engines.probabilistic import solving
 from dscheck.language.formatting.formatter import format_syntax
-from dscheck.limits import OutOfTime
 from dscheck.report.serialization.reports import report_as_json, report_from_json
 from dscheck.tla.export import export_check
-from tests.support.markov import assert_encloses, exact_extremes, with_bounds_only
-from tests.support.parsing import parse_text
-from tests.support.tlc import plan_of
+from tests.support.fixtures.markov import assert_encloses, exact_extremes, with_bounds_only
+from tests.support.fixtures.parsing import parse_text
+from tests.support.oracles.tlc import plan_of
 
 TRIES = """protocol Tries
 

@@ -10,7 +10,7 @@ import networkx as nx
 import pytest
 
 import dscheck
-from tests.support.markov import assert_encloses, exact_extremes, with_bounds_only
+from tests.support.fixtures.markov import assert_encloses, exact_extremes, with_bounds_only
 
 GOAL = 4
 DEAD_END = 5

@@ -11,7 +11,7 @@ from random import Random
 import pytest
 
 import dscheck
-from tests.support.markov import assert_encloses, exact_extremes, with_bounds_only
+from tests.support.fixtures.markov import assert_encloses, exact_extremes, with_bounds_only
 
 pytestmark = pytest.mark.slow
 MODELS = 200

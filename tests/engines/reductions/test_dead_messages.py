@@ -5,17 +5,17 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.options import NativeOptions
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.local_steps import LocalStepper
 from dscheck.engines.reductions.dead_messages import dead_messages, eliminate
 from dscheck.engines.reductions.local_states import LocalAnalysis
 from dscheck.engines.strategy import explore_system, pacing, restarts
 from dscheck.model.layout import layout_of
-from dscheck.options import NativeOptions
 from dscheck.search.stepper import Formulas
-from tests.support.racing import racing_protocol
-from tests.support.reduced import agree, compared, systems
+from tests.support.generators.racing_protocols import racing_protocol
+from tests.support.oracles.unreduced_search import agree, compared, systems
 
 ELECTION = """
 protocol Election

@@ -6,7 +6,7 @@ import pytest
 
 from dscheck.engines.reductions.description import describe_reductions
 from dscheck.engines.strategy import explore_system
-from tests.support.reduced import agree, compared, systems
+from tests.support.oracles.unreduced_search import agree, compared, systems
 
 SPECS = sorted((Path(__file__).resolve().parents[3] / "specs").glob("*.dsc"))
 TEMPLATE = """protocol Phases

@@ -4,20 +4,20 @@ from collections import Counter
 
 import pytest
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits, NativeOptions
 from dscheck.engines.native.fairness_tables import FairnessTables
 from dscheck.engines.strategy import explore_system, restarts
 from dscheck.explanations.lasso import explain_lasso
-from dscheck.internal_errors import NotConfirmed
-from dscheck.limits import SearchEnd
-from dscheck.options import Limits, NativeOptions
 from dscheck.results.verdict import Outcome
 from dscheck.semantics.replay import replay
 from dscheck.verdicts import counterexamples
-from tests.support.generator import FEATURE_SETS, random_liveness_spec
-from tests.support.generator.symmetric_cycles import random_symmetric_spec
-from tests.support.generator.temporal import random_cyclic_spec
-from tests.support.reduced import systems
-from tests.support.sweeps import seed_blocks
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec
+from tests.support.generators.protocols.symmetric_cycles import random_symmetric_spec
+from tests.support.generators.protocols.temporal import random_cyclic_spec
+from tests.support.oracles.unreduced_search import systems
 
 HAND_OVER = """protocol HandOver
 shared var owner: Node? = none

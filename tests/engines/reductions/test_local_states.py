@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
 from dscheck.engines.effort import listening
 from dscheck.engines.native import local_steps
 from dscheck.engines.native.local_steps import NativeLocalStepper
@@ -13,9 +13,9 @@ from dscheck.engines.reductions import local_states
 from dscheck.engines.reductions.dead_tables import dead_tables
 from dscheck.engines.reductions.local_states import LocalAnalysis
 from dscheck.engines.reductions.partial_order import order_of
-from tests.support.native import system_of
-from tests.support.racing import racing_protocol
-from tests.support.reduced import compared, random_protocol, systems
+from tests.support.fixtures.native import system_of
+from tests.support.generators.racing_protocols import racing_protocol
+from tests.support.oracles.unreduced_search import compared, random_protocol, systems
 
 NETWORK = "network:\n    order unordered\nfinal: true\n"
 

@@ -4,18 +4,18 @@ from dataclasses import replace
 
 import pytest
 
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.engines.native.job import SearchJob
 from dscheck.engines.reductions import merged_zones
 from dscheck.engines.strategy import explore_system
-from dscheck.limits import SearchEnd
-from dscheck.options import CheckOptions, Limits, NativeOptions
 from dscheck.pipeline import check_paths, check_text, resume
 from dscheck.results.verdict import Outcome
-from tests.support.agreement import system_of
-from tests.support.generator.timed import random_timed_spec
-from tests.support.manual import ROOT
-from tests.support.merged_zones import compare_merged
-from tests.support.reduced import systems
+from tests.support.fixtures.manual import ROOT
+from tests.support.generators.protocols.timed import random_timed_spec
+from tests.support.oracles.agreement import system_of
+from tests.support.oracles.exact_zones import compare_merged
+from tests.support.oracles.unreduced_search import systems
 
 CHUBBY = ROOT / "specs" / "chubby_timed.dsc"
 # `late` expires at 1 or at 5, and so never between the other two. The hull of both zones lets it.

@@ -6,16 +6,17 @@ from pathlib import Path
 
 import pytest
 
-from dscheck.diagnostics import Refused
+from dscheck.base.diagnostics import Refused
+from dscheck.base.options import Limits
 from dscheck.engines.reductions import partial_order
 from dscheck.engines.reductions.description import describe_reductions
 from dscheck.engines.strategy import explore_system
-from dscheck.options import Limits
 from dscheck.semantics.replay import replay
-from tests.support import generator, voting
-from tests.support.partial_order_mutants import MISTAKES, make
-from tests.support.racing import racing_protocol
-from tests.support.reduced import agree, compared, systems
+from tests.support.fixtures.partial_order_mutants import MISTAKES, make
+from tests.support.generators import protocols as generator
+from tests.support.generators.racing_protocols import racing_protocol
+from tests.support.oracles import voting
+from tests.support.oracles.unreduced_search import agree, compared, systems
 
 ROOT = Path(__file__).parents[3]
 SPECS = sorted((ROOT / "specs").glob("*.dsc"))

@@ -4,14 +4,14 @@ from itertools import combinations
 
 import pytest
 
+from dscheck.base.options import REDUCTIONS, STORES, ZONE_REDUCTIONS, Limits, NativeOptions
+from dscheck.base.property_kinds import Claim
 from dscheck.engines.strategy import explore_system, restarts
-from dscheck.options import REDUCTIONS, STORES, ZONE_REDUCTIONS, Limits, NativeOptions
-from dscheck.property_kinds import Claim
 from tests.engines.reductions.test_partial_order import ROOT, ricart_agrawala
 from tests.engines.reductions.test_symmetry import PEERS, TWO_SETS
-from tests.support import generator
-from tests.support.racing import racing_protocol
-from tests.support.reduced import compared, random_protocol, systems
+from tests.support.generators import protocols as generator
+from tests.support.generators.racing_protocols import racing_protocol
+from tests.support.oracles.unreduced_search import compared, random_protocol, systems
 
 WAYS = [
     {"engine": "reference"},

@@ -5,13 +5,13 @@ from pathlib import Path
 
 import pytest
 
+from dscheck.base.options import CheckOptions
 from dscheck.engines.strategy import explore_system
 from dscheck.model.domains import Bag, Id, List, Map, Message, Optional, Record, Set, order_key
 from dscheck.model.layout import layout_of
-from dscheck.options import CheckOptions
-from dscheck.pipeline import show_reductions
+from dscheck.pipeline.show import show_reductions
 from dscheck.semantics.step import initial_states, transitions
-from tests.support.reduced import agree, compared, systems
+from tests.support.oracles.unreduced_search import agree, compared, systems
 
 PEERS = Path(__file__).resolve().parents[2] / "peer_semantics"
 

@@ -5,18 +5,18 @@ from pathlib import Path
 
 import pytest
 
+from dscheck.base.limits import LimitReached, SearchEnd
+from dscheck.base.options import CheckOptions, Limits, NativeOptions, SearchMode
 from dscheck.engines.checkpoints import saved_states
 from dscheck.engines.merging import merge
 from dscheck.engines.native.job import SearchJob
 from dscheck.engines.strategy import explore_system, restarts
 from dscheck.host.memory import resident_bytes
-from dscheck.limits import LimitReached, SearchEnd
-from dscheck.options import CheckOptions, Limits, NativeOptions, SearchMode
 from dscheck.pipeline import check_text
 from dscheck.results.verdict import Outcome
 from dscheck.search import liveness
 from dscheck.verdicts.counterexamples import counterexample_of
-from tests.support.reduced import systems
+from tests.support.oracles.unreduced_search import systems
 
 # Its channels grow forever, and a cycle leads through the initial state.
 IGNORED = """protocol Ignored

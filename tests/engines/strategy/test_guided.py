@@ -7,17 +7,17 @@ from dataclasses import replace
 import pytest
 
 import dscheck
+from dscheck.base.options import Limits, NativeOptions, SearchMode
 from dscheck.engines.native.guided import scheduling
 from dscheck.engines.request import Guide, Request
 from dscheck.engines.strategy import explore_system, search_guided
 from dscheck.engines.strategy.pacing import AutoReductions
 from dscheck.explanations.shortening import with_shortened_runs
-from dscheck.options import Limits, NativeOptions, SearchMode
 from dscheck.report.serialization.reports import report_as_json
 from dscheck.results.verdict import Outcome
 from dscheck.verdicts.counterexamples import counterexample_of, witness_of
-from tests.support.agreement import system_of
-from tests.support.generator import FEATURE_SETS, random_spec
+from tests.support.generators.protocols import FEATURE_SETS, random_spec
+from tests.support.oracles.agreement import system_of
 
 # The noise gives 10^12 states, and the bug needs 40 steps of one process.
 DEEP = """protocol Deep

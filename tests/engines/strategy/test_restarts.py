@@ -4,14 +4,14 @@ from dataclasses import replace
 
 import pytest
 
+from dscheck.base.limits import OutOfTime
+from dscheck.base.options import CheckOptions, Limits, NativeOptions
 from dscheck.engines.errors import CheckpointError
 from dscheck.engines.native import explore, supervisor
 from dscheck.engines.strategy import explore_system, pacing, reduced, restarts
-from dscheck.limits import OutOfTime
-from dscheck.options import CheckOptions, Limits, NativeOptions
 from dscheck.runtime.errors import CompilerProblem
-from tests.support.native import COUNTERS, PEERS, machine, same, system_of
-from tests.support.systems import ricart_agrawala
+from tests.support.fixtures.native import COUNTERS, PEERS, machine, same, system_of
+from tests.support.fixtures.systems import ricart_agrawala
 
 RING = system_of((PEERS / "cr.dsc").read_text(), N=8)  # only partial-order reduction helps here
 

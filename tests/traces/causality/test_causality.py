@@ -12,7 +12,7 @@ from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happ
 from dscheck.traces.checks import causality, delivery, mutual_exclusion
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from tests.support.executions import (
+from tests.support.generators.executions import (
     NODES,
     causes,
     claims_hold,

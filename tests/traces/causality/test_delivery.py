@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from dscheck.traces.checks import delivery
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
-from tests.support.executions import causes, executions, trace_of, without
+from tests.support.generators.executions import causes, executions, trace_of, without
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 

@@ -8,7 +8,7 @@ import pytest
 
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.events.event import Event, TimeBase, Trace
-from tests.support.executions import trace_of
+from tests.support.generators.executions import trace_of
 
 
 def random_run(rng: random.Random, offset: int) -> list[Event]:

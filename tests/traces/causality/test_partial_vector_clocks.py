@@ -11,7 +11,7 @@ from dscheck.traces.checks import causality, delivery, mutual_exclusion
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.packed_events import PackedEvents
 from dscheck.traces.finding import TraceOutcome
-from tests.support.executions import causes, executions, trace_of
+from tests.support.generators.executions import causes, executions, trace_of
 
 
 def recorded_edges(events: list[Event]) -> nx.DiGraph:

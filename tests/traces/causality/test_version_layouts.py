@@ -6,7 +6,7 @@ import random
 import pytest
 
 import dscheck
-from tests.support.version_oracle import broken_rule, mutate, random_trace
+from tests.support.oracles.versions import broken_rule, mutate, random_trace
 from tests.traces.causality.test_missing_writes import (
     A1,
     B1,

@@ -15,7 +15,7 @@ from dscheck.traces.causality.versions.comparison import Version, at_most, super
 from dscheck.traces.checks import causality
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from tests.support.executions import causes, renumbered, trace_of
+from tests.support.generators.executions import causes, renumbered, trace_of
 
 ACCEPTED, REJECTED, NOT_ASKED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.NOT_ASKED
 REPLICAS = ("a", "b", "c")

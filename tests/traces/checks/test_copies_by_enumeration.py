@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 import dscheck
-from tests.support.retransmissions import has_valid_assignment, random_trace
+from tests.support.oracles.retransmissions import has_valid_assignment, random_trace
 from tests.traces.checks.test_one_copy_for_all_rules import header, recv, send
 
 # After an ambiguous delivery, vector clocks may disagree about an event without one; see `checks.causality`.

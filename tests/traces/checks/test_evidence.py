@@ -13,7 +13,7 @@ from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.input_files import group_rotations
-from tests.support.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 ACCEPTED, REJECTED, UNKNOWN, _ = TraceOutcome
 TOTAL = {"format": "dscheck-trace/1", "order": "total"}

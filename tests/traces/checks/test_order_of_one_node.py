@@ -23,7 +23,7 @@ from dscheck.traces.formats.sources import source_of
 from dscheck.traces.input_files import group_rotations
 from dscheck.traces.runs import node_order
 from dscheck.traces.runs.grouping import Runs
-from tests.support.layout_oracle import Layout, possible_orders, random_layout, term_falls
+from tests.support.oracles.file_layouts import Layout, possible_orders, random_layout, term_falls
 
 Events = tuple[int, ...]
 Logs = tuple[tuple[Events, ...], ...]  # in argument order, each with its oldest rotation first

@@ -17,9 +17,16 @@ from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.simulation import simulate
-from tests.support.conformance_oracle import is_behaviour
-from tests.support.recorded import SPECS, TRACEABLE, delivers_before_sending, ordered_by_lines, system_of, systems_of
-from tests.support.sweeps import one_in
+from tests.support.fixtures.conformance_inputs import (
+    SPECS,
+    TRACEABLE,
+    delivers_before_sending,
+    ordered_by_lines,
+    system_of,
+    systems_of,
+)
+from tests.support.fixtures.sweeps import one_in
+from tests.support.oracles.conformance import is_behaviour
 
 pytestmark = pytest.mark.second_tier
 

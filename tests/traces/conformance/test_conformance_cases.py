@@ -13,7 +13,7 @@ from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.simulation import simulate
-from tests.support.recorded import systems_of
+from tests.support.fixtures.conformance_inputs import systems_of
 from tests.traces.conformance.test_properties_along_traces import FREE
 
 PIPE = """

@@ -11,7 +11,13 @@ from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from tests.support.recorded import EWD998_IGNORED, EWD998_WORDS, ewd998_trace, needs_corpus, system_of
+from tests.support.fixtures.conformance_inputs import (
+    EWD998_IGNORED,
+    EWD998_WORDS,
+    ewd998_trace,
+    needs_corpus,
+    system_of,
+)
 
 pytestmark = [pytest.mark.second_tier, needs_corpus]
 SYSTEM = system_of("ewd998", "three", N="5", WORK="200")

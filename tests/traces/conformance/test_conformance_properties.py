@@ -13,9 +13,9 @@ from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.simulation import simulate
-from tests.support.conformance_oracle import is_behaviour
-from tests.support.recorded import SPECS, TRACEABLE, system_of, systems_of
-from tests.support.sweeps import seed_blocks
+from tests.support.fixtures.conformance_inputs import SPECS, TRACEABLE, system_of, systems_of
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.oracles.conformance import is_behaviour
 from tests.traces.conformance.test_properties_along_traces import FREE, keeps_all
 
 pytestmark = pytest.mark.second_tier

@@ -4,7 +4,7 @@ import pytest
 
 from dscheck.traces.conformance.footprint import shared_variables
 from dscheck.traces.conformance.name_matching import UnknownName, match_nodes
-from tests.support.recorded import system_of
+from tests.support.fixtures.conformance_inputs import system_of
 
 
 @pytest.mark.parametrize(

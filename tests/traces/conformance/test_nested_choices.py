@@ -7,11 +7,11 @@ import pytest
 
 import dscheck
 from dscheck.engines.generated.stepper import GeneratedStepper
-from dscheck.host.assumption_log import collecting
 from dscheck.semantics.step import initial_states
+from dscheck.testing.assumption_log import collecting
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import TraceOutcome
-from tests.support.recorded import systems_of
+from tests.support.fixtures.conformance_inputs import systems_of
 
 SPEC = """protocol Digits
 process Node:

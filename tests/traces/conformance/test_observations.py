@@ -7,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import dscheck
-from dscheck.runs.labelled import SpecRuns
+from dscheck.test_generation.labelled import SpecRuns
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 
 LOCK = Path(__file__).resolve().parents[3] / "specs" / "centralized_lock.dsc"

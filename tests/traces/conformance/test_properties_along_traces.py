@@ -16,8 +16,8 @@ from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.simulation import simulate
-from tests.support.conformance_oracle import is_behaviour
-from tests.support.recorded import system_of, systems_of
+from tests.support.fixtures.conformance_inputs import system_of, systems_of
+from tests.support.oracles.conformance import is_behaviour
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 

@@ -14,10 +14,10 @@ from typing import Any
 
 import pytest
 
+from dscheck.base.source import SourceFile
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.language.analysis import read_spec
 from dscheck.model.system import System
-from dscheck.source import SourceFile
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
@@ -26,7 +26,7 @@ from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.runner.specs import system_as_declared
 from dscheck.traces.simulation import simulate
-from tests.support.recorded import CORPUS, SPECS, needs_corpus
+from tests.support.fixtures.conformance_inputs import CORPUS, SPECS, needs_corpus
 
 MAPPING = Path(__file__).parents[3] / "traces" / "mappings" / "etcd_raft.map"
 MOST_LINES = 20

@@ -3,11 +3,11 @@
 import pytest
 
 import dscheck
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.source import SourceFile
 from dscheck.traces.runner.specs import system_of
 from dscheck.traces.simulation import as_json_lines, simulate
-from tests.support.native import ROOT
+from tests.support.fixtures.native import ROOT
 
 CASES = ROOT / "tests" / "cases" / "timed"
 PAUSE = CASES / "pause.dsc"

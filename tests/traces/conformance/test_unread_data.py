@@ -10,7 +10,7 @@ from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import ReadOptions
-from tests.support.recorded import systems_of
+from tests.support.fixtures.conformance_inputs import systems_of
 from tests.traces.conformance.test_conformance_cases import CRASH, PUTS, SPECS, TOTAL, act, recv, send, verdict
 
 # A valid run for each role that an event can have. The last event gets the wrong field.

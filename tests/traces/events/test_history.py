@@ -5,8 +5,8 @@ import pytest
 from dscheck.traces.checks import linearizability, sequential, sessions
 from dscheck.traces.events.history import HistoryError
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import history_trace
-from tests.support.plain_history import checked_history
+from tests.support.fixtures.history_traces import history_trace
+from tests.support.oracles.operation_pairing import checked_history
 
 
 def test_operation_has_argument_result_and_both_locations() -> None:

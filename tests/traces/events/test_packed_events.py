@@ -26,7 +26,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify
-from tests.support.log_samples import NATIVE
+from tests.support.fixtures.log_samples import NATIVE
 
 OF_SPECS = frozenset({"arguments", "variables", "before", "other"})
 NAMED = st.sampled_from(["a", "b", "c"])

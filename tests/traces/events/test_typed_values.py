@@ -33,7 +33,7 @@ from dscheck.traces.events.recorded_values import Map as RecordedMap
 from dscheck.traces.events.recorded_values import Tuple as RecordedTuple
 from dscheck.traces.events.recorded_values import frozen, text_of
 from dscheck.traces.events.typed_values import TypedValues
-from tests.support.recorded import system_of
+from tests.support.fixtures.conformance_inputs import system_of
 
 NAMES = match_nodes(system_of("ricart_agrawala", "three"), ["a", "b", "c"])
 NODE = Id("Node", 3)

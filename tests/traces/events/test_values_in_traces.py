@@ -12,7 +12,7 @@ import dscheck
 from dscheck.report.exports.itf import report_as_itf
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import sequential_trace
+from tests.support.fixtures.history_traces import sequential_trace
 
 FERRY = """protocol Ferry
 enum Person = ann | bob

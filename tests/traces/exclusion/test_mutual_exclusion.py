@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from dscheck.traces.checks import mutual_exclusion, single_leader
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
-from tests.support.executions import NODES, causes, executions, renumbered, trace_of, without
+from tests.support.generators.executions import NODES, causes, executions, renumbered, trace_of, without
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
 

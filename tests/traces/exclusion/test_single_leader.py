@@ -10,7 +10,7 @@ import dscheck
 from dscheck.traces.checks import single_leader
 from dscheck.traces.formats import bulk_reading
 from dscheck.traces.formats.writers.json_lines import event_record
-from tests.support.log_reading import one
+from tests.support.fixtures.log_reading import one
 
 
 def trace_text(lines, **header):

@@ -7,16 +7,16 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model.plans import plans_of
-from dscheck.source import SourceFile
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.writers import WRITERS
 from dscheck.traces.runner.specs import STEPPER, system_of
 from dscheck.traces.simulation import simulate
-from tests.support.recorded import TRACEABLE
+from tests.support.fixtures.conformance_inputs import TRACEABLE
 
 SPECS = Path(__file__).parents[3] / "specs"
 OTHERS = [name for name in WRITERS if name != "native"]

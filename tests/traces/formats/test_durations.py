@@ -5,7 +5,7 @@ import json
 import pytest
 
 import dscheck
-from dscheck.integrations.pytest_support.expected_trace import WrongSidecar, expected_of
+from dscheck.testing.pytest_support.expected_trace import WrongSidecar, expected_of
 from dscheck.traces.errors import TraceError
 
 

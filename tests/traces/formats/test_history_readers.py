@@ -5,8 +5,8 @@ import json
 import pytest
 
 from dscheck.traces.formats.edn import values
-from tests.support.log_reading import one, refused
-from tests.support.log_samples import JEPSEN_EDN, JEPSEN_LOG, SAMPLES
+from tests.support.fixtures.log_reading import one, refused
+from tests.support.fixtures.log_samples import JEPSEN_EDN, JEPSEN_LOG, SAMPLES
 
 
 def test_an_edn_history() -> None:

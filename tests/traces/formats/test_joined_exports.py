@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.log_reading import one, refused
+from tests.support.fixtures.log_reading import one, refused
 from tests.traces.formats.test_log_exports import START, lines, table
 
 COLUMNS = ["timestamp", "message", "logStreamName"]

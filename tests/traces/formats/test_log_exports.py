@@ -7,7 +7,7 @@ import json
 import pytest
 
 from dscheck.traces.checks import single_leader
-from tests.support.log_reading import one, refused
+from tests.support.fixtures.log_reading import one, refused
 
 START = 1741946400_000  # 2025-03-14T10:00:00Z, in milliseconds
 MESSAGES = [

@@ -11,7 +11,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.writers import WRITERS
-from tests.support.log_mappings import CCF, ETCD_RAFT, EWD998, FS_LOCK, POBSERVE
+from tests.support.fixtures.log_mappings import CCF, ETCD_RAFT, EWD998, FS_LOCK, POBSERVE
 
 CORPUS = Path(os.environ.get("DSCHECK_TRACE_CORPUS", ""))
 pytestmark = [

@@ -21,7 +21,7 @@ from dscheck.traces.formats.sources import Source, source_of
 from dscheck.traces.formats.tagged_values import decode, encode
 from dscheck.traces.formats.writers import WRITERS
 from dscheck.traces.reading.mapping.mapping_parser import parse_mapping
-from tests.support.log_samples import SAMPLES
+from tests.support.fixtures.log_samples import SAMPLES
 
 pytestmark = pytest.mark.second_tier
 

@@ -9,9 +9,9 @@ from dscheck.traces.checks import causality, delivery
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.writers import WRITERS
-from tests.support.log_reading import one, read, refused
-from tests.support.log_samples import ITF, JAEGER, OTLP
-from tests.support.recorded import systems_of
+from tests.support.fixtures.conformance_inputs import systems_of
+from tests.support.fixtures.log_reading import one, read, refused
+from tests.support.fixtures.log_samples import ITF, JAEGER, OTLP
 
 
 def test_spans_are_messages_between_services() -> None:

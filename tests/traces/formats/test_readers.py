@@ -8,8 +8,8 @@ from dscheck.traces.events.event import Place, TraceHeader
 from dscheck.traces.formats.readers import READERS, choose
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
-from tests.support.log_reading import one, read, refused
-from tests.support.log_samples import (
+from tests.support.fixtures.log_reading import one, read, refused
+from tests.support.fixtures.log_samples import (
     CSV,
     NATIVE,
     SAMPLES,

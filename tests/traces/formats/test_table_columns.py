@@ -8,7 +8,7 @@ from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.timestamps import TimeDefaults
-from tests.support.log_reading import one, refused
+from tests.support.fixtures.log_reading import one, refused
 
 MESSAGE = "node,kind,msg,{0}\na,send,m,1700000005,{1}\nb,recv,m,1700000001,{1}\n"
 OPERATION = "client,op,{}\n1,get,{}\n"

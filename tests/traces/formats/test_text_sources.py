@@ -11,8 +11,8 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.sources import open_source
-from tests.support.log_reading import one, read, refused
-from tests.support.log_samples import NATIVE
+from tests.support.fixtures.log_reading import one, read, refused
+from tests.support.fixtures.log_samples import NATIVE
 
 
 def test_compressed_files_and_standard_input(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

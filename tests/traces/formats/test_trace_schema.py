@@ -19,7 +19,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_bases import TIME_BASES
 from dscheck.traces.formats.writers import WRITERS
-from tests.support.log_samples import NATIVE, SAMPLES
+from tests.support.fixtures.log_samples import NATIVE, SAMPLES
 
 ROOT = Path(__file__).parents[3]
 SCHEMA = json.loads((ROOT / "docs" / "dscheck-trace.schema.json").read_text("utf-8"))
@@ -44,7 +44,7 @@ def test_schema_lists_every_header_field_that_is_read() -> None:
 # These copy, remove or report the fields that they do not know. Other code calls `header_value`, which knows only the
 # fields of the schema.
 COPIERS = {
-    "dscheck/integrations/pytest_support/expected_trace.py",
+    "dscheck/testing/pytest_support/expected_trace.py",
     "dscheck/traces/causality/history_order.py",
     "dscheck/traces/causality/tie_breaks.py",
     "dscheck/traces/formats/header_fields.py",

@@ -10,7 +10,7 @@ import pytest
 from dscheck.traces.checks import MODELS, linearizability
 from dscheck.traces.checks.evidence import require_evidence
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import sequential_trace
+from tests.support.fixtures.history_traces import sequential_trace
 
 JUNK = (99, -1, 2.5, "error", [99], {"x": 1})
 

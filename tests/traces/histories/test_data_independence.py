@@ -9,7 +9,7 @@ from dscheck.traces.events.history import history_of
 from dscheck.traces.histories.linearizability.data_independence import shapes_of
 from dscheck.traces.histories.models.registers import KEY_VALUE_STORE, Cell
 from dscheck.traces.options import UNSET
-from tests.support.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 VALUES = [
     None,

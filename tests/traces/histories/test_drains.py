@@ -11,8 +11,8 @@ import pytest
 from dscheck.traces.checks.histories import Conventions
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.unique_histories import corrupted, unique_lines
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.generators.unique_histories import corrupted, unique_lines
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
 

@@ -14,7 +14,7 @@ from dscheck.traces.checks import WrongQuestion
 from dscheck.traces.events.event import TraceHeader
 from dscheck.traces.histories.isolation import origin_search
 from dscheck.traces.options import ISOLATION_LEVELS
-from tests.support.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 WITHOUT_SESSIONS = [level for level in ISOLATION_LEVELS if level != "causal"]
 

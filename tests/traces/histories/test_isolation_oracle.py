@@ -12,7 +12,7 @@ import dscheck
 from dscheck.traces.checks import dependency_graph
 from dscheck.traces.histories.isolation import levels, order_repair, pruning, verdicts, visibility
 from dscheck.traces.options import ISOLATION_LEVELS
-from tests.support.history_traces import history_trace
+from tests.support.fixtures.history_traces import history_trace
 
 RC, RA, CAUSAL, SI, SERIALIZABLE, STRICT = ISOLATION_LEVELS
 

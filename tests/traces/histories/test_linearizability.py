@@ -7,8 +7,8 @@ import pytest
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import detect_object, object_named
-from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import checked_history
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.oracles.operation_pairing import checked_history
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 

@@ -16,7 +16,7 @@ from dscheck.traces.histories.linearizability.partitioning import partition
 from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
-from tests.support.plain_history import checked_history
+from tests.support.oracles.operation_pairing import checked_history
 
 CORPUS = Path(os.environ.get("DSCHECK_TRACE_CORPUS", ""))
 pytestmark = pytest.mark.skipif(

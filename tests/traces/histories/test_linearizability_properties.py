@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dscheck.limits import WorkBudget
+from dscheck.base.limits import WorkBudget
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.history import NEVER
@@ -23,7 +23,7 @@ from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
-from tests.support.plain_history import checked_history
+from tests.support.oracles.operation_pairing import checked_history
 
 pytestmark = pytest.mark.second_tier
 

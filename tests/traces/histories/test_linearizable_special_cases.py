@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dscheck.limits import WorkBudget
+from dscheck.base.limits import WorkBudget
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome
@@ -25,8 +25,8 @@ from dscheck.traces.histories.linearizability.revisions import METHOD as BY_REVI
 from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
-from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import checked_history
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.oracles.operation_pairing import checked_history
 from tests.traces.histories.test_linearizability_properties import PLAIN, has_order
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED

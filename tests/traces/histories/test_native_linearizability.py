@@ -8,7 +8,7 @@ from functools import cache
 
 import pytest
 
-from dscheck.limits import WorkBudget
+from dscheck.base.limits import WorkBudget
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats import bulk_reading
@@ -22,9 +22,9 @@ from dscheck.traces.histories.models.object_type import Assumptions, Item
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner import verification
-from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import checked_history
-from tests.support.simulated_histories import simulated_lines, simulated_trace
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.generators.simulated_histories import simulated_lines, simulated_trace
+from tests.support.oracles.operation_pairing import checked_history
 
 pytestmark = pytest.mark.second_tier
 

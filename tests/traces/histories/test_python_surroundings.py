@@ -7,7 +7,7 @@ from types import ModuleType
 import pytest
 
 import dscheck
-from tests.support.history_traces import sequential_trace
+from tests.support.fixtures.history_traces import sequential_trace
 
 TWO_KEYS = sequential_trace(("a", "add", 1, None, "x"), ("a", "has", 1, True, "y"))
 

@@ -10,8 +10,8 @@ from dscheck.traces.checks.linearizability import check as linearizability
 from dscheck.traces.checks.sequential import check
 from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import checked_history
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.oracles.operation_pairing import checked_history
 
 Calls = list[tuple[str, str, Any, Any, str]]
 

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from dscheck.traces.checks import sessions
 from dscheck.traces.checks.sessions import check
 from dscheck.traces.finding import TraceOutcome
-from tests.support.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 ALL = [sessions.READ_YOUR_WRITES, sessions.MONOTONIC_READS, sessions.MONOTONIC_WRITES, sessions.WRITES_FOLLOW_READS]
 PAIR = {

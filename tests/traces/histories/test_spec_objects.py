@@ -13,8 +13,8 @@ from hypothesis import strategies as st
 
 import dscheck
 from dscheck import verify
+from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.source import SourceFile
 from dscheck.traces.checks import sequential
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.event import Trace
@@ -26,8 +26,8 @@ from dscheck.traces.histories.models.object_type import Assumptions, ObjectType,
 from dscheck.traces.histories.models.spec_actions import NotAnObject
 from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.runner.specs import STEPPER, system_as_declared
-from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.plain_history import checked_history
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.oracles.operation_pairing import checked_history
 from tests.traces.histories.test_linearizability_properties import CALLS, has_order, traces
 
 SPECS = Path(__file__).parents[3] / "specs"

@@ -12,8 +12,8 @@ from dscheck.traces.histories.linearizability.checker import decide, shortcut_fo
 from dscheck.traces.histories.linearizability.partitioning import partition
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType
-from tests.support.history_traces import history_trace, sequential_trace
-from tests.support.unique_histories import MODELS, UPDATES, corrupted, is_linearizable, unique_lines
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.generators.unique_histories import MODELS, UPDATES, corrupted, is_linearizable, unique_lines
 
 SEEDS = [range(40), pytest.param(range(40, 2000), marks=pytest.mark.slow)]
 

@@ -16,7 +16,7 @@ from dscheck.traces.checks import WrongQuestion, workloads
 from dscheck.traces.histories.workloads.catalogue import BY_NAME
 from dscheck.traces.options import WORKLOADS, VerifyOptions
 from dscheck.traces.runner.verification import verify
-from tests.support.history_traces import history_trace
+from tests.support.fixtures.history_traces import history_trace
 
 TRANSFER = ("transfer", {"from": 0, "to": 1, "amount": 3})
 

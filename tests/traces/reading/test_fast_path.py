@@ -13,7 +13,7 @@ from dscheck.traces.long_runs import progress_to
 from dscheck.traces.reading import plans
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, USUAL, fast_path
 from dscheck.traces.reading.word_queries import WordIndex, pattern_query
-from tests.support.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log
+from tests.support.generators.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log
 
 
 @pytest.mark.parametrize("seeds", [range(150), pytest.param(range(150, 5000), marks=pytest.mark.slow)], ids=str)

@@ -14,7 +14,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.real_time.bounds_on_time import BoundKind, ClockModel, time_system
 from dscheck.traces.real_time.difference_constraints import Bounds, NegativeCycle, Times, solve
-from tests.support.executions import executions, trace_of, without
+from tests.support.generators.executions import executions, trace_of, without
 
 Bound = tuple[int, int, int, BoundKind]
 

@@ -15,8 +15,8 @@ from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.real_time.bounds_on_time import ClockModel, RealTime, time_system
 from dscheck.traces.real_time.difference_constraints import Bounds, Distances, NegativeCycle, Times, solve
-from tests.support.executions import trace_of, without
-from tests.support.timed_executions import in_z3, stamped, timed, with_clock_model
+from tests.support.generators.executions import trace_of, without
+from tests.support.generators.timed_executions import in_z3, stamped, timed, with_clock_model
 
 ACCEPTED, REJECTED, NOT_ASKED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.NOT_ASKED
 

@@ -15,8 +15,8 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.exclusion.sections import Section, leases_by_lock
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.real_time.bounds_on_time import ClockModel
-from tests.support.executions import trace_of
-from tests.support.timed_executions import in_z3, stamped, timed, with_clock_model
+from tests.support.generators.executions import trace_of
+from tests.support.generators.timed_executions import in_z3, stamped, timed, with_clock_model
 
 
 def check_trace(trace: Trace, **model: Any) -> TraceFinding:

@@ -7,12 +7,12 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.base.diagnostics import UserError
+from dscheck.base.source import SourceFile
 from dscheck.cli.commands import run
-from dscheck.diagnostics import UserError
-from dscheck.inputs import find_specs
-from dscheck.integrations.pytest_support.expected_trace import difference, expected_of
 from dscheck.language.formatting.formatter import format_spec
-from dscheck.source import SourceFile
+from dscheck.language.inputs import find_specs
+from dscheck.testing.pytest_support.expected_trace import difference, expected_of
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.rules import evaluation
 from dscheck.traces.runner import verification

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from dscheck.base.source import SourceFile
 from dscheck.language.rules.lowering import read_rules
-from dscheck.source import SourceFile
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, fast_path
 from dscheck.traces.rules.reading import RuleReader

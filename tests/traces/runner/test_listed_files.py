@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.integrations.pytest_support.expected_trace import WrongSidecar, expected_of
+from dscheck.testing.pytest_support.expected_trace import WrongSidecar, expected_of
 
 pytestmark = pytest.mark.second_tier
 

@@ -5,7 +5,7 @@ import dataclasses
 import pytest
 
 import dscheck
-from dscheck.limits import OutOfTime
+from dscheck.base.limits import OutOfTime
 from dscheck.traces import checks as registry
 from dscheck.traces.checks import CHECKS, NAMES, WrongQuestion, chosen_checks
 from dscheck.traces.events.event import Event, Trace, TraceHeader

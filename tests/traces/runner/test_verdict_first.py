@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.limits import OutOfTime
+from dscheck.base.limits import OutOfTime
 from dscheck.traces.checks import linearizability
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from tests.support.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 STALE = [("p", "write", 1, None), ("p", "write", 2, None), ("p", "read", None, 1)]
 APPENDS = [("p", "txn", [["append", "x", number]], None) for number in range(200)]

@@ -9,6 +9,7 @@ from contextlib import closing, suppress
 from dataclasses import replace
 from functools import cached_property
 
+from dscheck.base.limits import LimitReached, SearchEnd
 from dscheck.engines.interpreter import InterpreterStepper
 from dscheck.engines.native.bytecode.compiler import compile_system
 from dscheck.engines.native.ffi import SearchOptions, Status
@@ -21,7 +22,6 @@ from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.reconstruction import ScheduleBuilder
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Guide
-from dscheck.limits import LimitReached, SearchEnd
 from dscheck.search.exploration import PartialResults
 from dscheck.search.queries import decisive_cycles
 

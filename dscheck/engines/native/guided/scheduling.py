@@ -7,13 +7,13 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from dscheck.base.limits import SearchEnd, end_of
 from dscheck.engines.merging import FINISHED, with_findings, with_notes
 from dscheck.engines.native.ffi import NO_LIMIT, ReportStruct
 from dscheck.engines.native.job import SearchJob
 from dscheck.engines.native.supervisor import Supervisor
 from dscheck.engines.request import Guide
 from dscheck.host.memory import resident_bytes
-from dscheck.limits import SearchEnd, end_of
 from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.search.queries import decisive_cycles
 

@@ -6,6 +6,7 @@ from ctypes import c_uint32
 from dataclasses import replace
 from typing import NamedTuple
 
+from dscheck.base.limits import SearchEnd
 from dscheck.engines.native.ffi import NO_LIMIT, NO_PARENT, ReportStruct, Status
 from dscheck.engines.native.findings import FindingNumbers, results_of
 from dscheck.engines.native.guided.binding import (
@@ -23,7 +24,6 @@ from dscheck.engines.native.library import NativeFinding, NativeSearch
 from dscheck.engines.native.model import NativeModel, Words
 from dscheck.engines.native.reconstruction import PartitionedFindings
 from dscheck.engines.native.supervisor import Supervisor
-from dscheck.limits import SearchEnd
 from dscheck.model.expressions import FAILURES
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import DEADLOCK

@@ -15,13 +15,13 @@ import ray
 from ray.exceptions import RayError, RayTaskError
 from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 
+from dscheck.base.limits import memory_limit
 from dscheck.engines.errors import PlaceError
 from dscheck.engines.native.library import runtime_library
 from dscheck.engines.native.partitioned.partition import Partition, PartitionSettings, PartitionStatus, Placement
 from dscheck.engines.native.partitioned.worker_pool import Result, WorkerLost
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import resident_bytes
-from dscheck.limits import memory_limit
 from dscheck.runtime.errors import CompilerProblem
 from dscheck.runtime.recipes import runtime_recipe
 from dscheck.version import version

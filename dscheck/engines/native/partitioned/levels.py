@@ -8,6 +8,8 @@ lengths equal those of the plain search. States are assigned to partitions by ha
 import threading
 from collections.abc import Iterable, Iterator
 
+from dscheck.base.internal_errors import NotConfirmed
+from dscheck.base.limits import LimitReached
 from dscheck.engines.errors import PlaceError
 from dscheck.engines.native.ffi import FAILURE_KINDS, NO_LIMIT, ReportStruct, Status
 from dscheck.engines.native.library import NativeFinding
@@ -23,8 +25,6 @@ from dscheck.engines.native.partitioned.partition import (
 from dscheck.engines.native.partitioned.worker_pool import WorkerLost, WorkerPool
 from dscheck.engines.native.reconstruction import PartitionedFindings
 from dscheck.engines.native.supervisor import Checkpoints, SavedLevels, Supervisor
-from dscheck.internal_errors import NotConfirmed
-from dscheck.limits import LimitReached
 
 _MAX_FRUITLESS_LOSSES = 5  # Consecutive worker losses without progress before the search gives up.
 

@@ -4,6 +4,7 @@ import os
 from dataclasses import replace
 from importlib.util import find_spec
 
+from dscheck.base.limits import SearchEnd
 from dscheck.engines.errors import CheckpointError, PlaceError
 from dscheck.engines.native.ffi import NO_LIMIT, Status
 from dscheck.engines.native.findings import results_of
@@ -17,7 +18,6 @@ from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.host.cores import usable_cores
 from dscheck.host.memory import resident_bytes, resident_bytes_without_files
-from dscheck.limits import SearchEnd
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
 

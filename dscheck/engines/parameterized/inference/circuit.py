@@ -8,8 +8,8 @@ from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from itertools import product
 from typing import Any
 
+from dscheck.base.smt import new_context, new_core_solver
 from dscheck.engines.parameterized.logic import COUNT, TOKEN
-from dscheck.smt import new_context, new_core_solver
 
 TRUE = 1
 FALSE = -1

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping
 from itertools import islice, product
 from random import Random
 
+from dscheck.base.limits import LimitReached
 from dscheck.engines.parameterized.atoms import Phrase, atoms_of, name_of, name_text, names_of, renamed
 from dscheck.engines.parameterized.constants import constant_text
 from dscheck.engines.parameterized.inference.circuit import TRUE, Circuit, Formulas
@@ -20,7 +21,6 @@ from dscheck.engines.parameterized.inference.separators import ClauseSpace
 from dscheck.engines.parameterized.logic import STAMP
 from dscheck.engines.parameterized.obligations import SAFE, Clause, Obligations
 from dscheck.engines.parameterized.vocabulary import MANY, Vocabulary
-from dscheck.limits import LimitReached
 
 # Clause shapes in the order in which they are tried: (extra quantified variables, literals).
 _CLAUSE_SHAPES = ((0, 1), (0, 2), (0, 3), (0, 4), (1, 3), (0, 5), (1, 4))

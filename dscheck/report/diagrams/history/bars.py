@@ -7,7 +7,7 @@ label fits. Each linearization point is placed as late as the order allows.
 from functools import cache
 from math import ceil
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.report.diagrams.text_measure import BOLD, text_width
 from dscheck.results.timeline import Timeline
 

@@ -7,12 +7,12 @@ import re
 from pathlib import Path
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
+from dscheck.base.source import SourceFile
 from dscheck.report.diagrams.colours import embedded_style
 from dscheck.report.diagrams.layout import Layout
 from dscheck.report.diagrams.picture import Figure
 from dscheck.report.diagrams.svg import arrow_text, fate_text
-from dscheck.source import SourceFile
 
 _SCRIPTS = ("dom.js", "diagram_view.js", "state_view.js", "source_view.js", "run_viewer.js")
 

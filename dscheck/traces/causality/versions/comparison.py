@@ -8,11 +8,11 @@ N. Preguiça et al.: Dotted version vectors: logical clocks for optimistic repli
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import chain
 
-from dscheck.record import record
+from dscheck.base.record import record
+from dscheck.base.wording import listed
 from dscheck.traces.event_descriptions import entries, placed, witness
 from dscheck.traces.events.event import Dot, Event
 from dscheck.traces.finding import Fault
-from dscheck.wording import listed
 
 
 @record

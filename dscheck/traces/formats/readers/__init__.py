@@ -6,8 +6,8 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from dscheck.base.wording import hint
 from dscheck.host.interpreter import gc_paused
-from dscheck.spelling import hint
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace

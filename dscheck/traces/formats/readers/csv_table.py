@@ -12,7 +12,7 @@ from dataclasses import replace
 from itertools import islice, tee
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import Cause, about_times
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace

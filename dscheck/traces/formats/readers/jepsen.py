@@ -19,6 +19,7 @@ from itertools import chain
 from types import NoneType
 from typing import Any
 
+from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, detail
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
@@ -38,7 +39,6 @@ from dscheck.traces.formats.timestamps import TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.native.scanner import Column, Dialect
 from dscheck.traces.reading.skipped_lines import SkippedLines
-from dscheck.wording import listed
 
 EDN = "jepsen-edn"
 JSON = "jepsen-json"

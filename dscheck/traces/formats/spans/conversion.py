@@ -16,6 +16,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Literal
 
+from dscheck.base.wording import counted
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import EventKind, FileEdges, Place, Trace
@@ -36,7 +37,6 @@ from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.mapping_notes import mapping_doubts, mapping_notes
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.skipped_lines import SkippedLines
-from dscheck.wording import counted
 
 _KINDS = ("unspecified", "internal", "server", "client", "producer", "consumer")
 _ID = re.compile(r"[0-9a-fA-F]+")

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.account import Doubt
 from dscheck.traces.events.event import Place
 

@@ -15,6 +15,7 @@ from dataclasses import replace
 from itertools import chain, pairwise
 from typing import Any
 
+from dscheck.base.wording import counted, listed
 from dscheck.traces.account import Cause, detail
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, Place
@@ -68,7 +69,6 @@ from dscheck.traces.formats.spans.roles import (
     without_terms,
 )
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.wording import counted, listed
 
 _ANY_TERM = lazy_pattern(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch|Ballot)")
 _NUMBERED = lazy_pattern(r"(?<![^\W_])[0-9a-fA-F-]*\d[0-9a-fA-F-]*(?![^\W_])")  # a number or an id in a name

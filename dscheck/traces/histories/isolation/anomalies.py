@@ -4,7 +4,7 @@ from collections.abc import Hashable, Sequence
 from enum import IntEnum
 from typing import NamedTuple
 
-from dscheck.record import record
+from dscheck.base.record import record
 
 NO_STEP = -1
 NOBODY = -1  # in place of a transaction

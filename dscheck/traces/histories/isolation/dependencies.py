@@ -8,7 +8,7 @@ of its writes was read. Otherwise it is left out, which can only remove anomalie
 from array import array
 from collections.abc import Hashable, Sequence
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.histories.isolation.anomalies import (
     NO_STEP,
     NOBODY,

@@ -8,7 +8,7 @@ from collections.abc import Hashable, Iterator, Sequence
 from heapq import heappop, heappush
 from typing import Any, NamedTuple
 
-from dscheck.limits import WorkBudget
+from dscheck.base.limits import WorkBudget
 from dscheck.traces.events.arrays import Matrix, Numbers, np
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, NOBODY, Cycle, Dependency, Relation, mildness
 from dscheck.traces.histories.isolation.dependencies import EDGE_WIDTH, Dependencies, OpenVersions

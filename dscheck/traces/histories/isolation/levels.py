@@ -7,7 +7,7 @@ from itertools import islice
 from math import inf
 from typing import ClassVar
 
-from dscheck.limits import BudgetExhausted, WorkBudget
+from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import Matrix, Numbers, np
 from dscheck.traces.events.history import OK, OperationTable
 from dscheck.traces.histories.isolation.anomalies import Anomaly, Cycle, Relation, cycle_name, mildness

@@ -10,7 +10,7 @@ Nothing here is trusted. The result only sorts the graph, whose order `VersionOr
 from collections.abc import Sequence
 from typing import Any
 
-from dscheck.limits import WorkBudget
+from dscheck.base.limits import WorkBudget
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.histories.isolation.anomalies import Relation
 from dscheck.traces.histories.isolation.dependencies import OpenVersions

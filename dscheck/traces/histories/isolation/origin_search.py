@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator
 from itertools import combinations, islice, permutations
 from math import inf
 
-from dscheck import smt
-from dscheck.limits import BudgetExhausted, Deadline, DeadlineExceeded
+from dscheck.base import smt
+from dscheck.base.limits import BudgetExhausted, Deadline, DeadlineExceeded
 from dscheck.traces.events.history import FAILED, NEVER, OK, OperationTable
 from dscheck.traces.histories.isolation.anomalies import NOBODY
 from dscheck.traces.histories.isolation.levels import STRICT

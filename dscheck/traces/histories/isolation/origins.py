@@ -4,7 +4,7 @@ from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import field
 from typing import Any, NamedTuple
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.history import FAILED, OK, OperationTable
 from dscheck.traces.histories.isolation.anomalies import NOBODY
 from dscheck.traces.histories.isolation.observations import UNTRACED_READ, Steps, as_list

@@ -12,7 +12,7 @@ Tan et al., *Cobra* (OSDI 2020); Huang et al., *Efficient Black-box Checking of 
 
 from collections.abc import Sequence
 
-from dscheck.limits import WorkBudget
+from dscheck.base.limits import WorkBudget
 from dscheck.traces.events.arrays import Marks, Matrix, Numbers, np
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, NOBODY, Relation
 from dscheck.traces.histories.isolation.dependencies import OpenVersions

@@ -9,7 +9,7 @@ from collections.abc import Hashable, Mapping
 from contextlib import suppress
 from typing import Any
 
-from dscheck.limits import BudgetExhausted, LimitReached
+from dscheck.base.limits import BudgetExhausted, LimitReached
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import OK, OperationTable
 from dscheck.traces.histories.isolation.dependencies import Dependencies

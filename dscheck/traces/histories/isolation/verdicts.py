@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from contextlib import suppress
 
-from dscheck.limits import BudgetExhausted, LimitReached, WorkBudget
+from dscheck.base.limits import BudgetExhausted, LimitReached, WorkBudget
 from dscheck.traces.events.history import OperationTable
 from dscheck.traces.histories.isolation.anomalies import Anomaly, InvalidRead, MissedWrite
 from dscheck.traces.histories.isolation.canonical_order import canonical_order, renumbered

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from itertools import count, pairwise
 from math import inf
 
-from dscheck.limits import BudgetExhausted, WorkBudget
+from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, NOBODY, Cycle, Relation, mildness
 from dscheck.traces.histories.isolation.dependencies import OpenVersions
 from dscheck.traces.histories.isolation.graph import Choice, Edge, LevelGraph

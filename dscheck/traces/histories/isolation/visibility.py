@@ -13,7 +13,7 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 
-from dscheck.limits import WorkBudget
+from dscheck.base.limits import WorkBudget
 from dscheck.traces.events.arrays import Matrix, Numbers, np
 from dscheck.traces.histories.isolation.anomalies import NOBODY, Dependency, MissedWrite, Relation
 from dscheck.traces.histories.isolation.dependencies import EDGE_WIDTH, Dependencies

@@ -12,7 +12,7 @@ from heapq import heappop, heappush
 from math import inf
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.zones import INITIAL, order_chains

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from math import inf
 
-from dscheck.limits import WorkBudget
+from dscheck.base.limits import WorkBudget
 from dscheck.traces.histories.linearizability.appends import unique_appends
 from dscheck.traces.histories.linearizability.growing_sets import growing_set
 from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively

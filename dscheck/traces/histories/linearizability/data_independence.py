@@ -8,7 +8,7 @@ others follow by substitution.
 from collections.abc import Hashable, Iterable, Sequence
 from itertools import chain, pairwise, repeat
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Numbers, dense_codes, grouped_order, np
 from dscheck.traces.events.history import ACKNOWLEDGEMENTS, Groups, OperationTable
 from dscheck.traces.events.recorded_values import Truth

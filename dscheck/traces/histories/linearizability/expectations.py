@@ -6,7 +6,7 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any
 
-from dscheck.limits import BudgetExhausted, WorkBudget
+from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import Operation
 from dscheck.traces.events.recorded_values import Truth

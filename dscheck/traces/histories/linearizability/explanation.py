@@ -3,8 +3,8 @@
 from collections.abc import Hashable, Iterator
 from itertools import groupby, islice
 
-from dscheck.limits import WorkBudget
-from dscheck.record import record
+from dscheck.base.limits import WorkBudget
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import OperationTable
 from dscheck.traces.finding import Witness

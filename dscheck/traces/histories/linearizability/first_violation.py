@@ -6,7 +6,7 @@ Linearizability is prefix-closed, so a binary search over prefixes finds that re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from dscheck.limits import BudgetExhausted, WorkBudget
+from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.histories.linearizability import native_search
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide, shortcut_for

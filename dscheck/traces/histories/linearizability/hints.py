@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
+from dscheck.base.limits import WorkBudget
 from dscheck.host.terminal import shell_command
-from dscheck.limits import WorkBudget
 from dscheck.traces.events.history import OperationTable
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition

@@ -5,7 +5,7 @@ from collections.abc import Hashable, Iterable, Mapping, Sequence
 from math import inf
 from typing import NamedTuple
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.models.object_type import Unknown

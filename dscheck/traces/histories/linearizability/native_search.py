@@ -5,8 +5,8 @@ from collections.abc import Hashable, Sequence
 from math import inf
 from typing import TYPE_CHECKING
 
+from dscheck.base.limits import WorkBudget
 from dscheck.host.cores import usable_cores
-from dscheck.limits import WorkBudget
 from dscheck.traces.events.arrays import Numbers, dense_codes, np
 from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.partitioning import Partition

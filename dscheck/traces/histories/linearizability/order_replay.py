@@ -6,7 +6,7 @@ from contextlib import suppress
 from dataclasses import replace
 from itertools import islice
 
-from dscheck.limits import BudgetExhausted, WorkBudget
+from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.checker import decide

@@ -9,7 +9,7 @@ from functools import cached_property
 from math import inf
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import Marks, Numbers, dense_codes, grouped_order, np
 from dscheck.traces.events.history import NEVER, OperationTable
 from dscheck.traces.histories.linearizability.data_independence import Shapes, shapes_of

@@ -9,8 +9,8 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from math import inf
 
-from dscheck.limits import WorkBudget
-from dscheck.record import record
+from dscheck.base.limits import WorkBudget
+from dscheck.base.record import record
 from dscheck.traces.histories.models.object_type import Call, Item, ObjectType, State
 
 _WORK_PER_ITEM = 8

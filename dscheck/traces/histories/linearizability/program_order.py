@@ -10,7 +10,7 @@ Lamport, *How to Make a Multiprocessor Computer That Correctly Executes Multipro
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.histories.models.object_type import Call, ObjectType, State
 
 Node = tuple[tuple[int, ...], tuple[State, ...]]

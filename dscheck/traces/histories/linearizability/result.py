@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Sequence
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.partitioning import Partition

@@ -7,7 +7,7 @@ first impossible one.
 
 from collections.abc import Iterator
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.histories.linearizability.problem import EncodedHistory
 
 Node = tuple[int, int, int]  # returns passed, state, mask

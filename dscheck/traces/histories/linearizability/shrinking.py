@@ -11,8 +11,8 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from itertools import filterfalse, islice
 
-from dscheck.limits import BudgetExhausted, WorkBudget
-from dscheck.record import record
+from dscheck.base.limits import BudgetExhausted, WorkBudget
+from dscheck.base.record import record
 from dscheck.traces.events.arrays import grouped_order, np
 from dscheck.traces.histories.linearizability.native_search import NativeTrials
 from dscheck.traces.histories.linearizability.partitioning import Partition

@@ -5,8 +5,8 @@ from dataclasses import replace
 from functools import cached_property
 from itertools import chain
 
-from dscheck.limits import WorkBudget
-from dscheck.record import record
+from dscheck.base.limits import WorkBudget
+from dscheck.base.record import record
 from dscheck.results.timeline import OperationEnd, Timeline, TimelineOperation
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Place, Trace

@@ -16,7 +16,7 @@ from itertools import pairwise
 from operator import itemgetter
 from typing import Any, NamedTuple
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult, is_linearization
 from dscheck.traces.histories.models.registers import EMPTY, Written

@@ -10,7 +10,7 @@ from enum import Enum
 from math import inf
 from typing import Any, Literal, NamedTuple, TypeVar
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.history import ACKNOWLEDGEMENTS, Aspect, Operation
 from dscheck.traces.events.recorded_values import Truth, text_of

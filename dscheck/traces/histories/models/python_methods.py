@@ -6,7 +6,7 @@ from contextlib import suppress
 from types import FunctionType
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.history import Operation
 from dscheck.traces.events.recorded_values import Map, text_of
 from dscheck.traces.histories.models.object_type import Call, Unknown, require_success, result_of

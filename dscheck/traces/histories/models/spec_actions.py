@@ -1,12 +1,12 @@
 """Executes the actions of a single-process spec with recorded arguments and results."""
 
+from dscheck.base.record import record
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Write
 from dscheck.model.expressions import Bound, Expression, Invoke, Read
 from dscheck.model.layout import State
 from dscheck.model.system import Rule, System
-from dscheck.record import record
 from dscheck.search.stepper import Formulas, Stepper, StepperFactory
 from dscheck.semantics.evaluate import Failed, StepFailed, evaluate, scope_of
 from dscheck.semantics.step import initial_states

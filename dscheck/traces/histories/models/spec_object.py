@@ -9,13 +9,13 @@ from collections.abc import Container, Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from dscheck.base.record import record
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Bag, Bool, Domain, Enum, Id, Int, List, Map, Optional, Record, Set, Value
 from dscheck.model.expressions import Invoke, Read
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Parameter, System
 from dscheck.model.values import show
-from dscheck.record import record
 from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.evaluate import Failed
 from dscheck.traces.events.history import Operation

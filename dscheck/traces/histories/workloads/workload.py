@@ -7,7 +7,7 @@ from enum import Enum
 from math import isfinite
 from typing import Any, TypeGuard
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.events.history import Operation
 from dscheck.traces.histories.models.object_type import invalid_result, is_acknowledgement
 

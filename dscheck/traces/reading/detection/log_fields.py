@@ -12,7 +12,7 @@ from contextlib import suppress
 from functools import lru_cache, partial
 from typing import Any, NamedTuple
 
-from dscheck.spelling import closest
+from dscheck.base.wording import closest
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS, KINDS, is_valid, typed
 from dscheck.traces.formats.numbering import OPERATION_KINDS

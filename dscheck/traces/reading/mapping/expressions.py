@@ -15,7 +15,7 @@ from dataclasses import field
 from functools import lru_cache, partial
 from typing import Any
 
-from dscheck.record import mutable
+from dscheck.base.record import mutable
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import REPORTED_LEADER, Place
 from dscheck.traces.events.recorded_values import Map

@@ -15,7 +15,7 @@ from functools import cached_property
 from itertools import chain
 from typing import Any, Literal
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import REPORTED_LEADER, OrderKind, Place, TraceHeader
 from dscheck.traces.formats.fields import FIELDS, KINDS, typed

@@ -7,7 +7,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from dscheck.spelling import closest
+from dscheck.base.wording import closest, counted, listed
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Subject
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES
@@ -16,7 +16,6 @@ from dscheck.traces.reading.mapping.expressions import TIME_FIELDS, MappingLine
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.named_mappings import shipped_lines
 from dscheck.traces.reading.mapping.rules import Rule, sides_of
-from dscheck.wording import counted, listed
 
 _MAX_NOTES = 12
 _MAX_EXAMPLES = 4

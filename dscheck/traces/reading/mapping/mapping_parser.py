@@ -5,7 +5,7 @@ from dataclasses import replace
 from textwrap import dedent
 from typing import Any
 
-from dscheck.spelling import hint
+from dscheck.base.wording import hint
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.fields import FIELDS, KINDS

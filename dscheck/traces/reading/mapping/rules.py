@@ -6,7 +6,7 @@ from functools import cached_property
 from itertools import takewhile
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.errors import shortened
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import constant

@@ -8,7 +8,7 @@ from collections.abc import Container, Iterable, Mapping
 from itertools import groupby
 from typing import Any
 
-from dscheck.record import record
+from dscheck.base.record import record
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.fields import is_valid

@@ -14,7 +14,7 @@ from itertools import count, product
 import pytest
 
 from tests.engines.native.partitioned.test_cluster import QUIET
-from tests.support.native import COUNTERS, SIZES, assert_matches_plain_store, generated, peer, system_of
+from tests.support.fixtures.native import COUNTERS, SIZES, assert_matches_plain_store, generated, peer, system_of
 
 if [name for _, name in socket.if_nameindex()] != ["lo"] or not QUIET.items() <= os.environ.items():
     pytest.skip("Ray is only started as test_cluster.py does it", allow_module_level=True)
@@ -22,13 +22,13 @@ if [name for _, name in socket.if_nameindex()] != ["lo"] or not QUIET.items() <=
 import ray
 from ray.cluster_utils import Cluster
 
+from dscheck.base.options import Limits, NativeOptions
 from dscheck.engines.errors import PlaceError
 from dscheck.engines.native.partitioned import cluster
 from dscheck.engines.native.partitioned.cluster import RayPool
 from dscheck.engines.native.partitioned.ray_startup import NO_ACCELERATORS, connect, without_metadata_probe
 from dscheck.engines.strategy import explore_system
 from dscheck.host.memory import resident_bytes
-from dscheck.options import Limits, NativeOptions
 
 SYSTEM = system_of(COUNTERS)
 LARGER = COUNTERS.replace("0..19", "0..39").replace("x < 19", "x < 39") + "check all: expect deadlock\n"

@@ -13,6 +13,8 @@ from pathlib import Path
 import pytest
 
 import dscheck
+from dscheck.base.limits import OutOfMemory, SearchEnd
+from dscheck.base.options import Limits, NativeOptions
 from dscheck.cli.commands import run
 from dscheck.cli.progress import progress_line
 from dscheck.engines.errors import CheckpointError, PlaceError, TakesLong
@@ -22,9 +24,7 @@ from dscheck.engines.native.partitioned.partition import Partition
 from dscheck.engines.native.partitioned.worker_pool import LocalPool, WorkerLost
 from dscheck.engines.reductions import dead_messages, partial_order
 from dscheck.engines.strategy import explore_system, pacing, restarts
-from dscheck.limits import OutOfMemory, SearchEnd
-from dscheck.options import Limits, NativeOptions
-from tests.support.native import (
+from tests.support.fixtures.native import (
     COUNTERS,
     LIMITS,
     PEERS,
@@ -37,7 +37,7 @@ from tests.support.native import (
     system_of,
     without_graph,
 )
-from tests.support.sweeps import one_in
+from tests.support.fixtures.sweeps import one_in
 
 pytestmark = pytest.mark.second_tier
 

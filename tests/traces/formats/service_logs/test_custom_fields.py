@@ -6,7 +6,7 @@ import random
 import pytest
 
 from dscheck.traces.formats.timestamps import TimeDefaults
-from tests.support.log_reading import one, refused
+from tests.support.fixtures.log_reading import one, refused
 from tests.traces.formats.test_joined_exports import COLUMNS, WITH_SPEC, WITHOUT_SPEC, entry, event, results
 from tests.traces.formats.test_log_exports import START, lines, table
 

@@ -5,7 +5,7 @@ from random import Random
 import pytest
 
 import dscheck
-from tests.support.planted_logs import (
+from tests.support.generators.planted_logs import (
     COMPLETE_SPELLINGS,
     DIVISIONS,
     LAYOUTS,

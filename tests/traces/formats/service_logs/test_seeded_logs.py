@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from tests.support.seeded_logs import LOGS, ROOT
+from tests.support.fixtures.seeded_logs import LOGS, ROOT
 
 
 @pytest.mark.parametrize("name", LOGS)

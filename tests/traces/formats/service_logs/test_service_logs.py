@@ -15,7 +15,7 @@ import dscheck
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.service_logs.log_lines import parse_line
 from dscheck.traces.formats.sources import MAX_LINE_BYTES
-from tests.support.log_reading import one, refused
+from tests.support.fixtures.log_reading import one, refused
 
 CASES = tomllib.loads(Path(__file__).with_name("service_logs.toml").read_text("utf-8"))
 LOGFMT = "node=a role=leader term=2\nnode=b role=follower term=2\n"

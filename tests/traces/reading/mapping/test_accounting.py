@@ -9,7 +9,7 @@ import pytest
 from dscheck.traces.events.event import Place
 from dscheck.traces.reading.mapping.expressions import translation
 from dscheck.traces.reading.mapping.named_mappings import named_mapping_text
-from tests.support.log_reading import one
+from tests.support.fixtures.log_reading import one
 from tests.traces.reading.mapping.test_named_mappings import as_files, patroni_leads, patroni_log, verify
 
 

@@ -5,9 +5,17 @@ from random import Random
 import pytest
 
 from dscheck.traces.errors import TraceError
-from tests.support.log_reading import one
-from tests.support.mapped_records import LOGS, SHIVIZ, SPANS, STATEMENTS, mapping_with, records_for, statement
-from tests.support.mapping_oracle import Invalid, Mapping, text_of
+from tests.support.fixtures.log_reading import one
+from tests.support.generators.mapped_records import (
+    LOGS,
+    SHIVIZ,
+    SPANS,
+    STATEMENTS,
+    mapping_with,
+    records_for,
+    statement,
+)
+from tests.support.oracles.mappings import Invalid, Mapping, text_of
 
 ATTRIBUTES = {"f": "function", "ts": "time", "lc": "lamport", "hold": "holds"}
 OBJECTS = {

@@ -3,7 +3,7 @@
 import pytest
 
 import dscheck
-from tests.support.log_reading import one
+from tests.support.fixtures.log_reading import one
 from tests.traces.reading.mapping.test_accounting import as_log
 from tests.traces.reading.mapping.test_named_mappings import as_files, verify
 

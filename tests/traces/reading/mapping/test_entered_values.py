@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.log_reading import one
+from tests.support.fixtures.log_reading import one
 from tests.traces.reading.mapping.test_plain_spellings import event
 
 

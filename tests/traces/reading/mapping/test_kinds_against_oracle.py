@@ -7,7 +7,7 @@ from random import Random
 import pytest
 
 from dscheck.traces.errors import TraceError
-from tests.support.log_reading import one
+from tests.support.fixtures.log_reading import one
 
 KINDS = ("", "invoke", "ok", "fail", "info", "internal")
 VALUES = {  # that of the first rule for all kinds, or of the log, and those of further rules

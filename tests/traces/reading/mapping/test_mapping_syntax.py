@@ -5,9 +5,9 @@ import pytest
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, TraceHeader
 from dscheck.traces.reading.mapping.mapping_parser import parse_mapping
-from tests.support.log_mappings import CCF, ETCD_RAFT, EWD998, FS_LOCK, POBSERVE
-from tests.support.log_reading import one, refused
-from tests.support.log_samples import NDJSON, NDJSON_MAPPING
+from tests.support.fixtures.log_mappings import CCF, ETCD_RAFT, EWD998, FS_LOCK, POBSERVE
+from tests.support.fixtures.log_reading import one, refused
+from tests.support.fixtures.log_samples import NDJSON, NDJSON_MAPPING
 
 
 def test_ndjson_through_a_mapping() -> None:

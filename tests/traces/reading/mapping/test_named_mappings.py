@@ -11,8 +11,8 @@ from click.testing import CliRunner
 import dscheck
 from dscheck.cli.verify import verify as verify_command
 from dscheck.traces.reading.mapping.named_mappings import mapping_names
-from tests.support import real_failovers
-from tests.support.log_reading import one, refused
+from tests.support.fixtures import real_failovers
+from tests.support.fixtures.log_reading import one, refused
 
 pytestmark = pytest.mark.second_tier
 

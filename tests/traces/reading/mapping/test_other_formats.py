@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.log_reading import one
+from tests.support.fixtures.log_reading import one
 from tests.traces.reading.mapping.test_accounting import as_log
 from tests.traces.reading.mapping.test_named_mappings import verify
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.log_reading import one
+from tests.support.fixtures.log_reading import one
 
 GROUPS = "pattern = (?<n>[^;]*);(?<r>.*)\nnode = n\n"
 

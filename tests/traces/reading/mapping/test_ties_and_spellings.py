@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.log_reading import one
+from tests.support.fixtures.log_reading import one
 from tests.traces.reading.mapping.test_accounting import as_log
 from tests.traces.reading.mapping.test_named_mappings import verify
 from tests.traces.reading.mapping.test_one_meaning import notes

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.support.log_reading import one
+from tests.support.fixtures.log_reading import one
 from tests.traces.reading.mapping.test_named_mappings import verify
 
 COLUMNS = ("n", "r", "t", "u")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.support.log_reading import one, refused
+from tests.support.fixtures.log_reading import one, refused
 from tests.traces.reading.mapping.test_accounting import renewals
 from tests.traces.reading.mapping.test_named_mappings import as_files, verify
 

@@ -1,0 +1,1 @@
+"""Small shared modules: value types, source text, diagnostics, options, limits and the z3 session."""

@@ -1,0 +1,197 @@
+"""Loads specs from files, directories and standard input, and parses `--set` values."""
+
+import os
+import re
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+
+from dscheck.base.diagnostics import Diagnostic, SpecError, UserError
+from dscheck.base.source import SourceFile, examples_folder
+from dscheck.base.wording import closest
+from dscheck.host.files import files_below
+from dscheck.host.terminal import dscheck_command
+from dscheck.language import syntax
+from dscheck.language.grammar.layout import is_rule_file
+from dscheck.language.parser import is_another_tools, is_spec
+
+STDIN = "-"
+SUFFIX = ".dsc"
+_MAX_HEADER_LENGTH = 100_000  # characters to scan for another tool's header
+_DECLARATION = rb"(?m)^\W*protocol +\w|^process +\w+ *[\[:]"
+_PACKAGE_FOLDERS = ("site-packages", "dist-packages")
+
+
+def split_check_names(arguments: Sequence[str]) -> tuple[tuple[str, ...], dict[str, tuple[str, ...]]]:
+    """Split arguments of the form `FILE::CHECK`. Returns the paths, and the names by the path that `sources` reports.
+
+    An argument that exists, or ends in the suffix of a spec, is a path even if it contains `::`.
+
+    Raises:
+        UserError: A name follows a directory, or a spec is given both with a name and as a whole.
+    """
+    paths: list[str] = []
+    names: dict[str, tuple[str, ...]] = {}
+    for argument in arguments:
+        path, _, name = argument.rpartition("::")
+        if not path or argument.endswith(SUFFIX) or os.path.lexists(argument):
+            paths.append(argument)
+            continue
+        path = str(Path(path))
+        if path == STDIN or _is_directory(path):
+            raise UserError(f"{argument}: `::` must follow the name of a file", f"use --check {name}")
+        if path not in names:
+            paths.append(path)
+        names[path] = (*names.get(path, ()), name)
+    found = [str(Path(path)) for path in find_specs(paths)[0]] if names else []
+    for path in names:
+        if found.count(path) > 1:
+            raise UserError(f"{path} is given both as a whole and as {path}::{names[path][0]}", "remove one of the two")
+    return tuple(paths), names
+
+
+def find_specs(paths: Sequence[Path | str], *, with_rules: bool = False) -> tuple[list[Path | str], tuple[str, ...]]:
+    """Replace each directory with the specs below it, in name order, and list the skipped files of other tools.
+
+    A directory that has no spec or cannot be listed is kept, so that `sources` reports it. An installed copy of
+    dscheck is not searched, because it contains the examples. Rule files are omitted, unless `with_rules` is set.
+    """
+    found: list[Path | str] = []
+    skipped: list[str] = []
+    for path in paths:
+        files, unreadable = files_below(Path(path), is_excluded=_is_our_package) if _is_directory(path) else ([], [])
+        named = (file for file in files if file.name.lower().endswith(SUFFIX))
+        is_ours = {file: is_spec_file(file) for file in named if with_rules or not holds_rules(file)}
+        found += [*filter(is_ours.get, is_ours), *unreadable] or [path]
+        skipped += [str(file) for file in is_ours if not is_ours[file]]
+    return found, tuple(skipped)
+
+
+def sources(paths: Sequence[Path | str]) -> Iterator[SourceFile | tuple[str, Diagnostic]]:
+    """Yield each source file in order, or a name and an error for one that cannot be read.
+
+    Args:
+        paths: Files, directories (searched by `find_specs`), or `-` for standard input. An empty list is an error.
+    """
+    if not paths:
+        yield "<no input>", Diagnostic("", "no spec was given", help="the list of files and directories is empty")
+    for path in find_specs(paths)[0]:
+        if str(path) == STDIN:
+            yield _decode("<stdin>", sys.stdin.buffer.read())
+        elif _is_directory(path) and os.access(path, os.R_OK):
+            remedy = "name a spec, or create one with `dscheck new mutex`"
+            yield str(path), Diagnostic("", f"there is no spec (*{SUFFIX}) in {path}", help=remedy)
+        else:
+            yield _read(Path(path))
+
+
+def _is_directory(path: Path | str) -> bool:
+    return str(path) != STDIN and os.path.isdir(path)  # noqa: PTH112  (Path.is_dir raises for overlong names)
+
+
+def _is_our_package(directory: Path) -> bool:
+    return directory.name == "dscheck" and directory.parent.name in _PACKAGE_FOLDERS
+
+
+def is_spec_file(path: Path) -> bool:
+    """Return whether a `*.dsc` file counts as a spec. Every one does, unless it is recognisably another tool's.
+
+    A damaged or unreadable spec is therefore reported instead of silently skipped.
+    """
+    return not is_another_tools(_head(path))
+
+
+def holds_rules(path: Path) -> bool:
+    """Return whether a `*.dsc` file is a rule file, which has nothing to model-check."""
+    head = _head(path)
+    return len(head) < _MAX_HEADER_LENGTH and is_rule_file(head)
+
+
+def begins_like_spec(path: Path) -> bool:
+    """Return whether a regular file begins with `protocol`. A pipe is not read, since that would consume it."""
+    return os.path.isfile(path) and is_spec(_head(path))  # noqa: PTH113  (Path.is_file raises for overlong names)
+
+
+def _head(path: Path) -> str:
+    """Return the beginning of a file, or nothing if it cannot be read."""
+    try:
+        with path.open(encoding="utf-8-sig", errors="replace") as file:
+            return file.read(_MAX_HEADER_LENGTH)
+    except OSError:
+        return ""
+
+
+def _read(path: Path) -> SourceFile | tuple[str, Diagnostic]:
+    try:
+        data = path.read_bytes()
+        if path.suffix.lower() != SUFFIX and data.strip() and not re.search(_DECLARATION, data):
+            remedy = f"to check a recorded trace or a log, run `{dscheck_command('verify', [path])}`"
+            return str(path), Diagnostic("", f"{path} is not a spec", help=remedy)
+        return _decode(str(path), data)
+    except FileNotFoundError:
+        return str(path), Diagnostic("", f"there is no file {path}", help=_missing_file_help(path))
+    except OSError as error:
+        return str(path), Diagnostic("", f"{path} cannot be read: {error.strerror}")
+
+
+def _missing_file_help(path: Path) -> str:
+    suggestion = _similar_path(path)
+    is_example = os.path.lexists(examples_folder() / f"{path.stem}{SUFFIX}")
+    if is_example and Path(suggestion).stem != path.stem:
+        return f"`dscheck examples {path.stem}` copies the example of that name into this folder"
+    return f"did you mean {suggestion}?" if suggestion else ""
+
+
+def _similar_path(path: Path) -> str:
+    try:
+        names = [other.name for other in path.parent.iterdir() if other.name != path.name]
+    except OSError:
+        return ""
+    suggestion = closest(path.name, names, 0.5)
+    return str(path.with_name(suggestion)) if suggestion else ""
+
+
+def _decode(name: str, data: bytes) -> SourceFile | tuple[str, Diagnostic]:
+    try:
+        return SourceFile.of_bytes(name, data).with_references()
+    except UnicodeDecodeError as error:
+        line = data[: error.start].count(b"\n") + 1
+        message = f"{name} is not UTF-8 text: byte {data[error.start]:#04x} in line {line}"
+        return name, Diagnostic("", message, help="save the file as UTF-8")
+
+
+def overrides_of(constants: Mapping[str, str]) -> dict[str, syntax.Expression]:
+    """Parse command-line settings into expressions.
+
+    Args:
+        constants: The text of each setting: a number, a Boolean, a name, a range, a fraction, or a set such
+            as `{a, b}`.
+
+    Raises:
+        SpecError: A value has none of these forms.
+    """
+    return {key: _parse_value(key, text.strip()) for key, text in constants.items()}
+
+
+def _parse_name(text: str) -> syntax.Expression:
+    """Parse a plain or qualified name, such as `lease` or `Lock.lease`."""
+    first, dot, rest = text.partition(".")
+    return syntax.Attribute(syntax.Name(first), syntax.Identifier(rest)) if dot else syntax.Name(text)
+
+
+def _parse_value(key: str, text: str) -> syntax.Expression:
+    if text.removeprefix("-").isdecimal():
+        return syntax.Number(int(text))
+    if re.fullmatch(r"-?[0-9]+(\.[0-9]+(e-[0-9]{1,2})?|e-[0-9]{1,2})", text):  # Python prints 0.00001 as `1e-05`.
+        return syntax.Decimal(text)
+    if match := re.fullmatch(r"(-?\w+)\s*(\.\.|/)\s*(-?\w+)", text):
+        left, right = _parse_value(key, match[1]), _parse_value(key, match[3])
+        return syntax.Interval(left, right) if match[2] == ".." else syntax.Binary("/", left, right)
+    if text == "{}":
+        return syntax.SetOf(())
+    items = [item.strip() for item in re.sub(r"^\{|(,\s*)?\}$", "", text).split(",")]
+    if all(part.isidentifier() for item in items for part in item.split(".", 1)):
+        names = tuple(map(_parse_name, items))
+        return names[0] if len(names) == 1 and not text.startswith("{") else syntax.SetOf(names)
+    message = f"--set {key}={text}: the value must be a number, true, false, a name, a range, or a set such as {{a, b}}"
+    raise SpecError(SourceFile("--set", ""), (Diagnostic("DS0502", message),))

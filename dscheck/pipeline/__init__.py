@@ -1,0 +1,16 @@
+"""The checking pipeline, from source text to results.
+
+`files` reads a spec and lowers its checks, and `check` runs each of them. `show` and `tla` serve other commands.
+"""
+
+from dscheck.pipeline.files import (
+    block_names,
+    check_names,
+    check_paths,
+    check_text,
+    evaluate_blocks_in,
+    resume,
+    resumed_options,
+)
+
+__all__ = ["block_names", "check_names", "check_paths", "check_text", "evaluate_blocks_in", "resume", "resumed_options"]

@@ -1,0 +1,340 @@
+"""Runs one check, from its lowered system to its result. Start reading at `run_check`.
+
+search -> follow-up searches -> confirm in real time -> compare with expectation -> replay -> CheckResult
+"""
+
+import time
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from dscheck.base.limits import SearchEnd, guarded, with_headroom
+from dscheck.base.options import CheckOptions, Limits, RandomRuns
+from dscheck.base.progress import Observer, Progress, quiet
+from dscheck.base.property_kinds import Method
+from dscheck.base.record import record
+from dscheck.engines.merging import with_notes
+from dscheck.engines.strategy import explore_system
+from dscheck.language import syntax
+from dscheck.language.checked import CheckedSpec
+from dscheck.language.inputs import overrides_of
+from dscheck.model.constants import numeric
+from dscheck.model.constraints import constrained
+from dscheck.model.lower import lower
+from dscheck.model.plans import Plan
+from dscheck.model.system import System
+from dscheck.results.verdict import BlockResult, CheckResult
+from dscheck.search.exploration import Exploration, Violation
+from dscheck.verdicts.block_results import configure_blocks, proofs_of
+from dscheck.verdicts.check_results import (
+    refuted_result,
+    replay_command,
+    result_of,
+    with_proofs,
+)
+from dscheck.verdicts.expectations import (
+    after_pruning,
+    awaited,
+    depth_bound,
+    evaluate_expectation,
+    expected_steps,
+    without_cut_off_liveness,
+    without_longer_runs,
+    without_releases,
+)
+from dscheck.verdicts.vacuity.follow_up_searches import (
+    with_closest_counts,
+    with_hidden_branches,
+    with_initial_tightness,
+    with_restart_assumptions,
+    with_vacuous_premises,
+    with_vacuous_step_properties,
+)
+from dscheck.verdicts.vacuity.unused_faults import with_unseen_faults
+
+if TYPE_CHECKING:
+    from dscheck.engines.probabilistic.native_recording import ChoiceRecorder
+
+_SUSPICIOUS_STATES = 1_000_000  # A search that gets this large, or takes this long, is examined for growth.
+_SUSPICIOUS_SECONDS = 5
+_MIN_SECONDS_FOR_TIMES = 3.0  # Lets a run that was found just before the timeout be confirmed.
+
+
+@record
+class _RunningCheck:
+    """A check that is being run.
+
+    Attributes:
+        limits: The caller's limits, with the check's own depth.
+        observer: Receives progress reports, and adds the names of the file and the check.
+        proofs: The results of the timing blocks that prove its assumptions.
+        start_time: By `time.monotonic`, moved back by `lowering_seconds`. The timeout counts from then.
+    """
+
+    checked: CheckedSpec
+    plan: Plan
+    system: System
+    options: CheckOptions
+    limits: Limits
+    observer: Observer
+    proofs: Mapping[str, BlockResult]
+    lowering_seconds: float
+    start_time: float
+
+    def remaining_limits(self) -> Limits:
+        return self.limits.after(time.monotonic() - self.start_time)
+
+    def stops_at(self) -> Callable[[str], bool]:
+        """Return whether a violation of the named property decides the check."""
+        return awaited(self.plan.expectation, self.system.assumed)
+
+    def finding_times(self) -> AbstractContextManager[None]:
+        """Enforce the timeout while z3 finds the real times of runs, which is slow for long ones."""
+        limits = self.remaining_limits()
+        if self.system.timing is None or limits.timeout is None:
+            return nullcontext()
+        return guarded(with_headroom(replace(limits, timeout=max(limits.timeout, _MIN_SECONDS_FOR_TIMES))))
+
+    def search_again(self, variant: System) -> Exploration:
+        """Search a variant of the system, for the same properties. No reduction applies to the observers of drift."""
+        has_clocks = variant.timing is not None and variant.timing.clocks
+        return explore_system(
+            constrained(variant),
+            self.options.engine,
+            self.remaining_limits(),
+            self.stops_at(),
+            self.observer,
+            replace(self.options.native, checkpoint=None),
+            self.options.reduce if has_clocks else "none",
+            search=replace(self.options.search, needs_shortest=expected_steps(self.plan.expectation) is not None),
+        )
+
+    def follow_up(self, variant: System, goal: str) -> Exploration:
+        """Search a variant of the system until the property `goal` is violated."""
+        return explore_system(
+            constrained(variant),
+            self.options.engine,
+            # It follows a complete search, so a limit on the depth has served its purpose.
+            replace(self.remaining_limits(), max_depth=None),
+            lambda name: name == goal,
+            self.observer,
+            replace(self.options.native, checkpoint=None),
+            self.options.reduce,
+        )
+
+    def inquire(self, variant: System, goal: str) -> Exploration:
+        """Like `follow_up`, for a search that only adds remarks. If it is interrupted, so is the whole check."""
+        result = self.follow_up(variant, goal)
+        if result.end is SearchEnd.INTERRUPTED:
+            raise KeyboardInterrupt
+        return result
+
+    def probe(self, variant: System, goal: str, max_states: int) -> Exploration:
+        """Like `inquire`, for at most this many states and without the reductions that omit messages or steps."""
+        limits = replace(self.limits, max_states=min(max_states, self.limits.max_states or max_states))
+
+        def search(reduce: str) -> Exploration:
+            return replace(self, options=replace(self.options, reduce=reduce), limits=limits).inquire(variant, goal)
+
+        result = search("none")  # Most probes end too early to repay the analyses.
+        return search("values,inclusion,symmetry") if result.end is SearchEnd.MAX_STATES else result
+
+
+def run_check(
+    checked: CheckedSpec,
+    plan: Plan,
+    system: System,
+    blocks: Mapping[str, BlockResult],
+    options: CheckOptions,
+    observer: Observer,
+    spent: float,
+) -> CheckResult:
+    """Run one check, which has already used `spent` seconds. `blocks` has the results that its assumptions need."""
+    limits = limits_of(plan, options.limits)
+    may_be_endless = observer is not quiet and limits.max_depth is None and not (system.constraint or options.at_random)
+
+    def report_progress(progress: Progress) -> None:
+        nonlocal may_be_endless
+        if may_be_endless and (progress.states >= _SUSPICIOUS_STATES or progress.seconds >= _SUSPICIOUS_SECONDS):
+            from dscheck.engines.growth import growth_of
+
+            may_be_endless = False
+            if growth := growth_of(system, is_quick=True):
+                progress = replace(progress, warning=f"the search may never end, as {growth.text}; {growth.remedy}")
+        observer(replace(progress, file=checked.source.path, check=plan.name))
+
+    proofs = _proofs(checked, plan, system, blocks, options)
+    check = _RunningCheck(
+        checked, plan, system, options, limits, report_progress, proofs, spent, time.monotonic() - spent
+    )
+    if plan.scenario is not None:
+        return with_proofs(_check_scenario(check), system, proofs, blocks)
+    if plan.every and options.at_random is None:
+        from dscheck.verdicts.parameterized import for_every_size
+
+        return for_every_size(checked, plan, options, report_progress)
+    if any(block.met is False for block in proofs.values()):
+        return refuted_result(checked, plan, system, options, proofs)
+    if options.at_random is None:
+        result = _check_by_search(check)
+    else:
+        result = _check_by_random_runs(check, options.at_random)
+    if options.graph:
+        from dscheck.verdicts.reachable_states import state_graph_of
+
+        result = replace(result, graph=state_graph_of(system, of=plan.name))
+    return with_proofs(result, system, proofs, blocks)
+
+
+def _check_scenario(check: _RunningCheck) -> CheckResult:
+    """Execute the steps of a scenario."""
+    from dscheck.verdicts.next_command import NextCommands
+    from dscheck.verdicts.scenarios.replay import check_scenario
+
+    rerun = replay_command(check.checked, check.plan, check.options)
+    opener = NextCommands(check.checked, check.plan, check.options, rerun)
+    with guarded(check.limits):
+        return check_scenario(check.checked, check.plan, check.system, rerun, opener.command)
+
+
+def _check_by_random_runs(check: _RunningCheck, runs: RandomRuns) -> CheckResult:
+    """Sample executions, which can show a violation or a witness but prove nothing."""
+    from dscheck.verdicts.random_runs import at_random, without_unevaluated_length
+
+    searched = constrained(check.system)
+    runs = replace(runs, depth=min(runs.depth, check.limits.max_depth or runs.depth))
+
+    def sample(system: System) -> Exploration:
+        return at_random(constrained(system), runs, check.remaining_limits(), check.stops_at())
+
+    exploration = _in_real_time(check, sample(check.system), sample)
+    expectation, exploration = without_unevaluated_length(check.plan.expectation, exploration)
+    check = replace(check, plan=replace(check.plan, expectation=expectation))
+    return _with_chances(check, _compare_with_expectation(check, searched, exploration), None)
+
+
+def _check_by_search(check: _RunningCheck) -> CheckResult:
+    """Explore the state space."""
+    options, expectation = check.options, check.plan.expectation
+    searched = constrained(check.system)
+    recorder = None
+    if any(prop.method is Method.PROBABILITIES for prop in check.system.properties):
+        from dscheck.verdicts.probabilistic import recorder_for
+
+        recorder = recorder_for(check.system, expectation)
+    exploration = explore_system(
+        searched,
+        options.engine,
+        check.remaining_limits(),
+        check.stops_at(),
+        check.observer,
+        options.native,
+        options.reduce,
+        explain=options.explain,
+        search=replace(options.search, needs_shortest=expected_steps(expectation) is not None),
+        recorder=recorder,
+    )
+    if exploration.has_unproven_lengths:
+        from dscheck.explanations.shortening import with_shortened_runs
+
+        exploration = with_shortened_runs(searched, exploration, check.remaining_limits())
+    routine = exploration.notes  # An engine qualifies its result by outcomes and assumptions, never by notes.
+    exploration = _in_real_time(check, _with_follow_up_searches(check, exploration), check.search_again)
+    result = _compare_with_expectation(check, searched, exploration, routine)
+    return _with_chances(check, result, recorder)
+
+
+def _in_real_time(
+    check: _RunningCheck, exploration: Exploration, search: Callable[[System], Exploration]
+) -> Exploration:
+    """Keep only the runs that are possible in real time. `search` looks for others in a variant of the system."""
+    if check.system.timing is None or not (exploration.violations or exploration.witnesses):
+        return exploration
+    from dscheck.verdicts.timed_runs import in_real_time
+
+    with check.finding_times():
+        return in_real_time(check.system, exploration, check.stops_at(), search)
+
+
+def _with_follow_up_searches(check: _RunningCheck, exploration: Exploration) -> Exploration:
+    """Add what only a search of a variant of the system shows, mostly about assumptions and vacuity."""
+    system, plan, stops_at = check.system, check.plan, check.stops_at()
+    exploration = with_initial_tightness(system, exploration, check.follow_up)
+    exploration = with_restart_assumptions(system, exploration, check.inquire)
+    if any(stops_at(assumption.name) for assumption in system.assumed):
+        from dscheck.verdicts.vacuity.suppressed_timeouts import with_late_releases, with_suppressed_timeouts
+
+        exploration = with_late_releases(system, exploration, check.follow_up)
+        exploration = with_suppressed_timeouts(system, exploration, check.follow_up, check.remaining_limits())
+    if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
+        exploration = with_closest_counts(system, exploration, check.inquire)
+        exploration = with_vacuous_step_properties(system, exploration, check.inquire)
+        exploration = with_vacuous_premises(system, exploration, check.inquire)
+        exploration = with_unseen_faults(system, plan.configuration, exploration, check.probe)
+        if not plan.prefix:  # The probes would start from the initial states.
+            lower_probe = partial(lower, check.checked, plan.configuration)
+            exploration = with_hidden_branches(system, exploration, lower_probe, check.inquire)
+    return exploration
+
+
+def _compare_with_expectation(
+    check: _RunningCheck, searched: System, exploration: Exploration, routine_notes: Sequence[str] = ()
+) -> CheckResult:
+    """Turn the exploration of `searched`, which is the system with its constraint, into the result of the check."""
+    system, plan, options = check.system, check.plan, check.options
+    asymmetries = tuple(map(system.asymmetry_note, system.asymmetric))
+    exploration = with_notes(exploration, *asymmetries)
+    exploration = without_cut_off_liveness(without_releases(after_pruning(system, exploration), system.assumed))
+    exploration = without_longer_runs(exploration, depth_bound(plan.expectation))
+    verdict = evaluate_expectation(plan.expectation, exploration, check.limits, system.assumed, check.proofs)
+    alternatives: Sequence[Violation] = ()
+    if options.counterexamples > 1:
+        from dscheck.verdicts.alternative_counterexamples import find_alternatives
+
+        exploration, alternatives = find_alternatives(
+            searched, exploration, replace(options, limits=check.limits.after(check.lowering_seconds)), check.observer
+        )
+    with check.finding_times() if exploration.violations or exploration.witnesses else nullcontext():
+        result = result_of(check.checked, plan, system, options, exploration, verdict, alternatives)
+    return replace(result, routine_notes=(*routine_notes, *asymmetries))
+
+
+def _with_chances(check: _RunningCheck, result: CheckResult, recorder: "ChoiceRecorder | None") -> CheckResult:
+    """Compute the probabilities and means of the spec, on the graph of `recorder` if the search has recorded one."""
+    if not any(syntax.described(prop).method is Method.PROBABILITIES for prop in check.checked.properties.values()):
+        return result
+    from dscheck.verdicts.probabilistic import with_chances
+
+    elapsed = check.lowering_seconds + result.statistics.seconds
+    return with_chances(result, check.system, check.plan.expectation, check.limits, elapsed, check.observer, recorder)
+
+
+def _proofs(
+    checked: CheckedSpec, plan: Plan, system: System, blocks: Mapping[str, BlockResult], options: CheckOptions
+) -> Mapping[str, BlockResult]:
+    """Return the results of the timing blocks that prove the check's assumptions."""
+    names = [assumption.block for assumption in system.assumed if assumption.block]
+    if not names:
+        return {}
+    _, defaults = configure_blocks(checked, overrides_of(options.constants))
+    return proofs_of(checked, names, numeric(plan.configuration.constants), blocks, defaults, options)
+
+
+def limits_of(plan: Plan, limits: Limits) -> Limits:
+    """Combine the caller's limits with the check's `within` depth."""
+    within = depth_bound(plan.expectation)
+    if within is None:
+        return limits
+    return replace(limits, max_depth=within if limits.max_depth is None else min(within, limits.max_depth))
+
+
+def lower_plan(checked: CheckedSpec, plan: Plan) -> System:
+    """Lower a check to its transition system, which starts after the steps of its `from` scenario if it has one."""
+    system = lower(checked, plan.configuration)
+    if plan.scenario is None and not plan.prefix:
+        return system
+    from dscheck.verdicts.scenarios.replay import prepare
+
+    return prepare(checked, plan, system)

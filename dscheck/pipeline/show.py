@@ -1,0 +1,94 @@
+"""The intermediate stages of a check, for `dscheck show`, and its state graph."""
+
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from dscheck.base.diagnostics import Diagnostic, Severity, SpecError
+from dscheck.base.options import CheckOptions
+from dscheck.base.source import SourceFile
+from dscheck.engines.registry import engine_named, generated_text, local_stepper
+from dscheck.language import syntax
+from dscheck.language.analysis import analyse, read_spec
+from dscheck.language.inputs import overrides_of
+from dscheck.model.plans import plans_of
+from dscheck.model.system import System
+from dscheck.pipeline.check import lower_plan
+from dscheck.results.graph import StateGraph
+
+if TYPE_CHECKING:
+    pass
+
+
+def show_syntax(path: Path) -> str:
+    """Format the syntax tree of a spec."""
+    from dscheck.language.syntax.as_text import syntax_as_text
+
+    return syntax_as_text(read_spec(SourceFile.read(path)).spec)
+
+
+def show_ir(path: Path, options: CheckOptions) -> str:
+    """Format the transition system of the first selected check."""
+    from dscheck.model.printing import system_as_text
+
+    return system_as_text(_first_system(path, options))
+
+
+def show_generated(path: Path, options: CheckOptions, engine: str) -> str:
+    """Return the code that an engine generates for the first selected check.
+
+    Raises:
+        SpecError: The spec is invalid.
+        OSError: The file cannot be read.
+        Refused: The engine does not support this system.
+    """
+    return generated_text(engine_named(engine), _first_system(path, options))
+
+
+def show_reductions(path: Path, options: CheckOptions) -> str:
+    """Describe which reductions apply to the first selected check, and why the others do not."""
+    from dscheck.engines.reductions.description import describe_reductions
+
+    system = _first_system(path, options)
+    return "\n".join(describe_reductions(system, partial(_why_ordered, system.source), local_stepper))
+
+
+def _why_ordered(source: SourceFile, process: str) -> str:
+    """Name the first expression that requires a process set to be `ordered`."""
+    spec = read_spec(source).spec
+    declarations = tuple(
+        replace(declaration, modifiers=tuple(word for word in declaration.modifiers if word != "ordered"))
+        if isinstance(declaration, syntax.Process) and declaration.name.name == process
+        else declaration
+        for declaration in spec.declarations
+    )
+    try:
+        analyse(source, replace(spec, declarations=declarations))
+    except SpecError as error:
+        span = next(
+            diagnostic.span
+            for diagnostic in error.diagnostics
+            if diagnostic.span and diagnostic.severity is Severity.ERROR
+        )
+        return (
+            f": `{source.words(span)}` in line {source.line_of(span)} needs the order. "
+            f"`one p in {process}` and `choose` single out a process without an order"
+        )
+    return ", but nothing needs the order: remove `ordered`"
+
+
+def graph_of(path: str, options: CheckOptions) -> StateGraph:
+    """Return the state graph of the first selected check, or raise `GraphTooLarge`."""
+    from dscheck.verdicts.reachable_states import MAX_GRAPH_STATES, state_graph_of
+
+    return state_graph_of(_first_system(Path(path), options), options.limits.max_states or MAX_GRAPH_STATES)
+
+
+def _first_system(path: Path, options: CheckOptions) -> System:
+    checked = read_spec(SourceFile.read(path))
+    plans = plans_of(checked, overrides_of(options.constants), options.asks_for)
+    if not plans:
+        wrong = f"there is no check named {', '.join(options.checks)}" if options.checks else "the file has no checks"
+        raise SpecError(checked.source, (Diagnostic("", wrong),))
+    return lower_plan(checked, plans[0])

@@ -1,0 +1,354 @@
+"""Generation of runs that cover every action of a model, or every transition of a small one.
+
+Runs follow shortest paths in a breadth-first tree. Transitions are covered greedily: each run goes to the nearest
+uncovered transition and continues along uncovered ones. A Chinese postman tour would be shorter overall, but its
+runs would be harder to read. Beyond the state limit, random walks look for the actions that are still missing.
+"""
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
+from functools import reduce
+from random import Random
+
+from dscheck.base.record import record
+from dscheck.model.analysis.folding import constant_truth
+from dscheck.model.layout import State
+from dscheck.model.system import System
+from dscheck.search.small_searches import reachable
+from dscheck.test_generation.labelled import Label, SpecRuns
+
+MAX_STATES = 5_000
+_WALK_STEPS_PER_STATE = 4  # the budget of all walks, as a multiple of the state limit
+_FIRST_WALK_LENGTH = 50
+_DECLARED_KINDS = {"action", "arrival", "quorum", "timeout"}
+
+_Fired = tuple[tuple[str, str], ...]  # spontaneous steps, each as its entry of `step_names` and its label
+
+
+class TooLarge(Exception):
+    """The model has more states than the limit."""
+
+
+@record
+class Edge:
+    """A transition together with the spontaneous steps that follow it.
+
+    Attributes:
+        end: the state in which no spontaneous step remains enabled.
+        fired: the `step_names` of all rules involved.
+        following: the labels of the spontaneous steps.
+    """
+
+    label: Label
+    start: State
+    end: State
+    fired: frozenset[str]
+    following: tuple[str, ...]
+
+
+@record
+class Case:
+    """One generated test case.
+
+    Attributes:
+        name: a name derived from what the case covers.
+        steps: the step labels. Spontaneous steps are listed too, so that the case notices if the spec loses one.
+        covers: the rules or transition labels that no earlier case covers.
+    """
+
+    name: str
+    steps: tuple[str, ...]
+    covers: tuple[str, ...]
+
+
+@record
+class Covering:
+    """Test cases that cover a model.
+
+    Attributes:
+        states: the number of states in the model.
+        edges: the number of transitions in the model.
+        unreachable: the names of the rules that never fire.
+        several: whether the model has more than one initial state.
+        complete: whether all states were explored. If not, the counts and `unreachable` describe the explored part.
+        unsettled: the steps after which the spontaneous steps never end. No case continues with one of them.
+        failing: the steps that fail in some state, as by an `assert`. No case takes them there.
+    """
+
+    cases: tuple[Case, ...]
+    states: int
+    edges: int
+    unreachable: tuple[str, ...]
+    several: bool = False
+    complete: bool = True
+    unsettled: tuple[str, ...] = ()
+    failing: tuple[str, ...] = ()
+
+
+def step_names(system: System) -> list[str]:
+    """Name each rule after the action, handler, timeout or fault that it belongs to.
+
+    Equal names get their process and, if that is not enough, their line, so that each is covered separately.
+    """
+    keys = [
+        (rule.name, rule.process, system.source.line_of(rule.span) if rule.span and rule.kind in _DECLARED_KINDS else 0)
+        for rule in system.rules
+    ]
+    lines = Counter((name, process) for name, process, _ in set(keys))
+    processes = Counter(name for name, _ in lines)
+    return [
+        (f"{process} {name}" if process and processes[name] > 1 else name)
+        + (f" in line {line}" if line and lines[name, process] > 1 else "")
+        for name, process, line in keys
+    ]
+
+
+class _Graph:
+    """The state graph with its breadth-first spanning tree."""
+
+    def __init__(self, runs: SpecRuns, limit: int, spontaneous: Collection[str], left_out: Collection[str]) -> None:
+        self.runs = runs
+        self._limit = limit
+        self.names = step_names(runs.system)
+        self._spontaneous = frozenset(spontaneous).difference(left_out)
+        self._left_out = frozenset(left_out)
+        self.out: dict[State, tuple[Edge, ...]] = {}
+        self.fired_at_start: dict[State, _Fired] = {}
+        self.unsettled: dict[str, None] = {}
+        self.failing: dict[str, None] = {}
+        for state in runs.initial():
+            self.fired_at_start |= self._settled(state, "on start")
+        self.parent_edge, _ = reachable(
+            self.fired_at_start, lambda state: [(edge, edge.end) for edge in self._expand(state)], limit
+        )
+        self.complete = len(self.parent_edge) <= limit
+
+    def unfired(self) -> tuple[str, ...]:
+        """Return the rules that no transition fires. In an incomplete graph, omit those that are known not to."""
+        fired = set(dict(self.steps_at_start())).union(*(edge.fired for edge in self.edges()))
+        return tuple(
+            dict.fromkeys(
+                name
+                for name, rule in zip(self.names, self.runs.system.rules, strict=True)
+                if name not in fired
+                and rule.name not in self._left_out
+                and (self.complete or (not rule.torn and constant_truth(rule.guard) is not False))
+            )
+        )
+
+    def walk(self) -> None:
+        """Extend an incomplete graph by random walks of growing length, until all rules fire or the budget is spent."""
+        missing = set(self.unfired())
+        frontier = [state for state in self.parent_edge if state not in self.out]
+        random = Random(0)  # noqa: S311 - generated tests must be reproducible
+        budget = _WALK_STEPS_PER_STATE * max(self._limit, MAX_STATES)
+        length = _FIRST_WALK_LENGTH
+        while missing and frontier and budget > 0:
+            state = random.choice(frontier)
+            # Each walk favours different rules, so that some walks avoid the faults and resets that undo progress.
+            weights = {rule.name: 1000 ** random.random() for rule in self.runs.system.rules}
+            for _ in range(min(length, budget)):
+                budget -= 1
+                edges = self._expand(state)
+                for edge in edges:
+                    self.parent_edge.setdefault(edge.end, edge)
+                missing.difference_update(*(edge.fired for edge in edges))
+                if not edges or not missing:
+                    break
+                state = random.choices(edges, [weights[edge.label.rule] for edge in edges])[0].end
+            length += length // 10
+
+    def _expand(self, state: State) -> tuple[Edge, ...]:
+        if state not in self.out:
+            self.out[state] = tuple(self._edges(state))
+        return self.out[state]
+
+    def _labels(self, state: State) -> tuple[Label, ...]:
+        """Return the steps of a state, and record those that fail."""
+        labels = self.runs.labels(state)
+        for label in labels:
+            if label.successor is None and label.rule not in self._left_out and not label.torn:
+                self.failing[label.rule] = None
+        return labels
+
+    def _edges(self, state: State) -> Iterator[Edge]:
+        for label in self._labels(state):
+            if label.rule in self._spontaneous or label.rule in self._left_out or label.torn or label.successor is None:
+                continue
+            name = self.names[label.transition.rule]
+            for end, fired in self._settled(label.successor, name).items():
+                yield Edge(label, state, end, frozenset({name, *dict(fired)}), tuple(text for _, text in fired))
+
+    def _settled(self, state: State, after: str) -> dict[State, _Fired]:
+        """Map each quiescent state that spontaneous steps lead to from the step `after` onto those steps.
+
+        They are the steps of one way to that state, followed by those that only other ways take.
+        """
+        if not self._spontaneous:
+            return {state: ()}
+        seen: dict[State, _Fired] = {state: ()}
+        todo = [state]
+        quiescent = {}
+        while todo:
+            current = todo.pop()
+            moves = [
+                label
+                for label in self._labels(current)
+                if label.rule in self._spontaneous and label.successor is not None and not label.torn
+            ]
+            if not moves:
+                quiescent[current] = seen[current]
+            for label in moves:
+                assert label.successor is not None
+                known = seen.get(label.successor, ())
+                fired = _joined(known, (*seen[current], (self.names[label.transition.rule], label.text)))
+                if len(fired) > len(known):
+                    seen[label.successor] = fired
+                    todo.append(label.successor)
+            if len(seen) > self._limit:
+                raise TooLarge
+        if not quiescent:
+            self.unsettled[after] = None
+        return quiescent
+
+    def edges(self) -> Iterator[Edge]:
+        """Yield all transitions in breadth-first order."""
+        for state in self.parent_edge:
+            yield from self.out.get(state, ())
+
+    def path(self, edge: Edge) -> tuple[Edge, ...]:
+        """Return a run that ends with `edge`. In a complete graph it is a shortest one."""
+        reverse_path = [edge]
+        before = self.parent_edge[edge.start]
+        while before is not None:
+            reverse_path.append(before)
+            before = self.parent_edge[before.start]
+        return tuple(reversed(reverse_path))
+
+    def steps(self, path: Sequence[Edge]) -> tuple[str, ...]:
+        """Return the labels of a run, including the spontaneous ones."""
+        at_start = (text for _, text in self.fired_at_start[path[0].start])
+        return (*at_start, *(text for edge in path for text in (edge.label.text, *edge.following)))
+
+    def steps_at_start(self) -> _Fired:
+        """Return the spontaneous steps that can precede the first driven one."""
+        return reduce(_joined, self.fired_at_start.values(), ())
+
+    def start_case(self, covered: Collection[str] = ()) -> list[Case]:
+        """Return a case without driven steps, if spontaneous ones at the start fire a rule that is not yet covered."""
+        fired = self.steps_at_start()
+        rules = sorted({name for name, _ in fired if name not in covered})
+        return [_case("start", tuple(text for _, text in fired), rules)] if rules else []
+
+
+def _joined(known: _Fired, others: _Fired) -> _Fired:
+    """Append the steps that `known` lacks. Each step then occurs as often as on one of the two ways."""
+    present = set(known)
+    return (*known, *(step for step in others if step not in present))
+
+
+def cover_actions(
+    runs: SpecRuns, *, limit: int = MAX_STATES, spontaneous: Collection[str] = (), left_out: Collection[str] = ()
+) -> Covering:
+    """Generate runs that fire every reachable action, handler, timeout and fault of each process set.
+
+    Args:
+        runs: the model.
+        limit: the number of states after which random walks replace the breadth-first search.
+        spontaneous: rules that fire on their own as soon as they are enabled.
+        left_out: rules to exclude.
+
+    Raises:
+        TooLarge: spontaneous steps alone lead from one state to more than `limit` states.
+    """
+    graph = _Graph(runs, limit, spontaneous, left_out)
+    if not graph.complete:
+        graph.walk()
+    first: dict[str, Edge] = {}
+    for edge in graph.edges():
+        for rule in sorted(edge.fired):
+            first.setdefault(rule, edge)
+    paths = {rule: graph.path(edge) for rule, edge in first.items()}
+    covered: set[str] = set()
+    cases: list[Case] = []
+    for rule, path in sorted(paths.items(), key=lambda item: -len(item[1])):  # Longer runs cover more rules in passing.
+        if rule not in covered:
+            fired = set(dict(graph.fired_at_start[path[0].start])).union(*(edge.fired for edge in path))
+            cases.append(_case(rule, graph.steps(path), sorted(fired - covered)))
+            covered |= fired
+    cases += graph.start_case(covered)
+    coverage = _covering(graph, cases)
+    return coverage if coverage.unreachable else replace(coverage, unsettled=())
+
+
+def cover_transitions(
+    runs: SpecRuns,
+    *,
+    limit: int = MAX_STATES,
+    spontaneous: Collection[str] = (),
+    left_out: Collection[str] = (),
+    longest: int = 30,
+) -> Covering:
+    """Generate runs that take every transition.
+
+    A run is extended to at most `longest` steps, but can be longer if its first uncovered transition is deeper.
+    The other arguments are as for `cover_actions`.
+
+    Raises:
+        TooLarge: the model has more than `limit` states.
+    """
+    graph = _Graph(runs, limit, spontaneous, left_out)
+    if not graph.complete:
+        raise TooLarge
+    uncovered = dict.fromkeys(graph.edges())
+    total = len(uncovered)
+    cases: list[Case] = []
+    while uncovered:
+        path = list(graph.path(next(iter(uncovered))))
+        covers = [edge for edge in path if edge in uncovered]
+        for edge in covers:
+            uncovered.pop(edge, None)
+        while len(path) < longest:
+            onward = next((edge for edge in graph.out[path[-1].end] if edge in uncovered), None)
+            if onward is None:
+                break
+            path.append(onward)
+            covers.append(onward)
+            del uncovered[onward]
+        texts = [edge.label.text for edge in covers]
+        cases.append(_case(f"{len(cases) + 1} {texts[-1]}", graph.steps(path), texts))
+    coverage = _covering(graph, cases or graph.start_case())
+    assert coverage.edges == total
+    return coverage
+
+
+def _case(name: str, steps: tuple[str, ...], covers: list[str]) -> Case:
+    words = "".join(character if character.isalnum() else " " for character in name).split()
+    return Case("_".join(words).lower(), steps, tuple(covers))
+
+
+def _covering(graph: _Graph, cases: list[Case]) -> Covering:
+    edges = sum(len(out) for out in graph.out.values())
+    several = len(graph.runs.initial()) > 1
+    states = len(graph.parent_edge)
+    return Covering(
+        _with_distinct_names(cases),
+        states,
+        edges,
+        graph.unfired(),
+        several,
+        graph.complete,
+        (*graph.unsettled,),
+        (*graph.failing,),
+    )
+
+
+def _with_distinct_names(cases: list[Case]) -> tuple[Case, ...]:
+    """Number the cases that share a name, because the generated file keeps them in a dict."""
+    seen: Counter[str] = Counter()
+    renamed = []
+    for case in cases:
+        seen[case.name] += 1
+        renamed.append(case if seen[case.name] == 1 else replace(case, name=f"{case.name}-{seen[case.name]}"))
+    return tuple(renamed)

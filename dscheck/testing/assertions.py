@@ -1,0 +1,397 @@
+"""Test assertions about specs, traces and histories. Failure messages match the command line's output."""
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
+from os import PathLike, fspath
+from pathlib import Path
+from typing import Any, NoReturn
+
+from dscheck import pipeline
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import CheckOptions, Limits, SearchMode, names_in, setting_text, setting_texts
+from dscheck.base.source import SourceFile, contents_with_references
+from dscheck.language.analysis import read_spec
+from dscheck.language.inputs import find_specs
+from dscheck.model.timing_parameters import declared_parameters
+from dscheck.report.text.as_text import report_as_text, result_as_text
+from dscheck.report.text.assumptions import caveats_in_file, caveats_of_passes
+from dscheck.report.text.status import TextOptions
+from dscheck.report.text.traces_as_text import traces_as_text
+from dscheck.results.counterexample import Counterexample
+from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
+from dscheck.testing.assumption_log import log_assumptions
+from dscheck.traces.durations import Duration
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
+from dscheck.traces.runner import verification as trace_verification
+from dscheck.traces.trace_inputs import TraceLike, trace_sources
+from dscheck.traces.verdict import TraceReport
+
+Setting = int | bool | str
+
+_CHECK_NAME = "asked_by_a_test"
+
+
+def assert_holds(
+    spec: str | PathLike[str],
+    *properties: str,
+    settings: Mapping[str, Setting] | None = None,
+    max_steps: int | None = None,
+    engine: str = "auto",
+    search: str = "auto",
+    max_states: int | None = None,
+    timeout: float | None = None,
+    **constants: Setting,
+) -> CheckResult:
+    """Assert that a spec's properties hold in every run. The spec's own `check` declarations are ignored.
+
+    >>> assert_holds("specs/bully.dsc", "one_leader", N=3)  # doctest: +SKIP
+
+    Args:
+        spec: the spec file.
+        properties: the names of the properties. The default is all properties, deadlock and runtime errors, and
+            the spec's schedules and timing blocks. With `N="every"`, these are also checked at the declared size,
+            because a proof leaves some out.
+        settings: overrides whose names contain a dot, such as `{"network.loss": 1}`.
+        max_steps: check only runs of at most this many steps. A longer cycle among the states that they reach can
+            still violate a liveness property.
+        engine: the search engine, as with `--engine`.
+        search: the search order, as with `--search`.
+        max_states: limit on distinct states. Reaching it fails the assertion.
+        timeout: time limit in seconds. Reaching it fails the assertion.
+        constants: overrides of the spec's constants and timing parameters.
+
+    Returns:
+        The result of the check.
+
+    Raises:
+        AssertionError: a property or block is violated, unknown or not checked, or the spec is invalid.
+    """
+    __tracebackhide__ = True
+    overrides = {**constants, **(settings or {})}
+    limits = Limits(max_states=max_states, timeout=timeout)
+    expect = "holds" if max_steps is None else f"holds within {max_steps} steps"
+    result = _assert_properties_hold(spec, properties, overrides, expect, engine, search, limits)
+    if not properties:
+        fixed = {name: value for name, value in overrides.items() if result.settings.get(name) != "every"}
+        if fixed != overrides:  # A proof for every size leaves out deadlock and some kinds of properties.
+            _assert_properties_hold(spec, (), fixed, expect, engine, search, limits)
+        _assert_blocks_met(spec, overrides, limits)
+    return result
+
+
+def _assert_properties_hold(
+    spec: str | PathLike[str],
+    properties: tuple[str, ...],
+    overrides: Mapping[str, Setting],
+    expect: str,
+    engine: str,
+    search: str,
+    limits: Limits,
+) -> CheckResult:
+    __tracebackhide__ = True
+    only = {"only": "{" + ", ".join(properties) + "}"} if properties else {}
+    file, result = _run_check(spec, {**overrides, **only}, expect, engine, search, limits)
+    if result.met is not True:
+        _fail(file, result, f"{spec} does not hold: {result.reason}")
+    outcomes = {prop.name: prop.outcome for prop in result.properties}
+    for name in properties or outcomes:
+        if outcomes.get(name) not in (Outcome.HOLDS, Outcome.HOLDS_WITHIN):
+            _fail(file, result, f"{name} of {spec} is {outcomes.get(name, 'not checked')}")
+    log_assumptions(caveats_in_file(file, result))
+    return result
+
+
+def _assert_blocks_met(spec: str | PathLike[str], overrides: Mapping[str, Setting], limits: Limits) -> None:
+    __tracebackhide__ = True
+    if not pipeline.block_names(Path(spec)):
+        return
+    report = pipeline.evaluate_blocks_in([Path(spec)], CheckOptions(constants=setting_texts(overrides), limits=limits))
+    if report.exit_code() == EXIT_INTERRUPTED:
+        raise KeyboardInterrupt
+    if not report.ok:
+        raise AssertionError(f"a block of {spec} is not met\n\n{report_as_text(report, TextOptions(quiet=True))}")
+    _log_caveats(report)
+
+
+def _log_caveats(report: Report | TraceReport) -> None:
+    log_assumptions(caveat.text for caveat in caveats_of_passes(report))
+
+
+def assert_violates(
+    spec: str | PathLike[str],
+    property: str,  # noqa: A002
+    *,
+    settings: Mapping[str, Setting] | None = None,
+    max_steps: int | None = None,
+    engine: str = "auto",
+    search: str = "auto",
+    max_states: int | None = None,
+    timeout: float | None = None,
+    **constants: Setting,
+) -> Counterexample:
+    """Assert that some run of at most `max_steps` steps violates `property`, which may be `deadlock`.
+
+    >>> run = assert_violates("specs/lost_update.dsc", "nothing_lost", max_steps=8, N=2)  # doctest: +SKIP
+
+    The other arguments are as for `assert_holds`.
+
+    Returns:
+        The counterexample.
+
+    Raises:
+        AssertionError: no run violates the property, the result is unknown, or the spec is invalid. No run
+            violates a property of all runs together, such as `reachable`.
+    """
+    __tracebackhide__ = True
+    expect = "deadlock" if property == "deadlock" else f"violates {property}"
+    limits = Limits(max_states=max_states, timeout=timeout, max_depth=max_steps)
+    file, result = _run_check(spec, {**constants, **(settings or {})}, expect, engine, search, limits)
+    counterexample = next((run for run in result.counterexamples if run.property == property), None)
+    if result.met is not True:
+        _fail(file, result, f"{spec} does not violate {property}: {result.reason}")
+    if counterexample is None:
+        remedy = f"declare a check with `expect violates {property}` instead"
+        _fail(file, result, f"{property} of {spec} does not hold, but no single run is a counterexample; {remedy}")
+    if max_steps is not None and counterexample.length > max_steps:  # A cycle can be longer than the search is deep.
+        reason = f"the counterexample to {property} of {spec} has {counterexample.length} steps, more than {max_steps}"
+        _fail(file, result, f"{reason}; raise `max_steps` or omit it")
+    log_assumptions(caveats_in_file(file, result))
+    return counterexample
+
+
+def _run_check(
+    spec: str | PathLike[str], overrides: Mapping[str, Setting], expect: str, engine: str, search: str, limits: Limits
+) -> tuple[FileResult, CheckResult]:
+    """Append a temporary check to the spec's text and run it."""
+    __tracebackhide__ = True
+    path = Path(spec)
+    text = path.read_text("utf-8").rstrip("\n")
+    parameters = {name: overrides[name] for name in overrides.keys() & _timing_parameters(path)}  # No check sets one.
+    settings = ", ".join(f"{name} = {setting_text(overrides[name])}" for name in overrides if name not in parameters)
+    line = f"check {_CHECK_NAME}: {settings} expect {expect}" if settings else f"check {_CHECK_NAME} expect {expect}"
+    options = CheckOptions(
+        checks=(_CHECK_NAME,),
+        constants=setting_texts(parameters),
+        engine=engine,
+        limits=limits,
+        search=SearchMode(search),
+    )
+    report = pipeline.check_text(f"{text}\n\n{line}\n", options, path=fspath(spec))
+    file = report.files[0]
+    if report.exit_code() == EXIT_INTERRUPTED:
+        raise KeyboardInterrupt
+    if not file.checks:
+        raise AssertionError(f"{spec} cannot be checked\n\n{report_as_text(report)}")
+    if len(file.checks) > 1:
+        raise ValueError(f"`{settings}` is a sweep; pass one value for each setting, and parametrize the test")
+    result = file.checks[0]
+    # The check is not in the file, so no command can rerun it or open its runs.
+    counterexamples = tuple(replace(run, open_with="", search_with="") for run in result.counterexamples)
+    return file, replace(result, replay="", counterexamples=counterexamples)
+
+
+def _timing_parameters(path: Path) -> set[str]:
+    """Return the names of a spec's timing parameters, with and without their block. An invalid spec has none."""
+    try:
+        checked = read_spec(SourceFile.read(path))
+    except SpecError:
+        return set()
+    declared = [(block.name.name, param.name.name) for block, param in declared_parameters(checked)]
+    return {key for block, name in declared for key in (name, f"{block}.{name}")} - checked.constants.keys()
+
+
+def _fail(file: FileResult, result: CheckResult, reason: str) -> NoReturn:
+    __tracebackhide__ = True
+    raise AssertionError(f"{reason}\n\n{result_as_text(file, result, TextOptions(full_runs=True))}")
+
+
+# --- Traces ---
+
+
+def assert_conforms(
+    trace: TraceLike,
+    spec: str | PathLike[str] | None = None,
+    *,
+    check: str | None = None,
+    settings: Mapping[str, Setting] | None = None,
+    hidden: Iterable[str] = (),
+    sends_only: bool = False,
+    ignored: Iterable[str] = (),
+    words: Mapping[str, str] | None = None,
+    processes: Mapping[str, str] | None = None,
+    rules: str | PathLike[str] | Setting | None = None,
+    timeout: float | None = None,
+    **constants: Setting,
+) -> TraceReport:
+    """Assert that a recorded trace is a behaviour of a spec and satisfies its invariants.
+
+    >>> assert_conforms("traces/lock_run.jsonl", "specs/centralized_lock.dsc", N=2)  # doctest: +SKIP
+
+    Args:
+        trace: a file, trace or recorder; a list with one of those per process; or event records.
+        spec: the spec file; None uses the one in the trace's header.
+        check: the check whose settings apply.
+        settings: overrides whose names contain a dot.
+        hidden: spec steps that may occur without a trace event.
+        sends_only: validate sends and actions alone, with deliveries skipped and message handlers hidden.
+        ignored: trace actions to skip.
+        words: maps action and message names in the trace to those in the spec.
+        processes: maps node names in the trace to process names in the spec.
+        rules: a rule file that the trace must satisfy. Without `spec`, only the rules are checked.
+        timeout: time limit in seconds. Reaching it fails the assertion.
+        constants: overrides of the spec's constants.
+
+    Raises:
+        AssertionError: the trace is rejected or the result is unknown.
+    """
+    __tracebackhide__ = True
+    # A spec may have a constant named `rules`, whose value is never a path.
+    if isinstance(rules, int) or (isinstance(rules, str) and not {".", "/"} & {*rules} and not Path(rules).is_file()):
+        constants, rules = {**constants, "rules": rules}, None
+    options = VerifyOptions(
+        checks=("conformance",) if rules is None or spec is not None else (),
+        rules=None if rules is None else fspath(rules),
+        spec=None if spec is None else fspath(spec),
+        spec_check=check,
+        constants=setting_texts(constants, settings),
+        hidden=names_in(hidden),
+        sends_only=sends_only,
+        ignored=names_in(ignored),
+        words=words or {},
+        processes=processes or {},
+        timeout=timeout,
+    )
+    return _assert_accepted(trace, options)
+
+
+def assert_rules(
+    trace: TraceLike, rules: str | PathLike[str], *, skew: Duration | None = None, timeout: float | None = None
+) -> TraceReport:
+    """Assert that a log or a recorded trace satisfies the rules of a rule file.
+
+    >>> assert_rules(["web.log", "worker.log"], rules="jobs.dsc")  # doctest: +SKIP
+
+    Args:
+        trace: a file, trace or recorder; a list of those, which are one run; or event records.
+        rules: the rule file.
+        skew: the maximum offset of a clock from real time, such as `"50ms"`.
+        timeout: time limit in seconds. Reaching it fails the assertion.
+
+    Raises:
+        AssertionError: a rule is violated or its result is unknown.
+    """
+    __tracebackhide__ = True
+    return _assert_accepted(trace, VerifyOptions(rules=fspath(rules), skew=skew, timeout=timeout))
+
+
+def assert_causal(trace: TraceLike) -> TraceReport:
+    """Assert that the logical clocks and messages of a trace are consistent with causality.
+
+    Args:
+        trace: a file, trace or recorder, or event records.
+
+    Raises:
+        AssertionError: they are inconsistent, or the trace has neither clocks nor messages.
+    """
+    __tracebackhide__ = True
+    return _assert_accepted(trace, VerifyOptions(checks=("causality",)))
+
+
+def assert_linearizable(
+    history: TraceLike, model: str | type | None = None, *, initial: Any = UNSET, timeout: float | None = None
+) -> TraceReport:
+    """Assert that a history of operations is linearizable.
+
+    >>> assert_linearizable("traces/register.jsonl", "register", initial=0)  # doctest: +SKIP
+
+    Args:
+        history: a file, a trace, a recorder, or records such as `{"node": "a", "kind": "invoke", "f": "read"}`.
+        model: the sequential specification: a name such as `cas-register`, a spec file, or a class whose methods are
+            the operations. None infers it from the operations.
+        initial: the initial value of every object.
+        timeout: time limit in seconds. Reaching it fails the assertion.
+
+    Raises:
+        AssertionError: the history is not linearizable or the result is unknown.
+    """
+    __tracebackhide__ = True
+    options = VerifyOptions(checks=("linearizability",), initial=initial, timeout=timeout)
+    options = replace(options, object=model) if isinstance(model, type) else replace(options, model=model)
+    return _assert_accepted(history, options)
+
+
+def assert_isolated(
+    history: TraceLike,
+    level: IsolationLevel,
+    *,
+    session_order: bool = False,
+    initial: Any = UNSET,
+    timeout: float | None = None,
+) -> TraceReport:
+    """Assert that a history of transactions satisfies an isolation level.
+
+    >>> assert_isolated("traces/write_skew.jsonl", "snapshot-isolation")  # doctest: +SKIP
+
+    Args:
+        history: a file, a trace, a recorder, or records. The values written to each key should be unique.
+        level: `read-committed`, `read-atomic`, `causal`, `snapshot-isolation`, `serializable` or `strict-serializable`.
+        session_order: the level must also respect the order of the transactions of each process.
+        initial: the initial value of each key, such as `{"x": 0}`. Other keys start as null or as an empty list.
+        timeout: time limit in seconds. Reaching it fails the assertion.
+
+    Raises:
+        AssertionError: the history has an anomaly that the level forbids, or the result is unknown.
+    """
+    __tracebackhide__ = True
+    options = VerifyOptions(
+        checks=("isolation",),
+        isolation=level,
+        session_order=session_order,
+        initial=initial,
+        timeout=timeout,
+        with_order=False,
+    )
+    return _assert_accepted(history, options)
+
+
+def _assert_accepted(trace: TraceLike, options: VerifyOptions) -> TraceReport:
+    __tracebackhide__ = True
+    sources, _ = trace_sources(trace, options.reading)
+    options = replace(options, reading=replace(options.reading, presumes_one_run=len(sources) > 1))
+    report = trace_verification.verify(sources, options)
+    if report.interrupted:
+        raise KeyboardInterrupt
+    text = traces_as_text(report).rstrip("\n")
+    if not report.ok:
+        wrong = report.outcome if report.outcome is not TraceOutcome.UNKNOWN else "not accepted"
+        raise AssertionError(f"the trace is {wrong}\n\n{text}")
+    _log_caveats(report)
+    return replace(report, text=text)
+
+
+# --- Session cache ---
+
+
+class MemoizedCheck:
+    """A memoizing wrapper around `dscheck.check`, so that several tests can share one search."""
+
+    def __init__(self, check: Callable[..., Report]) -> None:
+        """Wrap a function that has the signature of `dscheck.check`."""
+        self._check = check
+        self._known: dict[tuple[object, ...], Report] = {}
+
+    def __call__(self, path: str | PathLike[str] | Iterable[str | PathLike[str]], **options: Any) -> Report:
+        """Return `dscheck.check(path, **options)`, cached by the specs' paths and contents, and the options."""
+        paths = [Path(entry) for entry in ([path] if isinstance(path, str | PathLike) else path)]
+        if not isinstance(options.get("checks"), str | None):  # The `repr` of an iterator is only a reusable address.
+            options["checks"] = tuple(options["checks"])
+        files = [Path(file) for file in find_specs(paths)[0]]
+        try:
+            contents = tuple((file.resolve(), contents_with_references(file)) for file in files)
+        except OSError:  # The report describes the error.
+            return self._check(paths, **options)
+        key = (contents, repr(sorted(options.items())))
+        if key not in self._known:
+            self._known[key] = self._check(paths, **options)
+        return self._known[key]

@@ -1,0 +1,167 @@
+"""Saving, reporting and reloading of a failed run."""
+
+import json
+import os
+import re
+import sys
+from contextlib import suppress
+from dataclasses import asdict, replace
+from hashlib import sha256
+from pathlib import Path
+from traceback import walk_stack
+
+from dscheck.host.terminal import shell_command
+from dscheck.report.text.spacetime_as_text import diagram_as_text
+from dscheck.testing.asyncio_simulation.cluster import ConditionFailed
+from dscheck.testing.asyncio_simulation.runner import Diverged, Run, Runner, Schedule
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.options import VerifyOptions
+from dscheck.traces.recorder import save_trace
+
+_REPLAY_VARIABLE = "DSCHECK_REPLAY"
+_FORMAT = "dscheck-schedule/1"
+_DIRECTORY = Path(".dscheck") / "failures"
+_MAX_DRAWN_EVENTS = 30
+_MAX_LISTED_DEVIATIONS = 30
+_ORIGINS_DIFFER = (
+    "this run fails only because each host has its own origin for time.monotonic() and loop.time(); "
+    "compare the times of different nodes with time.time()"
+)
+_USUAL_UPTIME_SECONDS = 3600
+_CLOCK_STARTS_AT_ZERO = (
+    "this happens only because time.monotonic() starts at 0, as on a host that has just booted; "
+    f"pass uptime={_USUAL_UPTIME_SECONDS} to start later"
+)
+
+
+def requested_replay() -> tuple[Schedule, str] | None:
+    """Return the schedule that the environment names, with the digest of its run.
+
+    Raises:
+        ValueError: the file is not a saved schedule.
+    """
+    path = os.environ.get(_REPLAY_VARIABLE)
+    if not path:
+        return None
+    try:
+        saved = json.loads(Path(path).read_text("utf-8"))
+        if saved["format"] != _FORMAT:
+            raise ValueError(f"its format is not {_FORMAT}")
+        deviations = tuple(((tuple(default), visit), tuple(choice)) for (default, visit), choice in saved["deviations"])
+        # A file without these fields was recorded with both, and its digest depends on them.
+        clocks = {name: bool(saved.get(name, True)) for name in ("shared_origin", "early_timers")}
+        seeded_hashes = bool(saved.get("seeded_hashes"))
+        return Schedule(saved["seed"], deviations, seeded_hashes=seeded_hashes, **clocks), saved["digest"]
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        raise ValueError(f"{_REPLAY_VARIABLE}={path} is not a saved schedule ({error}); correct or unset it") from error
+
+
+def report_failure(runner: Runner, run: Run, origin: str) -> str:
+    """Save a failed run and return its description. `origin` says how the run was found."""
+    headline = str(run.failure)
+    if run.error is not None and not isinstance(run.error, ConditionFailed):
+        headline = f"{headline}: {run.error}".removesuffix(": ")
+    parts = [f"{headline}\n{origin}", describe_schedule(run.schedule)]
+    if run.early_connection is not None:
+        client, server = run.early_connection
+        parts.append(
+            f"{client} was refused a connection because {server} was not listening yet; "
+            f"if it may assume that, add it with world.node({client!r}, ..., after={server!r})"
+        )
+    parts += clock_hints(runner, run)
+    if run.doubt is not None:
+        parts.append(f"this run may differ from a real one: {run.doubt}")
+    try:
+        parts += _save(runner, run)
+    except OSError as error:
+        parts.append(f"the run could not be saved: {error}")
+    return "\n\n".join(parts)
+
+
+def clock_hints(runner: Runner, run: Run) -> list[str]:
+    """Say so if a run that did not pass would pass with other origins of the monotonic clocks."""
+    with suppress(Diverged):
+        if run.mixes_origins and runner.run(replace(run.schedule, shared_origin=True)).passed:
+            return [_ORIGINS_DIFFER]
+        later = replace(runner, limits=replace(runner.limits, uptime=_USUAL_UPTIME_SECONDS))
+        is_suspect = run.clock_readers and not runner.limits.uptime and runner.watchdog.reason is None
+        if is_suspect and later.run(run.schedule).passed:
+            return [_CLOCK_STARTS_AT_ZERO]
+    return []
+
+
+def describe_schedule(schedule: Schedule) -> str:
+    """List the deviations of a schedule."""
+    if not schedule.deviations:
+        return f"the default schedule, with seed {schedule.seed}"
+    lines = [f"deviations from the default schedule, with seed {schedule.seed}:"]
+    for (default, _), choice in schedule.deviations[:_MAX_LISTED_DEVIATIONS]:
+        lines.append(f"  {' '.join(choice).strip()}  (instead of: {' '.join(default).strip()})")
+    if len(schedule.deviations) > _MAX_LISTED_DEVIATIONS:
+        lines.append(f"  and {len(schedule.deviations) - _MAX_LISTED_DEVIATIONS} more")
+    return "\n".join(lines)
+
+
+def _save(runner: Runner, run: Run) -> list[str]:
+    """Write the schedule and the trace. Return the paragraphs that explain the trace and refer to the files."""
+    test = _current_test()
+    label = re.sub(r"\W+", "_", test.rpartition("::")[2])[:60].strip("_") or "simulation"
+    stem = f"{label}-{sha256((test + run.digest).encode()).hexdigest()[:8]}"
+    _DIRECTORY.mkdir(parents=True, exist_ok=True)
+    schedule_file = _DIRECTORY / f"{stem}.schedule"
+    saved = {"format": _FORMAT, **asdict(run.schedule), "digest": run.digest}
+    schedule_file.write_text(json.dumps(saved), "utf-8")
+    replay = f"replay  {_replay_command(schedule_file.resolve(), test)}"
+    if not run.records:
+        return [replay]
+    trace_file = _DIRECTORY / f"{stem}.jsonl"
+    save_trace(runner.checks.trace(run.records), trace_file)
+    return [*_explain(runner, run, trace_file), f"trace   {trace_file}\n{replay}"]
+
+
+def _explain(runner: Runner, run: Run, trace_file: Path) -> list[str]:
+    """Return the reasons and diagrams of the rejections, or else a diagram of the last events."""
+    from dscheck.traces.runner.verification import verify
+
+    given = runner.checks.options
+    first_line = max(1, len(run.records) - _MAX_DRAWN_EVENTS)
+    options = VerifyOptions(checks=given.checks, spec=given.spec, timeout=given.timeout, drawn_from=first_line)
+    report = verify([str(trace_file)], options)
+    parts = [f"the trace could not be drawn: {error.message}" for error in report.errors]
+    if given.spec is not None and run.error is None and report.outcome is not TraceOutcome.REJECTED:
+        # With a spec, `verify` reads no role or lock in `vars`.
+        results = runner.checks.verify_without_spec(runner.checks.trace(run.records)).traces
+        parts += [one.reason for result in results for one in result.findings if one.outcome is TraceOutcome.REJECTED]
+    for result in report.traces:
+        for finding in result.findings:
+            is_rejected = finding.outcome is TraceOutcome.REJECTED
+            if is_rejected:
+                parts.append(finding.reason)
+            if finding.diagram is not None:
+                title = finding.diagram.title if is_rejected else "the last events before the failure"
+                parts.append(diagram_as_text(replace(finding.diagram, title=title)).rstrip())
+    return parts
+
+
+def _current_test() -> str:
+    """Return the pytest id of the running test with an absolute path, or an empty string outside pytest."""
+    file, separator, name = os.environ.get("PYTEST_CURRENT_TEST", "").rpartition(" (")[0].partition("::")
+    if not separator:
+        return ""
+    # pytest gives the path relative to its root directory, which need not be the working directory.
+    callers = (Path(frame.f_code.co_filename) for frame, _ in walk_stack(None))
+    path = next((caller for caller in callers if caller.as_posix().endswith(f"/{file}")), file)
+    return f"{path}::{name}"
+
+
+def _replay_command(schedule_file: Path, test: str) -> str:
+    variables = {_REPLAY_VARIABLE: str(schedule_file)}
+    if os.environ.get("PYTHONHASHSEED", "").isdecimal():
+        variables["PYTHONHASHSEED"] = os.environ["PYTHONHASHSEED"]
+    command = shell_command(["python", "-m", "pytest", test] if test else sys.orig_argv)
+    return " ".join([*(_assignment(name, value) for name, value in variables.items()), command])
+
+
+def _assignment(name: str, value: str) -> str:
+    quoted = shell_command([value])
+    return f"Set-Item env:{name} {quoted};" if sys.platform == "win32" else f"{name}={quoted}"

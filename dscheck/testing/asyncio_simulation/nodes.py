@@ -1,0 +1,136 @@
+"""A running node, as its own code and as the scheduler see it."""
+
+from collections.abc import Awaitable, Callable
+from contextvars import Context
+from enum import Enum
+from types import FrameType
+from typing import Any, TypeVar
+
+from dscheck.base.record import record
+from dscheck.testing.asyncio_simulation.event_loop import SteppedLoop
+from dscheck.testing.asyncio_simulation.isolation import is_user_code
+from dscheck.testing.asyncio_simulation.sockets import SocketTable
+from dscheck.traces.events.recorded_values import plain
+from dscheck.traces.recorder import text_of_name, text_of_role
+
+Result = TypeVar("Result")
+
+# How an enum member is recorded in the fields that hold only a string or an integer.
+_ENUM_FORMS: dict[str, Callable[[Any], object]] = {
+    "role": text_of_role,
+    "lock": text_of_name,
+    "term": lambda member: member.value,
+    "action": plain,
+    "f": plain,
+}
+
+
+class SimulatedNode:
+    """The argument of a node's main function.
+
+    Attributes:
+        name: the node's name in the trace, which is also its host name.
+        ip: its address: `127.0.1.1` for the first node, `127.0.1.2` for the second, and so on.
+        disk: a dict that survives crashes and is empty at the start of each run.
+    """
+
+    def __init__(self, table: SocketTable) -> None:
+        self.name = table.host.name
+        self.ip = table.host.ip
+        self.disk = table.host.disk
+        self._table = table
+
+    def record(self, **fields: Any) -> None:
+        """Record an event with fields of the native trace format, such as `role="leader", term=1`."""
+        self._table.require_current("a node object")
+        fields |= {name: form(fields[name]) for name, form in _ENUM_FORMS.items() if isinstance(fields.get(name), Enum)}
+        if self._table.alive:
+            self._table.log.journal.add(self.name, "recorded", repr(fields))
+            self._table.log.add_recorded(self._table.host, fields)
+
+    def action(self, name: str, /, **args: Any) -> None:
+        """Record that the node takes an action of the spec. Call this before the action's messages are sent."""
+        self.record(action=name, args=args)
+
+    async def operation(self, function: str, value: Any, awaitable: Awaitable[Result], *, key: Any = None) -> Result:
+        """Await a client operation and record it for the linearizability check.
+
+        After an exception, a cancellation or a crash, the operation may or may not take effect.
+
+        Args:
+            function: the operation, such as `read` or `write`.
+            value: its argument, or None.
+            awaitable: performs the operation. Its result is recorded and returned.
+            key: the object, if there are several.
+        """
+        fields = {"op": f"o{next(self._table.log.operation_ids)}", "f": function, "key": key}
+        self.record(kind="invoke", value=value, **fields)
+        try:
+            result = await awaitable
+        except BaseException:  # Includes cancellation, after which the operation may still take effect.
+            self.record(kind="info", **fields)
+            raise
+        self.record(kind="ok", value=result, **fields)
+        return result
+
+
+@record
+class Program:
+    """What a node runs, as given to `SimulatedWorld.node`."""
+
+    main: Callable[[SimulatedNode], Awaitable[object]]
+    restart: bool
+    finishes: bool
+    server: bool
+
+
+class Incarnation:
+    """A node from its start to its crash or the end of the run.
+
+    Attributes:
+        wake_time: the virtual time at which it next has work.
+        paused_until: the end of its pause; None if it has run since.
+    """
+
+    def __init__(self, program: Program, loop: SteppedLoop) -> None:
+        self.program = program
+        self.table = loop.table
+        self.host = loop.table.host
+        self.node = SimulatedNode(loop.table)
+        self.loop = loop
+        self.main = self.loop.create_task(self._run_main(), context=Context())
+        self.wake_time = loop.table.network.now
+        self.paused_until: float | None = None
+
+    async def _run_main(self) -> None:
+        await self.program.main(self.node)
+
+    def turn(self) -> None:
+        """Run one iteration of the node's loop, and raise an exception that the node did not handle."""
+        self.paused_until = None
+        self.loop.turn()
+        if self.loop.errors:
+            raise self.loop.errors[0]
+        if self.main.done():
+            self.main.result()
+
+    def waiting_place(self) -> str:
+        """Return the line at which `main` waits: the innermost one of the program's own code, or else of a library."""
+        frames: list[FrameType] = []
+        awaited: Any = self.main.get_coro()
+        while (frame := getattr(awaited, "cr_frame", None) or getattr(awaited, "gi_frame", None)) is not None:
+            frames.append(frame)
+            awaited = getattr(awaited, "cr_await", None) or getattr(awaited, "gi_yieldfrom", None)
+        places = [(frame.f_code.co_filename, frame.f_lineno) for frame in frames if is_user_code(frame)]
+        places = [place for place in places if "-packages" not in place[0]] or places
+        if not places and (code := getattr(self.program.main, "__code__", None)) is not None:
+            places = [(code.co_filename, code.co_firstlineno)]  # such as `lambda node: event.wait()`
+        return "{}:{}".format(*places[-1]) if places else "an unknown place"
+
+    def crash(self) -> None:
+        """Stop the node without running any of its code. Its kernel closes the sockets."""
+        self.loop.raise_failed_assertion()
+        self.table.alive = False
+        for sock in list(self.table.sockets.values()):
+            sock.release()
+        self.table.log.node_crashed(self.host)

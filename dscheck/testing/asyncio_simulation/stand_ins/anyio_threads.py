@@ -1,0 +1,62 @@
+"""`anyio.to_thread.run_sync` as an executor job. Starlette and FastAPI call plain `def` endpoints through it."""
+
+import asyncio
+import sys
+from collections.abc import Callable, Iterator
+from contextvars import copy_context
+from importlib import import_module
+from typing import Any
+
+from dscheck.testing.asyncio_simulation.isolation import active_run
+from dscheck.testing.asyncio_simulation.stand_ins.jobs import UNLIMITED
+
+_METHOD = "run_sync_in_worker_thread"
+_NEEDED = ("AsyncIOBackend", "CancelScope", "claim_worker_thread", "threadlocals")
+
+
+def anyio_replacements() -> Iterator[tuple[Any, str, Any]]:
+    """Yield the replacement for anyio 4. Without one, anyio starts a thread, which makes the result unknown."""
+    try:
+        module = import_module("anyio._backends._asyncio")  # anyio would import it only during a run.
+    except ImportError:
+        return
+    if not all(hasattr(module, name) for name in _NEEDED):
+        return
+    original = getattr(module.AsyncIOBackend, _METHOD)
+
+    def run_sync(*args: Any, **kwargs: Any) -> Any:
+        return original(*args, **kwargs) if active_run() is None else _run_as_job(module, *args, **kwargs)
+
+    yield module.AsyncIOBackend, _METHOD, staticmethod(run_sync)
+
+
+async def _run_as_job(
+    module: Any,
+    function: Callable[..., Any],
+    args: tuple[Any, ...],
+    abandon_on_cancel: bool = False,
+    limiter: Any = None,
+) -> Any:
+    """Keep what anyio promises: a checkpoint, the limiter, the caller's context, and shielding from cancellation."""
+    backend = module.AsyncIOBackend
+    loop: Any = asyncio.get_running_loop()
+    await backend.checkpoint()
+    async with limiter or backend.current_default_thread_limiter():
+        with module.CancelScope(shield=not abandon_on_cancel) as scope:
+            context = copy_context()
+            if (sniffio := sys.modules.get("sniffio")) is not None:
+                context.run(sniffio.current_async_library_cvar.set, None)
+            visible_scope = scope if abandon_on_cancel else scope._parent_scope or scope
+
+            def job() -> Any:
+                with module.claim_worker_thread(backend, loop):  # for `anyio.from_thread`
+                    module.threadlocals.current_cancel_scope = visible_scope
+                    try:
+                        return context.run(function, *args)
+                    except StopIteration as error:  # A future cannot hold it.
+                        raise RuntimeError("coroutine raised StopIteration") from error
+
+            # As in anyio, this variable forms a cycle with an exception, which keeps the variables of a failed job.
+            future = loop.run_in_executor(UNLIMITED, job)
+            return await future
+    return None

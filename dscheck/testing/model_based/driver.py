@@ -1,0 +1,531 @@
+"""The model-based test driver, which executes spec steps on an implementation and observes it after each one.
+
+Spontaneous steps are not observed directly, so the driver tracks the set of all spec states that are consistent
+with the steps and observations so far. The implementation deviates from the spec when that set becomes empty.
+"""
+
+import os
+import warnings
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from copy import deepcopy
+from functools import lru_cache, partial
+from pathlib import Path
+from typing import Any, Self
+
+from dscheck.base.options import setting_texts
+from dscheck.base.source import contents_with_references
+from dscheck.host.terminal import dscheck_command
+from dscheck.model.layout import State
+from dscheck.model.system import UNOBSERVED_KINDS, WAITING_KINDS
+from dscheck.results.counterexample import Counterexample, is_same_label, upgrade_label
+from dscheck.test_generation.labelled import Label, SpecRuns
+from dscheck.testing.assumption_log import log_assumptions
+from dscheck.testing.model_based.awaiting import AdapterLoop
+from dscheck.testing.model_based.drivable_steps import AnotherWay, is_among, is_spontaneous, require_run_of_spec
+from dscheck.testing.model_based.roles import Roles, WrongAdapter, roles_of
+from dscheck.traces.conformance.checker import conforms
+from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
+from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.recorder import save_trace
+from dscheck.traces.runner.specs import STEPPER
+
+MAX_CANDIDATE_STATES = 20_000
+_FIRST_LINE = 2  # Line 1 of a trace file is the header.
+_SOME_PROPERTY = ""  # accompanies every violation, so that it remains if paths violate different properties
+_NOT_REPRODUCED = (
+    "\nnote: `dscheck verify` does not reproduce this failure. It needs a step to check, "
+    "never requires a fault, and allows unrecorded loss and duplication."
+)
+
+
+class Deviation(AssertionError):
+    """The implementation reached a state that its spec does not allow.
+
+    The message is computed lazily, because Hypothesis raises hundreds of these while shrinking and prints one.
+    """
+
+    def __init__(self, describe: Callable[[], str]) -> None:
+        super().__init__(describe)
+        self._explain = describe
+        self._message: str | None = None
+
+    def __str__(self) -> str:
+        if self._message is None:
+            self._message = self._explain()
+        return self._message
+
+
+class PropertyBroken(AssertionError):
+    """The implementation reached a state that violates a property of its spec."""
+
+
+class ProcessName(str):
+    """A process name such as `Client[1]`.
+
+    Attributes:
+        process: the process set, such as `Client`.
+        number: the index within that set.
+    """
+
+    __slots__ = ("number", "process")
+    process: str
+    number: int
+
+    def __new__(cls, name: str, process: str = "", number: int = 0) -> Self:
+        """Create the name with its two components."""
+        instance = super().__new__(cls, name)
+        instance.process = process
+        instance.number = number
+        return instance
+
+
+class Driver:
+    """A running implementation, with the spec states that are consistent with its behaviour.
+
+    Attributes:
+        runs: the model.
+        adapter: executes steps on the implementation and observes it.
+        observations: how often the implementation has been observed.
+        has_compared: whether any observation has had a value to compare with the spec.
+        enabled_rules: the driven rules that were `enabled` after some observation.
+        possible_rules: the driven rules that were enabled in at least one candidate state.
+        spontaneous_labels: the spontaneous steps that the implementation may have taken.
+    """
+
+    def __init__(
+        self,
+        runs: SpecRuns,
+        adapter: Any,
+        roles: Roles,
+        loop: AdapterLoop,
+        *,
+        settled: bool = True,
+        save_to: str | Path | None = None,
+    ) -> None:
+        """Make the initial observation.
+
+        Args:
+            runs: the model.
+            adapter: the adapter of a fresh implementation.
+            roles: which steps are driven, spontaneous or excluded.
+            loop: runs the adapter's `async def` methods.
+            settled: whether `observe` waits until no spontaneous step is enabled.
+            save_to: the file in which to save the trace on failure.
+
+        Raises:
+            Deviation: the observation matches no initial state.
+        """
+        log_assumptions(runs.notes)
+        self.runs = runs
+        self.adapter = adapter
+        self.loop = loop
+        self.observations = 0
+        self.has_compared = False
+        self.enabled_rules: set[str] = set()
+        self.possible_rules: set[str] = set()
+        self.spontaneous_labels: set[str] = set()
+        self._roles = roles
+        self._settled = settled
+        self._save_to = None if save_to is None else Path(save_to)
+        self._events: list[Event] = []
+        self._ever_broken: set[str] = set()
+        self._possible: dict[State, frozenset[str]] = {state: self._broken(None, state) for state in runs.initial()}
+        self._initial: Mapping[str, Any] = {}
+        self._failing_rules: set[str] = set()
+        self._withheld_rules: set[str] = set()
+        with self._save_on_failure():
+            self._observe()
+
+    # --- Steps ---
+
+    def enabled(self, rule: str | None = None) -> list[Label]:
+        """Return the driven steps that are enabled in every candidate state, optionally only those of `rule`."""
+        names = self._roles.driven.keys() if rule is None else {rule}
+        common: dict[str, Label] | None = None
+        for state in self._possible:
+            here = {label.text: label for label in self.runs.labels(state) if _can_be_driven(label, names)}
+            common = here if common is None else {text: label for text, label in common.items() if text in here}
+        return list((common or {}).values())
+
+    def do(self, label: Label) -> None:
+        """Execute one of the `enabled()` steps, then observe the implementation.
+
+        Raises:
+            Deviation: the spec does not allow the observation.
+        """
+        __tracebackhide__ = True
+        self._record(label)
+        with self._save_on_failure():
+            self._call(label)
+            self._step(label.text)
+            self._observe()
+
+    def do_failing(self, text: str) -> bool:
+        """Execute a step that fails in the spec, and so has no state to compare. Return whether there is one."""
+        __tracebackhide__ = True
+        for state in self._possible:
+            for label in self.runs.failing_labels(state):
+                if label.text == text and label.rule in self._roles.driven:
+                    self._record(label)
+                    with self._save_on_failure():
+                        self._call(label)
+                    return True
+        return False
+
+    def look(self) -> None:
+        """Observe the implementation without executing a step.
+
+        Raises:
+            Deviation: the spec does not allow the observation.
+        """
+        __tracebackhide__ = True
+        with self._save_on_failure():
+            self._observe()
+
+    def require_properties(self) -> None:
+        """Assert that all properties hold together on at least one run that is consistent with the observations.
+
+        Raises:
+            PropertyBroken: every such run violates one.
+        """
+        __tracebackhide__ = True
+        if common := frozenset.intersection(*self._possible.values()):
+            either = " or ".join(name for name in self.runs.properties if name in self._ever_broken)
+            name = next((name for name in self.runs.properties if name in common), either)
+            if self.observations > 1 and not self.has_compared:  # The violation would be the spec's alone.
+                raise nothing_observed(self.runs)
+            values = self.runs.values(next(iter(self._possible)))
+            states = "\n".join(f"  {key} = {value}" for key, value in values.items())
+            message = f"{name} of {self.runs.system.protocol} is violated:\n{states}{_after(self._events)}"
+            if self._save_to is not None and _rejection(self.runs, self.trace, self._roles, invariants=True) is None:
+                message += _NOT_REPRODUCED
+            with self._save_on_failure():
+                raise PropertyBroken(message)
+
+    def warn_of_failing_steps(self) -> None:
+        """Warn if the start can fail, or all states that matched an observation await a spontaneous step that does."""
+        if self.runs.start_can_fail():
+            warnings.warn(
+                f"some initial states of {self.runs.system.protocol} fail, so they are not tested; "
+                "`dscheck check` shows the failure",
+                stacklevel=3,
+            )
+        for rule in sorted(self._failing_rules):
+            warnings.warn(
+                f"the spontaneous step `{rule}` fails in {self.runs.system.protocol}, so the implementation was "
+                "compared with the state before it; `dscheck check` shows the failure",
+                stacklevel=3,
+            )
+
+    def warn_of_undriven_steps(self) -> None:
+        """Warn of the driven steps that `enabled` withheld because they fail."""
+        for rule in sorted(self._withheld_rules):
+            warnings.warn(
+                f"the driven step `{rule}` fails in {self.runs.system.protocol}, so it was not executed; "
+                "`dscheck check` shows the failure",
+                stacklevel=3,
+            )
+
+    # --- Candidate states ---
+
+    def _broken(self, before: State | None, state: State) -> frozenset[str]:
+        names = self.runs.broken(before, state)
+        self._ever_broken |= names
+        return names | {_SOME_PROPERTY} if names else names
+
+    def _call(self, label: Label) -> None:
+        assert label.process is not None or label.node == NETWORK
+        method = getattr(self.adapter, self._roles.driven[label.rule])
+        arguments = deepcopy(dict(label.arguments))  # The implementation may mutate them, and labels are cached.
+        if label.sender:
+            arguments["sender"] = self._name(label.sender)
+        if label.heard:
+            arguments["heard"] = {self._name(sender): deepcopy(fields) for sender, fields in label.heard.items()}
+        log_assumptions(
+            f"`{name}` has several values in the step `{label.rule}`, but the adapter receives only one."
+            for name, value in label.arguments.items()
+            if any(other != arguments[name] for other in (value, *label.choices.get(name, ())))
+        )
+        if label.process is None:
+            self.loop.call(method, **arguments)
+        else:
+            self.loop.call(method, ProcessName(label.node, *label.process), **arguments)
+
+    def _name(self, node: str) -> ProcessName:
+        sets = self.runs.system.processes
+        places = [(process, index) for process, size in sets.items() for index in range(size)]
+        return ProcessName(node, *places[self.runs.nodes.index(node)])
+
+    def _step(self, text: str) -> None:
+        after: dict[State, frozenset[str]] = {}
+        for state, broken in self._possible.items():
+            for label in self.runs.labels(state):
+                if label.text == text and label.successor is not None:
+                    _add(after, label.successor, broken | self._broken(state, label.successor))
+        self._possible = after
+
+    def _observe(self) -> None:
+        __tracebackhide__ = True
+        self._take_spontaneous_steps()
+        if (observed := self.loop.call(self.adapter.observe)) is None:
+            raise nothing_observed(self.runs)
+        values = deepcopy(dict(observed))  # The implementation may mutate them later.
+        seen = self.runs.observed(values)
+        self.observations += 1
+        self.has_compared |= bool(seen)
+        if self._roles.spontaneous:
+            quiet = "quiet" if self._settled else True
+            self._add_event(Event(NETWORK, 0, variables=values, other={"observes": quiet}))
+        elif not self._events:
+            self._initial = values
+        else:
+            self._events[-1] = _with_values(self._events[-1], values)
+        self._possible = {
+            state: broken for state, broken in self._possible.items() if not self.runs.differences(seen, state)
+        }
+        if not self._possible:
+            raise Deviation(partial(_difference, self.runs, self.trace, self._roles, values))
+        log_assumptions(f"Observed, but not compared: {part}" for part in self.runs.uncompared)
+        self.enabled_rules.update(label.rule for label in self.enabled())
+        for state in self._possible:
+            self.possible_rules.update(
+                label.rule for label in self.runs.labels(state) if _can_be_driven(label, self._roles.driven)
+            )
+        failing = [
+            {label.rule for label in self.runs.labels(state) if label.successor is None} for state in self._possible
+        ]
+        self._withheld_rules |= set(self._roles.driven).intersection(*failing)
+        if all(rules & self._roles.spontaneous for rules in failing):
+            self._failing_rules.update(*(rules & self._roles.spontaneous for rules in failing))
+
+    def _take_spontaneous_steps(self) -> None:
+        """Close the candidate set under spontaneous steps. If `settled`, keep only the quiescent states."""
+        if not self._roles.spontaneous:
+            return
+        closure = dict(self._possible)
+        todo = list(closure)
+        active = set()
+        while todo:
+            state = todo.pop()
+            for label in self.runs.labels(state):
+                if label.rule not in self._roles.spontaneous or label.successor is None or label.torn:
+                    continue
+                if label.kind not in WAITING_KINDS:  # The implementation need not wait for time to pass.
+                    active.add(state)
+                self.spontaneous_labels.add(label.text)
+                broken = closure[state] | self._broken(state, label.successor)
+                if _add(closure, label.successor, broken):
+                    todo.append(label.successor)
+            if len(closure) > MAX_CANDIDATE_STATES:
+                raise AnotherWay(
+                    f"more than {MAX_CANDIDATE_STATES:,} states match the observations; observe more variables"
+                )
+        self._possible = {state: broken for state, broken in closure.items() if not (self._settled and state in active)}
+
+    # --- Trace recording ---
+
+    def _record(self, label: Label) -> None:
+        if label.kind in UNOBSERVED_KINDS:
+            return
+        other: dict[str, Any] = {"message": label.message} if label.message else {}
+        kind: Any = "recv" if label.sender else "internal"
+        fields: dict[str, Any] = {"peer": label.sender or None, "action": label.rule, "other": other}
+        self._add_event(Event(label.node, 0, kind, arguments=label.recorded_arguments, **fields))
+
+    def _add_event(self, event: Event) -> None:
+        seq = 1 + sum(other_event.node == event.node for other_event in self._events)
+        place = Place(str(self._save_to or "run"), len(self._events) + _FIRST_LINE)
+        fields = {name: getattr(event, name) for name in ("kind", "peer", "action", "arguments", "variables", "other")}
+        self._events.append(Event(event.node, seq, place=place, **fields))
+
+    @property
+    def trace(self) -> Trace:
+        """The steps and observations so far, as a trace for `verify`."""
+        runs = self.runs
+        observable = {rule.name for rule in runs.system.rules if rule.kind not in UNOBSERVED_KINDS}
+        header = TraceHeader(
+            "total",
+            (*runs.nodes, NETWORK),
+            spec=self._spec(),
+            initial=self._initial,
+            other={
+                "hidden": sorted(self._roles.spontaneous & observable),
+                "set": runs.constants,
+                **({"check": runs.check} if runs.check else {}),
+            },
+        )
+        return Trace(str(self._save_to or "run"), "driven", "an implementation was driven", header, tuple(self._events))
+
+    def _spec(self) -> str | None:
+        """Return the spec's path relative to the trace file."""
+        if not self.runs.path or self._save_to is None:
+            return self.runs.path or None
+        try:
+            return Path(os.path.relpath(self.runs.path, self._save_to.parent)).as_posix()
+        except ValueError:  # The paths are on different Windows drives.
+            return str(Path(self.runs.path).resolve())
+
+    @contextmanager
+    def _save_on_failure(self) -> Iterator[None]:
+        """Save the trace if the block raises an exception."""
+        __tracebackhide__ = True
+        try:
+            yield
+        except Exception as error:
+            if self._save_to is not None:
+                save_trace(self.trace, self._save_to)
+                if not any("dscheck verify" in note for note in getattr(error, "__notes__", ())):
+                    error.add_note(f"next  {dscheck_command('verify', [self._save_to])}")
+            raise
+
+
+def nothing_observed(runs: SpecRuns) -> WrongAdapter:
+    """Return the error for an adapter whose `observe` has never reported a value."""
+    example = f", such as `{runs.variables[0]}`" if runs.variables else ""
+    return WrongAdapter(
+        f"observe() reported no variable, so nothing was compared with {runs.system.protocol}; "
+        f"return a dict with the value of at least one{example}"
+    )
+
+
+def drive(
+    adapter: Any,
+    spec: str | Path,
+    steps: Sequence[str] | Counterexample,
+    *,
+    check: str | None = None,
+    settings: Mapping[str, int | bool | str] | None = None,
+    spontaneous: Iterable[str] | None = None,
+    left_out: Iterable[str] = (),
+    settled: bool = True,
+    strict: bool = False,
+    save_to: str | Path | None = None,
+) -> Trace:
+    """Execute one run of a spec on an implementation, and compare their states after each step.
+
+    Args:
+        adapter: the adapter of a fresh implementation. It is stopped at the end. Its methods may be `async def`.
+        spec: the spec file.
+        steps: step labels as `dscheck check` prints them, such as `Client[0] request`. Spontaneous steps may be
+            omitted. A `Counterexample` is replayed; pass the `check` and `settings` that produced it.
+        check: the check whose settings apply.
+        settings: overrides of constants and settings.
+        spontaneous: steps that the implementation takes on its own, as for `machine_for`.
+        left_out: steps that never happen.
+        settled: whether `observe` waits until no spontaneous step is enabled.
+        strict: fail if the spec takes a listed spontaneous step only on runs that are not `settled`. Tests from
+            `generate --settled` set it.
+        save_to: the file in which to save the trace on failure.
+
+    Returns:
+        The trace of steps and observations.
+
+    Raises:
+        AssertionError: the spec does not allow an observation or has no run with these steps, or a property is
+            violated.
+        AnotherWay: a step is not enabled, or a counterexample to an invariant or step property was not reproduced,
+            because spontaneous steps took a different path. The error for steps that no run of the spec takes is
+            both an `AnotherWay` and an `AssertionError`.
+        WrongAdapter: the adapter does not match the spec, or its `observe` never reports a variable.
+    """
+    __tracebackhide__ = True
+    runs = _runs(str(spec), contents_with_references(Path(spec)), check, tuple(setting_texts(settings).items()))
+    roles = roles_of(runs.system, adapter, None if spontaneous is None else list(spontaneous), list(left_out))
+    labels = runs.labels_of(steps) if isinstance(steps, Counterexample) else list(steps)
+    ends_in_failure = isinstance(steps, Counterexample) and any(step.failure for step in steps.steps)
+    loop = AdapterLoop(lambda: adapter)
+    try:
+        driver = Driver(runs, adapter, roles, loop, settled=settled, save_to=save_to)
+        driver.require_properties()
+        skipped: Counter[str] = Counter()
+        for number, text in enumerate(map(upgrade_label, labels), 1):
+            if ends_in_failure and number == len(labels) and driver.do_failing(text):
+                break
+            label = next((label for label in driver.enabled() if is_same_label(label.text, text)), None)
+            if label is None:
+                if is_spontaneous(runs, roles, text):
+                    skipped[text] += 1
+                    continue
+                texts = [upgrade_label(step) for step in labels[: len(labels) - ends_in_failure]]
+                require_run_of_spec(runs, roles, texts, settled=settled, strict=strict)
+                if not driver.has_compared:  # Generated tests would be skipped.
+                    raise nothing_observed(runs)
+                raise AnotherWay(f"`{text}` is not enabled; the enabled steps are {driver.enabled()}")
+            driver.do(label)
+            driver.require_properties()
+        if not driver.has_compared:
+            raise nothing_observed(runs)
+        # The implementation may take another path than the listed spontaneous steps, but the spec must have them.
+        are_seen = all(times == 1 and is_among(text, driver.spontaneous_labels) for text, times in skipped.items())
+        if not (are_seen or isinstance(steps, Counterexample)):
+            require_run_of_spec(runs, roles, [upgrade_label(step) for step in labels], settled=settled, strict=strict)
+        if isinstance(steps, Counterexample) and steps.property in runs.properties:
+            raise AnotherWay(
+                f"the replay did not violate `{steps.property}`: pass the same `check` and `settings`, "
+                "drive its spontaneous steps, or observe more variables"
+            )
+        if not ends_in_failure:
+            driver.warn_of_failing_steps()
+        return driver.trace
+    finally:
+        loop.stop()
+
+
+@lru_cache(maxsize=8)
+def _runs(path: str, _text: bytes, check: str | None, settings: tuple[tuple[str, str], ...]) -> SpecRuns:
+    """Load a spec. `_text` is part of the cache key, so an edited file is loaded again."""
+    return SpecRuns.of(path, check, dict(settings))
+
+
+def _difference(runs: SpecRuns, trace: Trace, roles: Roles, values: Mapping[str, Any]) -> str:
+    """Explain why no spec state matches the observation, as `dscheck verify` would."""
+    protocol = runs.system.protocol
+    if not trace.events:
+        return f"{protocol} has no initial state that matches the implementation: {_shown(values)}{_NOT_REPRODUCED}"
+    rejection = _rejection(runs, trace, roles, invariants=False)
+    reason = rejection or f"{protocol} has no state with {_shown(values)}"
+    note = "" if rejection else _NOT_REPRODUCED
+    return f"the implementation deviates from {protocol}\n{reason}{_after(trace.events)}{note}"
+
+
+def _rejection(runs: SpecRuns, trace: Trace, roles: Roles, *, invariants: bool) -> str | None:
+    """Return the reason for which `dscheck verify` rejects a trace, or None if it does not."""
+    hidden = sorted(roles.spontaneous)
+    finding = conforms(trace, runs.system, make=STEPPER, steps=runs.steps, hidden=hidden, invariants=invariants)
+    return finding.reason if finding.outcome is TraceOutcome.REJECTED else None
+
+
+def _after(events: Iterable[Event]) -> str:
+    """Format the executed steps as a numbered list."""
+    lines: list[str] = []
+    for event in events:
+        if event.action:
+            arguments = ", ".join(f"{name} = {value}" for name, value in event.arguments.items())
+            shown = f" ({arguments})" if arguments else ""
+            lines.append(f"  {len(lines) + 1}  {event.node} {event.action}{shown}")
+    return "\n".join(("\nafter", *lines)) if lines else ""
+
+
+def _can_be_driven(label: Label, names: Iterable[str]) -> bool:
+    return label.rule in names and label.successor is not None and not label.torn
+
+
+def _add(states: dict[State, frozenset[str]], state: State, broken: frozenset[str]) -> bool:
+    """Add a candidate state and return whether the set changed.
+
+    A property counts as violated in a state only if every path to that state violates it.
+    """
+    before = states.get(state)
+    states[state] = broken if before is None else before & broken
+    return before != states[state]
+
+
+def _with_values(event: Event, values: Mapping[str, Any]) -> Event:
+    names = ("node", "seq", "kind", "peer", "action", "arguments", "place", "other")
+    return Event(variables=values, **{name: getattr(event, name) for name in names})
+
+
+def _shown(values: Mapping[str, Any]) -> str:
+    return ", ".join(f"{name} = {value}" for name, value in values.items())

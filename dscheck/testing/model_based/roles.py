@@ -1,0 +1,122 @@
+"""Classification of a spec's rules as driven by the adapter, spontaneous or excluded.
+
+A rule is driven if the adapter has a method for it: `request` for the action `request`, `on_Grant` for the
+delivery of `Grant`, and `timeout_lease`, `crash` or `loss` for timers and faults. A rule that the constants
+disable needs no method.
+"""
+
+from collections.abc import Collection
+from functools import partial
+from inspect import isasyncgenfunction, isgeneratorfunction, signature
+from typing import Any
+
+from dscheck.base.record import record
+from dscheck.model.analysis.folding import constant_truth
+from dscheck.model.system import SPONTANEOUS_KINDS, WAITING_KINDS, System
+
+TORN = "torn"
+_OWN_METHODS = ("observe", "stop")  # These are also called without a process.
+
+
+class WrongAdapter(TypeError):
+    """An adapter does not match its spec. The message names what is missing."""
+
+
+@record
+class Roles:
+    """The role of each rule in a model-based test.
+
+    Attributes:
+        driven: the adapter's method name, by rule name.
+        spontaneous: the rules that the implementation fires on its own.
+        left_out: the rules that never fire.
+    """
+
+    driven: dict[str, str]
+    spontaneous: frozenset[str]
+    left_out: frozenset[str]
+
+
+def roles_of(
+    system: System, adapter: Any, spontaneous: Collection[str] | None = None, left_out: Collection[str] = ()
+) -> Roles:
+    """Assign a role to every rule.
+
+    Args:
+        system: the model.
+        adapter: an adapter class or instance.
+        spontaneous: the spontaneous rules. None selects the deliveries and timeouts that have no adapter method.
+        left_out: the excluded rules; `torn` excludes crashes partway through a step.
+
+    Raises:
+        WrongAdapter: a rule has no role, a name matches no rule, `observe` is missing, or a method is a generator.
+    """
+    names = list(dict.fromkeys(rule.name for rule in system.rules if not rule.torn))
+    kinds = {rule.name: rule.kind for rule in system.rules}
+    torn_name = TORN if any(rule.torn for rule in system.rules) else None
+    for name in (*(spontaneous or ()), *left_out):
+        if name not in names and name != torn_name:
+            raise WrongAdapter(f"{system.protocol} has no step `{name}`; it has: {', '.join(names)}")
+    if torn_name and TORN not in left_out:
+        raise WrongAdapter('crashes in mid-step cannot be driven: pass left_out=["torn"]')
+    if not callable(getattr(adapter, "observe", None)):
+        raise WrongAdapter(f"{_name(adapter)} has no method `observe`, which returns the values of variables by name")
+    driven = {}
+    automatic = set()
+    excluded = set(left_out)
+    possible = {rule.name for rule in system.rules if constant_truth(rule.guard) is not False}
+    for name in names:
+        if name in left_out:
+            continue
+        method_name = _method_for(adapter, name)
+        if name in (spontaneous or ()) or kinds[name] in WAITING_KINDS:
+            automatic.add(name)
+        elif callable(getattr(adapter, method_name, None)):
+            driven[name] = method_name
+        elif spontaneous is None and kinds[name] in SPONTANEOUS_KINDS:
+            automatic.add(name)
+        elif name not in possible:  # The constants disable this rule.
+            excluded.add(name)
+        else:
+            raise WrongAdapter(
+                f"{_name(adapter)} has no method `{method_name}` for the step `{name}` of {system.protocol}: write "
+                f'it, or pass spontaneous=["{name}"] (it is automatic) or left_out=["{name}"] (it never happens)'
+            )
+    if not driven:
+        raise WrongAdapter(f"{_name(adapter)} drives no step of {system.protocol}: it has a method for none of them")
+    for name in (*driven.values(), "stop"):
+        if isgeneratorfunction(method := getattr(adapter, name, None)) or isasyncgenfunction(method):
+            raise WrongAdapter(f"`{name}` of {_name(adapter)} contains `yield`, so calling it runs nothing; remove it")
+    return Roles(driven, frozenset(automatic), frozenset(excluded))
+
+
+def method_of(rule: str) -> str:
+    """Return the adapter method name for a rule: `on_Grant` for `on Grant`."""
+    return rule.replace(" ", "_")
+
+
+def _method_for(adapter: Any, rule: str) -> str:
+    """Return the name of the method that drives a rule: `stop_` for `stop`, unless `stop` has an optional argument."""
+    name = method_of(rule)
+    if name not in _OWN_METHODS:
+        return name
+    method = getattr(adapter, name, None)
+    parameters = signature(method).parameters.values() if callable(method) else ()
+    serves_both = any(each.default is not each.empty or each.kind is each.VAR_POSITIONAL for each in parameters)
+    return name if serves_both and not hasattr(adapter, f"{name}_") else f"{name}_"
+
+
+def class_of(adapter: Any) -> Any:
+    """Return the adapter's class, unwrapping a `functools.partial`.
+
+    Raises:
+        WrongAdapter: it is some other callable, whose methods cannot be known without calling it.
+    """
+    adapter_class = adapter.func if isinstance(adapter, partial) else adapter
+    if not isinstance(adapter_class, type):
+        raise WrongAdapter(f"{adapter!r} is not a class: pass an adapter class or a functools.partial of one")
+    return adapter_class
+
+
+def _name(adapter: Any) -> str:
+    return adapter.__name__ if isinstance(adapter, type) else type(adapter).__name__

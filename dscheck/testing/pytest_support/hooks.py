@@ -1,0 +1,264 @@
+"""The pytest plugin: test items for specs and traces, fixtures, and assertion messages for logical clocks.
+
+Every pytest run in an environment that has dscheck loads this module, so the checker is imported only on demand.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+import warnings
+from itertools import takewhile
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from dscheck.testing import assumption_log
+from dscheck.testing.pytest_support.selection import SELECTION, Selection, has_spec_suffix, is_collectable
+from dscheck.testing.pytest_support.settings import (
+    ASSUMPTION,
+    RESULT_CACHE,
+    add_settings,
+    marks_in,
+    record_assumptions,
+    validate_settings,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterator
+
+    from dscheck.results.verdict import Report
+    from dscheck.traces.recorder import TraceRecorder
+
+_NOTICES = pytest.StashKey["list[str]"]()
+CACHED_AT = "dscheck_known_since"
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    """Register the plugin's options and settings."""
+    add_settings(parser)
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Validate the settings and register the markers before collection starts."""
+    validate_settings(config)
+    config.stash[SELECTION] = Selection(config.rootpath, config.getini("dscheck_paths"))
+    config.addinivalue_line("markers", "dscheck: a check of a spec, or a recorded trace; `-m dscheck` selects them")
+    for name in dict.fromkeys(name for name, _ in marks_in(config)):
+        config.addinivalue_line("markers", f"{name}: given by the setting dscheck_marks")
+
+
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """Refuse an entry of `dscheck_paths` that matches nothing."""
+    session.config.stash[SELECTION].require_matches()
+
+
+def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.File | None:
+    """Collect specs and traces, and count other tools' files that have the same extensions."""
+    selection = parent.config.stash[SELECTION]
+    if not is_collectable(file_path) or not selection.includes(file_path):
+        return None
+    if has_spec_suffix(file_path):
+        from dscheck.language.inputs import holds_rules, is_spec_file
+
+        if holds_rules(file_path):
+            return None
+        if is_spec_file(file_path):
+            from dscheck.testing.pytest_support.spec_items import SpecFile
+
+            return SpecFile.from_parent(parent, path=file_path)
+    else:
+        from dscheck.testing.pytest_support.trace_detection import is_another_tools, is_read_with_trace
+
+        if is_read_with_trace(file_path):
+            return None
+        if not is_another_tools(file_path):
+            from dscheck.testing.pytest_support.trace_items import TraceFile
+
+            return TraceFile.from_parent(parent, path=file_path)
+    selection.skip(file_path)
+    return None
+
+
+def _is_whole_project(config: pytest.Config) -> bool:
+    """Whether pytest was asked to search its root directory, instead of selected paths."""
+    here = config.invocation_params.dir
+    return any((here / path).resolve() == config.rootpath.resolve() for path in config.option.file_or_dir or ["."])
+
+
+def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config) -> None:
+    """Report collection errors for what pytest passes over without being told to."""
+    if config.getoption("lf", default=False):
+        return
+    selection = config.stash[SELECTION]
+    paths = (Path(os.path.normpath(config.invocation_params.dir / argument)) for argument in config.args)
+    directories = [path for path in paths if os.path.isdir(path)]  # noqa: PTH112 - Path.is_dir raises for long IDs
+    for file in selection.find_unvisited(directories):
+        if not _is_ignored(session, file, directories) and file.is_symlink() and not file.exists():
+            name = os.path.relpath(file, config.invocation_params.dir)
+            _fail_collection(config, name, f"error: {name} is a broken link; correct or remove it")
+    if config.getoption("ignore") or config.getoption("ignore_glob") or not _is_whole_project(config):
+        return
+    for entry in selection.unsearched_entries():
+        message = (
+            f"dscheck_paths: pytest does not search `{entry}`, so nothing in it was checked; "
+            "add it to testpaths, take it out of norecursedirs, or remove the entry"
+        )
+        _fail_collection(config, entry, message)
+
+
+def _is_ignored(session: pytest.Session, file: Path, directories: list[Path]) -> bool:
+    """Whether pytest's settings exclude a file, or a directory between it and the searched ones."""
+    return any(
+        session.gethookproxy(path.parent).pytest_ignore_collect(collection_path=path, config=session.config)
+        for path in takewhile(lambda path: path not in directories, (file, *file.parents))
+    )
+
+
+def _fail_collection(config: pytest.Config, name: str, message: str) -> None:
+    config.hook.pytest_collectreport(report=pytest.CollectReport(name, "failed", message, []))
+
+
+def pytest_collection_finish(session: pytest.Session) -> None:
+    """Keep the notices about uncollected files for the summary, which under xdist another process prints."""
+    config = session.config
+    config.stash[_NOTICES] = config.stash[SELECTION].notices(is_whole_project=_is_whole_project(config))
+    if hasattr(config, "workeroutput"):
+        config.workeroutput["dscheck_notices"] = config.stash[_NOTICES]
+
+
+@pytest.hookimpl(optionalhook=True)
+def pytest_testnodedown(node: Any) -> None:
+    """Take over the notices of an xdist worker. All workers collect the same files."""
+    if notices := getattr(node, "workeroutput", {}).get("dscheck_notices"):
+        node.config.stash[_NOTICES] = notices
+
+
+def pytest_report_teststatus(report: pytest.TestReport | pytest.CollectReport) -> tuple[str, str, str] | None:
+    """Label a pass that came from the result cache."""
+    if report.when != "call" or not report.passed:
+        return None
+    since = _cached_at(report)
+    return None if since is None else ("passed", ".", f"PASSED (known since {since})")
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    """Print what was not collected, what passing results rest on, and how many results came from the cache."""
+    for notice in terminalreporter.config.stash.get(_NOTICES, []):
+        terminalreporter.write_line(f"dscheck: {notice}")
+    passed = terminalreporter.getreports("passed")
+    names = {report.nodeid for report in passed}
+    teardowns = [report for report in terminalreporter.getreports("") if report.nodeid in names]
+    assumed = dict.fromkeys(
+        (report.nodeid, value)
+        for report in (*passed, *teardowns)
+        for name, value in getattr(report, "user_properties", ())
+        if name == ASSUMPTION
+    )
+    if assumed:
+        from dscheck.report.text.assumptions import Caveat, merge_equal
+
+        for caveat in merge_equal(Caveat(name, text) for name, text in assumed):
+            terminalreporter.write_line(f"dscheck: {caveat}")
+    cached = sum(_cached_at(report) is not None for report in passed)
+    if cached:
+        verdicts = "1 passing result was" if cached == 1 else f"{cached:,} passing results were"
+        terminalreporter.write_line(f"dscheck: {verdicts} read from the cache; use --dscheck-fresh to recheck")
+
+
+def _cached_at(report: Any) -> str | None:
+    return next((str(value) for name, value in getattr(report, "user_properties", ()) if name == CACHED_AT), None)
+
+
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Trim the result cache, and warn if it could not be written."""
+    cache = session.config.stash.get(RESULT_CACHE, None)
+    if cache is None:
+        return
+    if not hasattr(session.config, "workerinput"):
+        cache.trim()
+    if cache.problem is not None:
+        message = f"dscheck could not write its result cache: {cache.problem}"
+        warnings.warn(pytest.PytestCacheWarning(message), stacklevel=1)
+
+
+def pytest_assertrepr_compare(op: str, left: object, right: object) -> list[str] | None:
+    """Explain a failed comparison of two logical clocks."""
+    if not type(left).__module__.startswith("dscheck.clocks."):
+        return None
+    from dscheck.testing.pytest_support.clock_differences import differences
+
+    return differences(op, left, right)
+
+
+@pytest.fixture(scope="session")
+def dscheck_report() -> Callable[..., Report]:
+    """Provide `dscheck.check`, with its results cached for the test session."""
+    from dscheck.api.checks import check
+    from dscheck.testing.assertions import MemoizedCheck
+
+    return MemoizedCheck(check)
+
+
+_RECORDED = pytest.StashKey["tuple[TraceRecorder, pytest.TempPathFactory]"]()
+
+
+@pytest.fixture
+def trace_recorder(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> TraceRecorder:
+    """Record events of the system under test: `trace_recorder.event("n1", "request", mode="waiting")`.
+
+    If the test fails, the trace is saved to a temporary file that the failure report names.
+    """
+    from dscheck.traces.recorder import TraceRecorder
+
+    recorder = TraceRecorder(request.node.name)
+    request.node.stash[_RECORDED] = recorder, tmp_path_factory
+    return recorder
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
+    """Keep the assumptions of the assertions that pass in a test, or in its fixtures and their finalizers."""
+    with assumption_log.collecting() as texts:
+        yield
+    record_assumptions(item, texts)
+
+
+pytest_runtest_setup = pytest_runtest_teardown = pytest_runtest_call
+
+
+@pytest.hookimpl(hookwrapper=True)  # `wrapper=True` would need pluggy 1.1.
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Any:
+    """Fail a test that skips a run which its spec does not have, and save the trace recorded by a failed test."""
+    outcome = yield
+    if outcome.excinfo is not None:
+        return
+    report = outcome.get_result()
+    if call.excinfo is not None and (stale := _skipped_stale_run(call.excinfo.value)):
+        report.outcome, report.longrepr = "failed", str(stale)
+    if call.when == "call" and report.failed and _RECORDED in item.stash:
+        recorder, folders = item.stash[_RECORDED]
+        if recorder.trace.events:
+            from dscheck.host.terminal import dscheck_command
+
+            path = folders.mktemp("recorded") / "recorded.jsonl"
+            recorder.save(path)
+            report.sections.append(("recorded by dscheck", dscheck_command("verify", [path])))
+
+
+def _skipped_stale_run(error: BaseException) -> BaseException | None:
+    """Return the `StaleRun` that a test turned into a skip, as one does that skips on every `AnotherWay`."""
+    stale_runs = sys.modules.get("dscheck.testing.model_based.drivable_steps")
+    is_stale = stale_runs is not None and isinstance(error.__context__, stale_runs.StaleRun)
+    return error.__context__ if is_stale and isinstance(error, pytest.skip.Exception) else None
+
+
+@pytest.fixture
+def dscheck_adapter() -> Any:
+    """Provide the adapter for tests written by `dscheck generate`. Override this fixture in `conftest.py`."""
+    pytest.fail(
+        "no implementation to test: define a fixture `dscheck_adapter` in conftest.py that returns an adapter; "
+        "see `dscheck.machine_for`",
+        pytrace=False,
+    )

@@ -1,0 +1,62 @@
+"""Recognition of other tools' `.trace.jsonl` and `.trace.toml` files.
+
+A damaged, empty or unreadable file is not recognisably another tool's, so it is reported instead of skipped.
+"""
+
+from pathlib import Path
+from typing import Any
+
+from dscheck.testing.pytest_support.expected_trace import is_other_toml
+from dscheck.testing.pytest_support.selection import RECORDED, SIDECAR, sidecar_of
+from dscheck.traces.errors import NothingRecognized, TraceError
+from dscheck.traces.formats.json_text import object_or_none
+from dscheck.traces.formats.readers import READERS, choose, read_source
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.sources import open_source
+from dscheck.traces.formats.spans import jaeger, otlp
+from dscheck.traces.verdict import TraceReport
+
+
+def is_read_with_trace(path: Path) -> bool:
+    """Return whether the file is the sidecar of a trace that is collected under its own name."""
+    stem = path.name.removesuffix(SIDECAR)
+    return path.name.endswith(SIDECAR) and any(path.with_name(stem + end).is_file() for end in RECORDED)
+
+
+def is_another_tools(path: Path) -> bool:
+    """Return whether the file is intact and has nothing that dscheck would read."""
+    if path.name.endswith(SIDECAR):
+        return is_other_toml(path)
+    sidecar = sidecar_of(path)
+    return (not sidecar.exists() or is_other_toml(sidecar)) and _is_other_json(str(path))
+
+
+def is_plain_telemetry(path: Path, report: TraceReport) -> bool:
+    """Return whether the file holds intact spans to which no check applies, and no sidecar asks for a check."""
+    are_spans = all(trace.format in (otlp.NAME, jaeger.NAME) and not trace.answered for trace in report.traces)
+    return are_spans and not (report.errors or path.name.endswith(SIDECAR) or sidecar_of(path).exists())
+
+
+def _is_other_json(path: str) -> bool:
+    """Whether every line is a JSON object, in none of our formats, and `verify` cannot read them as events."""
+    try:
+        source = open_source(path)
+        choose(source)
+        if any(reader.looks_like(source.head, path) for reader in READERS):
+            return False
+        for _, line in source.lines():
+            record = object_or_none(line) if line.strip() else {}
+            if record is None or _resembles_event(record):
+                return False
+    except TraceError as error:
+        return isinstance(error, NothingRecognized)  # Any other error means that the file is damaged.
+    try:
+        read_source(open_source(path), None, ReadOptions(unmatched="skip"))
+    except TraceError:
+        return True
+    return False
+
+
+def _resembles_event(record: dict[str, Any]) -> bool:
+    """Whether a record is a native event, although its `node` may be missing or misspelled."""
+    return "node" in record or record.get("kind") in ("send", "recv", "invoke")

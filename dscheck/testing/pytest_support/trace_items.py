@@ -1,0 +1,91 @@
+"""pytest items for recorded traces: each trace is verified and compared with its expected result."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from dscheck.base.source import contents_with_references
+from dscheck.report.text.assumptions import separate_runs_note
+from dscheck.report.text.traces_as_text import traces_as_text
+from dscheck.testing.pytest_support.expected_trace import (
+    ExpectedTrace,
+    WrongSidecar,
+    difference,
+    expected_of,
+    rejection_notes,
+)
+from dscheck.testing.pytest_support.options import CheckItem, NotMet, display_path, seconds_of
+from dscheck.testing.pytest_support.settings import record_assumptions
+from dscheck.testing.pytest_support.trace_detection import is_plain_telemetry
+from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.runner import verification as trace_verification
+
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from os import PathLike
+
+
+class TraceFile(pytest.File):
+    """A recorded trace, which is one test."""
+
+    def collect(self) -> Iterator[TraceItem]:
+        """Yield one item, named after the expected result: `accepted` or `rejected`."""
+        try:
+            expected = expected_of(self.path, display_path(self.path), seconds_of(self.config))
+        except WrongSidecar as error:
+            raise self.CollectError(f"error: {error}") from None
+        except OSError as error:
+            raise self.CollectError(f"error: {error.filename} cannot be read: {error.strerror}") from None
+        yield TraceItem.from_parent(self, name=str(expected.outcome), expected=expected)
+
+
+class TraceItem(CheckItem):
+    """A test that a trace has its expected result."""
+
+    def __init__(self, *, expected: ExpectedTrace, **arguments: Any) -> None:
+        super().__init__(**arguments)
+        self.expected = expected
+
+    def runtest(self) -> None:
+        """Verify the trace unless a passing result is cached.
+
+        Raises:
+            NotMet: the result differs from the expectation.
+            KeyboardInterrupt: the user stopped the search.
+        """
+        if ".py:" in (self.expected.question.model or ""):
+            self.run_check()  # No key covers what Python code depends on, such as data loaded before the check.
+            return
+        settings = {"trace": self.expected.command(), "expect": str(self.expected.outcome)}
+        if self.expected.directories:  # The cached result includes the note on them.
+            settings["directories"] = "\0".join(self.expected.directories)
+        self.run_cached(
+            self.run_check, lambda: b"\0".join(contents_with_references(path) for path in self.expected.files), settings
+        )
+
+    def run_check(self) -> dict[str, int]:
+        """Verify the trace and return its statistics if the expectation is met."""
+        try:
+            report = trace_verification.verify(map(str, self.expected.traces), self.expected.question)
+        except WrongQuestion as error:
+            raise NotMet(f"{error}\n{error.help}".rstrip()) from None
+        if report.interrupted:
+            raise KeyboardInterrupt
+        mismatch = difference(self.expected, report)
+        if mismatch and is_plain_telemetry(self.path, report):
+            pytest.skip("another tool's spans, to which no check applies")
+        if mismatch:
+            command = self.expected.command(is_one_run=not report.apart)
+            raise NotMet(f"not met: {mismatch}\n\n{traces_as_text(report).rstrip()}\n\n  next  {command}")
+        events = sum(trace.events for trace in report.traces)
+        self.user_properties.append(("events", events))
+        record_assumptions(self, (text for trace in report.traces for text in trace.assumptions))
+        record_assumptions(self, (*self.expected.notes(), *rejection_notes(report)))
+        record_assumptions(self, [separate_runs_note(report)] if report.apart else [])
+        return {"events": events}
+
+    def reportinfo(self) -> tuple[PathLike[str], int, str]:
+        """Return the file, the 0-based line and the title."""
+        return self.path, max(0, self.expected.line - 1), f"{self.path.name}: {self.name}"

@@ -1,0 +1,1 @@
+"""Warnings that a property holds for the wrong reason, and the additional searches that find them."""

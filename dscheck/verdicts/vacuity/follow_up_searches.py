@@ -1,0 +1,234 @@
+"""Additional searches for facts that the transitions of the main search cannot show."""
+
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+
+from dscheck.base.limits import SearchEnd
+from dscheck.base.property_kinds import Method
+from dscheck.model.analysis.folding import constant_truth
+from dscheck.model.analysis.intervals import arithmetic
+from dscheck.model.analysis.traversal import effects_in
+from dscheck.model.domains import Int
+from dscheck.model.effects import Effects, If, Require
+from dscheck.model.expressions import Apply, Expression, Literal
+from dscheck.model.lowering.antecedents import antecedents_of
+from dscheck.model.lowering.context import FALSE, conjunction, disjunction, negation
+from dscheck.model.lowering.failure_conditions import compare
+from dscheck.model.lowering.timers import timeout_obligations, with_starts_discharging
+from dscheck.model.system import Instance, Property, Refinement, System
+from dscheck.model.temporal import Compound, premises_in
+from dscheck.results.verdict import Outcome
+from dscheck.search.exploration import Exploration
+from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
+from dscheck.semantics.replay import replay
+
+_MAX_GAP = 2**20  # between a count and its limit
+MAPPING_CHANGES = "a step changes the mapped state"
+Search = Callable[[System, str], Exploration]  # Explores a system until the named property is violated.
+
+
+def with_initial_tightness(system: System, exploration: Exploration, search: Search) -> Exploration:
+    """Recheck each violated `tight` for executions in which only `on start` increments a counter.
+
+    The main search accepts equality only after a step has counted. It has shown that no execution exceeds the limit,
+    so an execution reaches the limit exactly if it exceeds the limit minus one.
+    """
+    for tight in system.properties:
+        totals = [system.initial_counts[name] for name, _ in tight.counters if name in system.initial_counts]
+        if tight.kind != "tight" or not totals or exploration.outcomes[tight.name] is not Outcome.VIOLATED:
+            continue
+        has_counted = disjunction(*(compare(">", total, 0) for total in totals))
+        result = _search_below(system, replace(tight, condition=conjunction(has_counted, tight.condition)), 1, search)
+        if violation := result.violations.get(tight.name):
+            exploration = replace(
+                exploration,
+                outcomes={**exploration.outcomes, tight.name: Outcome.HOLDS},
+                witnesses={**exploration.witnesses, tight.name: violation.schedule},
+            )
+        elif result.outcomes[tight.name] is Outcome.UNKNOWN:
+            outcomes = {**exploration.outcomes, tight.name: Outcome.UNKNOWN}
+            exploration = replace(exploration, outcomes=outcomes, end=result.end)
+    return exploration
+
+
+def _search_below(system: System, tight: Property, gap: int, search: Search) -> Exploration:
+    """Search for a run that misses the limit of a `tight` by less than `gap`."""
+    assert tight.limit is not None
+    less = Literal(gap, Int(gap, gap))
+    limit = Apply("-", (tight.limit, less), arithmetic("-", tight.limit.domain, less.domain))
+    return search(replace(system, properties=(replace(tight, kind="bound", limit=limit),)), tight.name)
+
+
+def with_closest_counts(system: System, exploration: Exploration, search: Search) -> Exploration:
+    """Note how close a run comes to each bound that is not tight, found by bisection."""
+    for tight in system.properties:
+        if tight.kind != "tight" or exploration.outcomes[tight.name] is not Outcome.VIOLATED:
+            continue
+        assert tight.limit is not None
+        least, gap, probe, note = 1, _MAX_GAP, _MAX_GAP, ""  # No run misses the limit by less than `least`.
+        while least < gap:
+            result = _search_below(system, tight, probe, search)
+            if violation := result.violations.get(tight.name):
+                run = replay(system, violation.schedule)
+                scope = scope_of(system, run.states[-1])
+                weight = sum(factor * step.counts.get(name, 0) for name, factor in tight.counters for step in run.steps)
+                gap = evaluate(tight.limit, scope) - weight
+                count = weight + sum(factor * initial_count(name, scope) for name, factor in tight.counters)
+                note = f"{tight.name}: the closest run counts {abs(count)}, and misses the bound by {gap}"
+            elif result.outcomes[tight.name] is Outcome.HOLDS:
+                least = probe
+            else:
+                return exploration
+            probe = (least + gap + 1) // 2
+        exploration = replace(exploration, notes=(*exploration.notes, note)) if note and gap > 0 else exploration
+    return exploration
+
+
+def with_vacuous_step_properties(system: System, exploration: Exploration, search: Search) -> Exploration:
+    """Mark the step properties that hold although no step satisfies an antecedent, or changes the mapped state."""
+    for prop in system.properties:
+        if prop.kind != "step" or exploration.outcomes[prop.name] is not Outcome.HOLDS:
+            continue
+        for text, never in _vacuous_cases(system, prop):
+            result = search(replace(system, properties=(Property(prop.name, "step", never),)), prop.name)
+            if result.outcomes[prop.name] is Outcome.HOLDS:
+                exploration = replace(exploration, unexercised=(*exploration.unexercised, (prop.name, text)))
+            elif result.outcomes[prop.name] is Outcome.UNKNOWN:
+                goal = "changes the mapped state" if text == MAPPING_CHANGES else f"satisfies the left side `{text}`"
+                note = f"not checked: vacuity, as a limit stopped the search for a step that {goal} of {prop.name}"
+                exploration = replace(exploration, notes=(*exploration.notes, note))
+    return exploration
+
+
+def _vacuous_cases(system: System, step: Property) -> list[tuple[str, Expression]]:
+    """Return the formulas that make a step property vacuous if they are true of every step."""
+    if isinstance(step.origin, Refinement):
+        return [(MAPPING_CHANGES, step.origin.stutters)]
+    antecedents = antecedents_of(system.source, [step.declared or step.condition])
+    # One that the constants falsify belongs to another variant of the spec.
+    return [(text, negation(left)) for text, left in antecedents if constant_truth(left) is None]
+
+
+def with_vacuous_premises(system: System, exploration: Exploration, search: Search) -> Exploration:
+    """Mark the general temporal formulas that hold although no fair run satisfies the left side of an implication."""
+    denials = {
+        (prop.name, text, parts): replace(prop, name=f"{text} of {prop.name}", instances=instances, antecedents=())
+        for prop in system.properties
+        if prop.kind == "temporal" and exploration.outcomes[prop.name] is Outcome.HOLDS
+        for text, (parts, instances) in _denied_premises(prop).items()
+        if not _is_reported(exploration, prop.name, parts)
+    }
+    if not denials:
+        return exploration
+    result = search(replace(system, properties=tuple(denials.values())), "")
+    for (name, text, parts), denial in denials.items():
+        if _is_reported(exploration, name, parts):  # Single premises come before their combinations.
+            continue
+        if result.outcomes[denial.name] is Outcome.HOLDS:
+            exploration = replace(exploration, unexercised=(*exploration.unexercised, (name, text)))
+        elif result.outcomes[denial.name] is Outcome.UNKNOWN:
+            note = f"not checked: vacuity, as a limit stopped the search for a run that satisfies `{text}` of {name}"
+            exploration = replace(exploration, notes=(*exploration.notes, note))
+    return exploration
+
+
+def _is_reported(exploration: Exploration, name: str, premises: tuple[str, ...]) -> bool:
+    """Return whether one of these premises of a property is already known to be never true."""
+    return any((name, text) in exploration.unexercised for text in premises)
+
+
+def _denied_premises(prop: Property) -> dict[str, tuple[tuple[str, ...], tuple[Instance, ...]]]:
+    """Return, by the text of each left side that the main search cannot decide, its parts and its denials."""
+    parts: dict[str, tuple[str, ...]] = {}
+    denials: dict[str, list[Instance]] = {}
+    for instance in prop.instances:
+        assert instance.formula is not None
+        for premises in premises_in(instance.formula):
+            if premises.is_initial or isinstance(premises.formula, Compound):
+                text = premises.formula.text
+                parts[text] = premises.texts
+                denials.setdefault(text, []).append(replace(instance, formula=Compound("not", (premises.of_run,))))
+    return {text: (parts[text], tuple(instances)) for text, instances in denials.items()}
+
+
+def with_hidden_branches(
+    system: System, exploration: Exploration, lower_probe: Callable[[int], System], search: Search
+) -> Exploration:
+    """Mark the uncovered branches that are taken without a transition: in `on start`, or on the way to a `defer`.
+
+    Args:
+        system: The system that was explored completely.
+        exploration: The result of that search.
+        lower_probe: Lowers the spec again, with a failing assertion in place of the given branch outcome.
+        search: Runs a follow-up search.
+    """
+    covered = bytearray(exploration.branches)
+    in_start = {outcome for outcome, _ in _branch_outcomes(system.initial)}
+    deferring = {
+        outcome
+        for rule in system.rules
+        for outcome, block in _branch_outcomes(rule.body)
+        if Require(FALSE) in effects_in(block)
+    }
+    for outcome in sorted(in_start | deferring):
+        spans = system.branches[outcome // 2]
+        if covered[outcome] or not covered[outcome ^ 1] or spans is None or spans[outcome % 2] is None:
+            continue
+        result = search(replace(lower_probe(outcome), properties=()), "assertion")
+        # "Never runs" is claimed only after a complete search.
+        covered[outcome] = result.outcomes["assertion"] is not Outcome.HOLDS
+        if result.outcomes["assertion"] is Outcome.UNKNOWN:
+            line = system.source.line_of(spans[outcome % 2])
+            note = f"not checked: vacuity, as a limit stopped the search for a run of the branch in line {line}"
+            exploration = replace(exploration, notes=(*exploration.notes, note))
+    return replace(exploration, branches=bytes(covered))
+
+
+def _branch_outcomes(effects: Effects) -> Iterator[tuple[int, Effects]]:
+    for effect in effects_in(effects):
+        if isinstance(effect, If) and effect.branch is not None:
+            yield 2 * effect.branch, effect.then
+            yield 2 * effect.branch + 1, effect.otherwise
+
+
+def with_restart_assumptions(system: System, exploration: Exploration, search: Search) -> Exploration:
+    """List the restarted timers that a liveness property needs in order to hold.
+
+    `start` does not postpone a running timer, so weak fairness makes it expire. Many real timers are postponed. The
+    properties that hold are therefore checked again with each `start` discharging the timeout.
+    All timers are listed for a property that is checked only up to a depth, and for `chance` and `mean`.
+    """
+    live = [prop for prop in system.properties if prop.instances and prop.method is Method.FAIR_CYCLES]
+    properties = tuple(prop for prop in live if exploration.outcomes[prop.name] is Outcome.HOLDS)
+    untested = [prop.name for prop in system.properties if prop.method is Method.PROBABILITIES]
+    if exploration.end is SearchEnd.MAX_DEPTH:
+        untested += [prop.name for prop in live if exploration.outcomes[prop.name] is Outcome.UNKNOWN]
+    timers = [
+        timer
+        for timer in (timeout_obligations(system.rules) if properties or untested else ())
+        if with_starts_discharging(system.rules, [timer]) != list(system.rules)
+    ]
+
+    def outcomes_without(postponed: list[str]) -> dict[str, Outcome]:
+        """Return the outcomes of the properties that do not hold if `start` postpones these timers."""
+        variant = replace(system, rules=tuple(with_starts_discharging(system.rules, postponed)), properties=properties)
+        result = search(variant, "")
+        outcomes = {prop.name: result.outcomes[prop.name] for prop in properties}
+        return {name: outcome for name, outcome in outcomes.items() if outcome is not Outcome.HOLDS}
+
+    texts = [_restart_text(f"timer {timer}", name, Outcome.UNKNOWN) for name in untested for timer in timers]
+    dependent = outcomes_without(timers) if timers and properties else {}
+    alone = dict.fromkeys(timers, dependent)
+    if dependent and len(timers) > 1:
+        alone = {timer: outcomes_without([timer]) for timer in timers}
+    for name, outcome in dependent.items():
+        needed = [timer for timer in timers if name in alone[timer]]
+        subjects = [f"timer {timer}" for timer in needed] or [f"one of the timers {', '.join(timers)}"]
+        texts += [_restart_text(subject, name, outcome) for subject in subjects]
+    return replace(exploration, assumptions=(*exploration.assumptions, *texts))
+
+
+def _restart_text(subject: str, name: str, outcome: Outcome) -> str:
+    """State the assumption, given the outcome of a property without it."""
+    reason = f"{name} needs this" if outcome is Outcome.VIOLATED else f"{name} was not decided without this"
+    return f"{subject} expires even if `start` keeps restarting it ({reason})"

@@ -1,0 +1,109 @@
+"""Tests find references, rename and completion."""
+
+from pathlib import Path
+
+import pytest
+
+from dscheck.base.diagnostics import UserError
+from dscheck.base.source import SourceFile
+from dscheck.editors.lsp.document import analyse_document
+from dscheck.editors.lsp.names import name_at
+from dscheck.editors.lsp.references import rename_spans
+from tests.support.fixtures.sweeps import one_in
+
+SPECS = sorted((Path(__file__).resolve().parents[3] / "specs").glob("*.dsc"))
+TEXT = """protocol Uses
+message Go(n: 0..1)
+process A:
+    var n: 0..1 = 0  # n
+    timer soon
+    action go when n == 0:
+        start soon
+        send Go(n) to B
+    on timeout soon: pass
+process B:
+    var mode: idle | busy = idle
+    on Go(n) when n == 0:
+        mode = busy
+invariant n: A.n == 0 or B.mode == idle
+"""
+
+
+def test_references_and_rename_follow_one_binding(client):
+    client.open(TEXT)
+    found = client.at("references", TEXT, "A.^n", context={"includeDeclaration": False})
+    assert [location["range"]["start"]["line"] for location in found] == [5, 7, 13]
+    (edits,) = client.at("rename", TEXT, "var ^n", newName="count")["changes"].values()
+    assert [(edit["range"]["start"]["line"], edit["newText"]) for edit in edits] == [
+        (at, "count") for at in (3, 5, 7, 13)
+    ]
+
+
+SCENARIOS = """scenario begun:
+    given A.n = 0
+    1  A go
+    refused A go
+    A timeout soon
+    B on Go(0) from A
+    expect violates n
+check later: from begun expect holds
+"""
+
+
+@pytest.mark.parametrize(
+    ("declared", "lines"),
+    [("begun", [0, 7]), ("go when", [2, 3]), ("soon", [4]), ("Go", [5]), ("n: 0..1 = 0", [1]), ("n: A.n", [6])],
+)
+def test_a_rename_includes_the_scenarios(declared, lines):
+    text = TEXT + SCENARIOS
+    document = analyse_document(SourceFile("x.dsc", text))
+    spans = rename_spans(document, name_at(document.parsed, text.index(declared)), "other")
+    assert [text.count("\n", len(TEXT), span.start) for span in spans if span.start >= len(TEXT)] == lines
+
+
+@pytest.mark.parametrize(("word", "new"), [("mode", "2x"), ("mode", "n"), ("busy", "idle"), ("mode", "and")])
+def test_a_name_that_would_change_the_spec_is_refused(word, new):
+    document = analyse_document(SourceFile("x.dsc", TEXT))
+    with pytest.raises(UserError):
+        rename_spans(document, name_at(document.parsed, TEXT.index(word)), new)
+
+
+@pytest.mark.parametrize(
+    ("line", "typed", "offered", "not_offered"),
+    [
+        ("send Go(n) to B", "send ^", {"Go"}, {"soon"}),
+        ("start soon", "start s^", {"soon"}, {"Go"}),
+        ("B.mode == idle", "B.^", {"mode"}, {"forall"}),
+        ("mode = busy", "mode = (^", {"idle", "n", "mode", "len"}, {"soon"}),
+    ],
+)
+def test_completion_in_an_incomplete_line(client, line, typed, offered, not_offered):
+    text = TEXT.replace(line, typed.replace("^", ""))
+    client.open(TEXT)
+    client.open(text)
+    assert {item["label"] for item in client.at("completion", text, typed)} & (offered | not_offered) == offered
+
+
+@pytest.mark.parametrize("path", one_in(25, [(spec,) for spec in SPECS], [spec.stem for spec in SPECS]))
+def test_every_declared_name_can_be_renamed(path):
+    document = analyse_document(SourceFile.read(path))
+    for symbol in (symbol for outer in document.parsed.outline for symbol in (outer, *outer.inner)):
+        named = name_at(document.parsed, symbol.named.start)
+        if (path.stem, symbol.name) == ("commit_refinement", "RM"):  # A refinement pairs process sets by name.
+            with pytest.raises(UserError, match="would cause an error"):
+                rename_spans(document, named, "other_name")
+        elif symbol.name.isidentifier() and symbol.name != "final":
+            assert symbol.named in rename_spans(document, named, "other_name")
+
+
+def test_a_rename_of_a_name_that_a_scenario_binds_is_refused():
+    text = """protocol Till
+process Till:
+    var cash: 0..2 = 0
+    action pay(amount in 1..2): cash = amount
+scenario small:
+    refused Till pay (amount = 2)
+"""
+    document = analyse_document(SourceFile("x.dsc", text))
+    with pytest.raises(UserError, match="the scenario in line"):
+        rename_spans(document, name_at(document.parsed, text.index("amount")), "coins")

@@ -1,0 +1,360 @@
+"""Evaluation of expressions, from left to right.
+
+A state is a dict. Its keys are `("var", owner, name)`, with no owner for a shared variable, `("timer", pid, name)`,
+`("clock", pid)`, `("channel", sender, receiver)`, `("used", fault, process)`, `("knows", pid)` and `("past", event)`,
+and the sets `"down"`, `"cut"`, `"byzantine"` and `"said"`.
+"""
+
+import operator
+from dataclasses import dataclass, field, replace
+from functools import reduce
+from math import inf
+from typing import Any, NamedTuple
+
+from dscheck.language import syntax
+from tests.support.oracles.interpreter.values import (
+    Failure,
+    ProcessId,
+    Record,
+    Timestamp,
+    arithmetic,
+    elements,
+    item,
+    present,
+    subsets,
+    written_map,
+)
+
+ORDERS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
+KEYWORD_VALUES = {"true": True, "false": False, "none": None}
+
+
+class Argument(NamedTuple):
+    """The argument of a function in a step property. Inside `old`, it is evaluated again in the old state."""
+
+    value: Any
+    expression: syntax.Expression
+    type: syntax.Type | None
+    caller: "Evaluator"
+
+
+@dataclass(frozen=True)
+class Evaluator:
+    """Evaluates expressions in one state. Methods raise `Failure` if an expression has no value."""
+
+    program: Any
+    state: dict
+    pid: ProcessId | None = None
+    names: dict = field(default_factory=dict)
+    previous: dict | None = None  # the state before the step, in a step property
+    system: Any = None  # decides `quiet` and `silence`
+    counted: tuple = ()  # the counter increments that a `bound` is evaluated for
+    forged: frozenset | None = None  # in a guard, the new Byzantine signatures; elsewhere, all exist
+
+    def bind(self, name, value):
+        names = {**self.names, name: value}
+        return Evaluator(self.program, self.state, self.pid, names, self.previous, self.system, forged=self.forged)
+
+    def required(self, node):
+        return present(self.value(node))
+
+    def holds(self, condition):
+        """Evaluate a condition that may be omitted."""
+        return condition is None or self.required(condition)
+
+    def duration(self, node):
+        """Evaluate a duration that may be omitted, as its least and its greatest value."""
+        if node is None:
+            return 0, inf
+        low, high = (node.low, node.high) if isinstance(node, syntax.Interval) else (node, node)
+        low, high = self.required(low), inf if high == syntax.Name("inf") else self.required(high)
+        if not 0 <= low <= high or high == 0:
+            raise Failure("range")
+        return low, high
+
+    def stored(self, arguments, parameters):
+        """Evaluate arguments and check each against the type of its parameter or field."""
+        pairs = zip(arguments, parameters, strict=True)
+        return tuple(self.program.store(self.value(argument), parameter.type) for argument, parameter in pairs)
+
+    def value(self, node):
+        match node:
+            case syntax.Name(name):
+                return self._name(name)
+            case syntax.Number(value):
+                return value
+            case syntax.Binary():
+                return self._binary(node.operator, node.left, node.right)
+            case syntax.Comparison(operands, operators):
+                return all(map(self._compare, operators, operands, operands[1:]))
+            case syntax.Attribute(base, name):
+                return self._attribute(base, name.name)
+            case syntax.Call(function, arguments):
+                return self._call(function.name, arguments)
+            case syntax.Unary("not", operand):
+                return not self.required(operand)
+            case syntax.Unary("-", operand):
+                return -self.required(operand)
+            case syntax.IfElse(then, condition, otherwise):
+                return self.value(then if self.holds(condition) else otherwise)
+            case syntax.Index(syntax.Name(name), index) if name in self.program.processes:
+                return self.program.store(self.value(index), syntax.NamedType(name))
+            case syntax.Index(base, index):
+                collection = self.required(base)
+                return item(collection, self.index_into(collection, index))
+            case syntax.Slice(base, low, high):
+                return self._slice(self.required(base), low, high)
+            case syntax.TupleOf(items) | syntax.ListOf(items):
+                return tuple(map(self.value, items))
+            case syntax.SetOf(items):
+                return frozenset(map(self.value, items))
+            case syntax.MapOf(items):
+                return written_map((self.value(key), self.value(value)) for key, value in items)
+            case syntax.Interval(low, high):
+                return self._interval(self.required(low), self.required(high))
+            case syntax.EventOrder():
+                return self._event_order(node.operator, self._event(node.left), self._event(node.right))
+            case syntax.LetBlock(values, result):
+                scope = self
+                for local in values:
+                    scope = scope.bind(local.name.name, Argument(scope.value(local.value), local.value, None, scope))
+                return scope.value(result)
+        return self._iteration(node)
+
+    def index_into(self, collection, node):
+        """Evaluate an index. In a list, a negative literal counts from the end."""
+        index = self.value(node)
+        is_literal = isinstance(node, syntax.Unary) and isinstance(node.operand, syntax.Number)
+        return index + len(collection) if isinstance(collection, tuple) and is_literal and index < 0 else index
+
+    def _name(self, name):
+        program = self.program
+        if name in self.names:
+            return self._local(self.names[name])
+        for owner in (self.pid, None):
+            if ("var", owner, name) in self.state:
+                return self.state["var", owner, name]
+        if name in program.constants:
+            return program.constant(program.constants[name].value)
+        if name in program.processes:
+            return program.ids[name][0] if program.processes[name].size is None else frozenset(program.ids[name])
+        if name in program.aliases or name in program.records:
+            return frozenset(program.values_of(syntax.NamedType(name)))
+        if name in program.enums:
+            return frozenset(literal.name for literal in program.enums[name].literals)
+        match name:
+            case "self":
+                return self.pid
+            case "others":
+                return frozenset(program.ids[self.pid.process]) - {self.pid}
+            case "now":
+                return self.state["clock", self.pid]
+            case "bool":
+                return frozenset({False, True})
+            case "quiet":
+                return self.system.is_quiet(self.state)
+            case "silence":
+                return self.system.is_silent(self.state)
+        return KEYWORD_VALUES.get(name, name)
+
+    def _local(self, bound):
+        if not isinstance(bound, Argument):
+            return bound
+        if bound.caller.state is self.state:
+            return bound.value
+        return self.program.store(replace(bound.caller, state=self.state).value(bound.expression), bound.type)
+
+    def _attribute(self, base, name):
+        owner = self.required(base)
+        if isinstance(owner, frozenset):
+            return min(owner) if name == "first" else max(owner)
+        if isinstance(owner, Record):
+            names = [declared.name.name for declared in self.program.records[owner.name].fields]
+            return owner.fields[names.index(name)]
+        if owner in self.state["byzantine"]:
+            raise Failure("absent")
+        return self.state["var", owner, name]
+
+    def _binary(self, symbol, left, right):
+        match symbol:
+            case "and":
+                return self.holds(left) and self.holds(right)
+            case "or":
+                return self.holds(left) or self.holds(right)
+            case "implies":
+                return not self.holds(left) or self.holds(right)
+            case "iff":
+                return self.holds(left) == self.holds(right)
+            case "in" | "not in":
+                return (self.value(left) in elements(self.value(right))) == (symbol == "in")
+        return arithmetic(symbol, self.required(left), self.required(right))
+
+    def _compare(self, symbol, left, right):
+        if symbol in ORDERS:
+            return ORDERS[symbol](self._ordered(left), self._ordered(right))
+        return (self.value(left) == self.value(right)) == (symbol == "==")
+
+    def _ordered(self, node):
+        return tuple(map(self.required, node.items)) if isinstance(node, syntax.TupleOf) else self.required(node)
+
+    def _slice(self, items, low, high):
+        start = 0 if low is None else present(self.index_into(items, low))
+        end = len(items) if high is None else present(self.index_into(items, high))
+        if not 0 <= start <= end <= len(items):
+            raise Failure("absent")
+        return items[start:end]
+
+    def _interval(self, low, high):
+        if isinstance(low, ProcessId) and isinstance(high, ProcessId):
+            return frozenset(self.program.ids[low.process][low : high + 1])
+        return frozenset(range(low, high + 1))
+
+    # --- quantifiers, comprehensions and aggregates ----------------------------------------------
+
+    def _scopes(self, generators):
+        """Lazily yield an evaluator for each binding that passes all filters."""
+        if not generators:
+            yield self
+            return
+        first = generators[0]
+        for element in elements(self.value(first.binder.over)):
+            inner = self.bind(first.binder.name.name, element)
+            if inner.holds(first.condition):
+                yield from inner._scopes(generators[1:])
+
+    def matches(self, binders, condition=None):
+        scopes = self._scopes([syntax.Generator(binder, None) for binder in binders])
+        return (scope for scope in scopes if scope.holds(condition))
+
+    def _iteration(self, node):
+        match node:
+            case syntax.Comprehension(kind, element):
+                values = [scope.value(element) for scope in self._scopes(syntax.generators_of(node))]
+                return frozenset(values) if kind == "set" else tuple(values)
+            case syntax.MapComprehension(key, value):
+                scopes = self._scopes(syntax.generators_of(node))
+                return written_map((scope.value(key), scope.value(value)) for scope in scopes)
+            case syntax.Quantifier(kind, binders, body):
+                truths = (scope.holds(body) for scope in self.matches(binders))
+                return all(truths) if kind == "forall" else any(truths)
+            case syntax.Count(binders, condition):
+                return len(list(self.matches(binders, condition)))
+            case syntax.Aggregate(kind, element, generators, syntax.NamedArgument(_, default)):
+                values = [scope.required(element) for scope in self._scopes(generators)]
+                return _aggregate(kind, values) if values else self.value(default)
+            case syntax.Aggregate(kind, element, generators):
+                return _aggregate(kind, (scope.required(element) for scope in self._scopes(generators)))
+        raise AssertionError(f"the oracle cannot evaluate {node}")
+
+    # --- calls -----------------------------------------------------------------------------------
+
+    def _call(self, name, arguments):
+        if name in self.program.functions:
+            return self._function(self.program.functions[name], arguments)
+        if self.pid is not None and (function := self.program.member(self.pid.process, syntax.Function, name)):
+            return self._function(function, arguments, self.pid)
+        if name in self.program.records:
+            fields = self.program.records[name].fields
+            named = {given.name: given.value for given in arguments if isinstance(given, syntax.NamedArgument)}
+            ordered = [named.get(declared.name, given) for declared, given in zip(fields, arguments, strict=True)]
+            return Record(name, self.stored(ordered, fields))
+        match name, arguments:
+            case "get", [mapping, key, default]:
+                wanted = self.value(key)
+                entries = dict(self.required(mapping))
+                return entries[wanted] if wanted in entries else self.value(default)
+            case "min" | "max", [collection, syntax.NamedArgument(_, default)]:
+                values = elements(self.required(collection))
+                return _aggregate(name, values) if values else self.value(default)
+            case "old", [expression]:
+                return replace(self, state=self.previous).value(expression)
+            case "running", [syntax.Name(timer)]:
+                return self.state["timer", self.pid, timer]
+            case "running", [syntax.Attribute(owner, timer)]:
+                return self.state["timer", self.required(owner), timer.name]
+            case "enabled", [syntax.Attribute(owner, action)]:
+                return self.system.is_enabled(self.state, self.required(owner), action.name)
+            case "enabled", [syntax.ActionCall(syntax.Attribute(owner, action), given)]:
+                return self.system.is_enabled(self.state, self.required(owner), action.name, *map(self.value, given))
+            case "signed" | "said", [claim, signer]:
+                return self._signature(name, claim, signer)
+            case "sent" | "delivered" | "fired", _:
+                return sum(self.counted.count((name, _dotted_name(argument))) for argument in set(arguments))
+        return self._builtin(name, list(map(self.required, arguments)))
+
+    def _function(self, function, arguments, pid=None):
+        names = {}
+        for parameter, argument in zip(function.parameters, arguments, strict=True):
+            value = self.program.store(self.value(argument), parameter.type)
+            names[parameter.name.name] = Argument(value, argument, parameter.type, self)
+        return replace(self, pid=pid, names=names).value(function.body)
+
+    def _builtin(self, name, values):
+        match name, values:
+            case "len", [collection]:
+                return len(collection)
+            case "min" | "max" | "sum", [collection]:
+                return _aggregate(name, elements(collection))
+            case "min" | "max", _:
+                return _aggregate(name, values)
+            case "keys", [entries]:
+                return frozenset(entry.key for entry in entries)
+            case "values", [entries]:
+                return frozenset(entry.value for entry in entries)
+            case "tail", [items]:
+                return items[1:]
+            case "subsets", [members]:
+                return frozenset(subsets(members))
+            case "next" | "previous", [pid]:
+                ring = self.program.ids[pid.process]
+                return ring[(pid + (1 if name == "next" else -1)) % len(ring)]
+            case "crashed" | "up", [pid]:
+                return (pid in self.state["down"]) == (name == "crashed")
+            case "linked", _:
+                return frozenset(values) not in self.state["cut"]
+            case "honest", [frozenset() as members]:
+                return members - self.state["byzantine"]
+            case "honest", [pid]:
+                return pid not in self.state["byzantine"]
+        raise AssertionError(f"the oracle has no built-in function `{name}`")
+
+    def _signature(self, function, claim, signer):
+        kind, arguments = _head_and_arguments(claim)
+        fields = self.stored(arguments, self.program.messages[kind].fields)
+        pid = self.required(signer)
+        signature = (pid, kind, fields)
+        is_forged = pid in self.state["byzantine"] if self.forged is None else signature in self.forged
+        return signature in self.state["said"] or (function == "signed" and is_forged)
+
+    # --- happens-before --------------------------------------------------------------------------
+
+    def _event(self, node):
+        """The latest occurrence of a label, as (label, process); None if there has been none."""
+        label, arguments = _head_and_arguments(node)
+        owners = [self.required(arguments[0])] if arguments else self.program.all_ids
+        return next(((label, pid) for pid in owners if ("past", (label, pid)) in self.state), None)
+
+    def _event_order(self, symbol, first, second):
+        if first is None or second is None or first == second:
+            return False
+        is_before = first in self.state["past", second]
+        return is_before if symbol == "->" else not is_before and second not in self.state["past", first]
+
+
+def _dotted_name(node):
+    return f"{node.base.name}.{node.name.name}" if isinstance(node, syntax.Attribute) else node.name
+
+
+def _head_and_arguments(node):
+    return (node.function.name, node.arguments) if isinstance(node, syntax.Call) else (node.name, ())
+
+
+def _aggregate(kind, values):
+    function = {"all": all, "any": any, "sum": sum, "min": min, "max": max}[kind]
+    if kind in {"min", "max"}:
+        values = list(values)
+        if not values:
+            raise Failure("choice")
+        if isinstance(values[0], Timestamp):
+            return reduce(lambda left, right: left.combine(function, right), values)
+    return function(values)

@@ -1,0 +1,121 @@
+"""Compares reduced searches with unreduced ones, on specs and on generated protocols."""
+
+from random import Random
+
+from dscheck.base.limits import SearchEnd
+from dscheck.base.options import Limits, reductions_in
+from dscheck.base.source import SourceFile
+from dscheck.engines.strategy import explore_system
+from dscheck.language.analysis import read_spec
+from dscheck.model.lower import lower
+from dscheck.model.plans import plans_of
+from dscheck.semantics.replay import replay
+
+
+def systems(text):
+    checked = read_spec(SourceFile.of_bytes("x.dsc", text.encode()))
+    return [lower(checked, plan.configuration) for plan in plans_of(checked, {})]
+
+
+def compared(system, reduce, most=None, **how):
+    """Assert that the unreduced and the reduced search agree, and return both results."""
+    whole = explore_system(system, reduce="none", limits=Limits(max_states=most))
+    less = explore_system(system, reduce=reduce, limits=Limits(max_states=most), **how)
+    if whole.end is SearchEnd.EXHAUSTED:
+        assert less.end is whole.end
+        assert dict(less.outcomes) == dict(whole.outcomes)
+        assert dict(less.kinds) == dict(whole.kinds)
+        for one, other in ((less.violations, whole.violations), (less.witnesses, whole.witnesses)):
+            assert {name: steps(run) for name, run in one.items()} == {name: steps(run) for name, run in other.items()}
+        for rule, one, other in zip(system.rules, less.fired, whole.fired, strict=True):
+            assert rule.is_fault or (one > 0) == (other > 0), rule.name  # the coverage of faults is not compared
+        assert written_branches(system, less) == written_branches(system, whole)
+        assert less.branches == whole.branches or "dead" in reductions_in(reduce)
+        assert less.unexercised == whole.unexercised
+    for run in (*less.violations.values(), *less.witnesses.values()):
+        replay(system, getattr(run, "schedule", run))
+    return whole, less
+
+
+def written_branches(system, found):
+    """Return the branches taken. An implicit `else` counts only if its `if` was never true."""
+    pairs = zip(system.branches, found.branches[::2], found.branches[1::2], strict=True)
+    return [(then, otherwise or (then and spans is not None and spans[1] is None)) for spans, then, otherwise in pairs]
+
+
+def steps(run):
+    return len(getattr(run, "schedule", run).steps)
+
+
+# Handlers built from these lines have an effect only sometimes.
+TESTS = ["t > v", "t == v", "t < v", "mode == a", "mode != b", "q in seen", "t == v and mode == a", "known == q"]
+CHANGES = [
+    "v = t",
+    "mode = a",
+    "mode = b",
+    "mode = c",
+    "seen += {q}",
+    "seen = {}",
+    "known = q",
+    "send K(v) to q",
+    "pass",
+]
+ACTIONS = [
+    "action begin when v < 2 and mode != c:\n        v += 1\n        send M(v) to others",
+    "action ask(q in others) when q not in seen:\n        seen += {q}\n        send K(v) to q",
+    "action rest when mode == b:\n        mode = c",
+    "action again when mode == c and v == 2:\n        v = 0, mode = a",
+]
+FAULTS = [
+    "",
+    "faults:\n    crash up to 1 of P",
+    "faults:\n    crash up to 1 of P\n    recover up to 1 of P",
+    "faults:\n    crash up to 1 of P\n    recover up to 1 of P\n    torn",
+    "    loss up to 1",
+    "    cut up to 1\n    heal up to 1",
+    "    duplicate up to 1",
+]
+
+
+def random_protocol(seed):
+    random = Random(seed)
+
+    def body(depth=0):
+        for _ in range(random.randint(1, 2)):
+            yield f"{'    ' * depth}if {random.choice(TESTS)}:"
+            yield f"{'    ' * depth}    {random.choice(CHANGES)}"
+            if depth == 0 and random.random() < 0.3:
+                yield from body(1)
+
+    handlers = [f"    on {kind}(t) from q:\n        " + "\n        ".join(body()) for kind in ("M", "K")]
+    claim = random.choice(["", "step grows: forall p in P: p.v >= old(p.v)\n"])
+    return f"""protocol Made
+message M(t: 0..2), K(t: 0..2)
+process P[{random.choice([2, 2, 3])}]:
+    {random.choice(["", "durable "])}var v: 0..2 = 0
+    var mode: a | b | c = {random.choice("abc")}
+    var seen: set[P] = {{}}
+    var known: P? = none
+    {(chr(10) + "    ").join(random.sample(ACTIONS, 2))}
+{chr(10).join(handlers)}
+network:
+    order unordered
+{random.choice(FAULTS)}
+invariant low: forall p in P: p.v < 2 or p.mode != c
+reachable met: exists p in P: p.known != none and p.mode == b
+{claim}{random.choice(["final: true"] * 4 + ["final: forall p in P: p.mode != b"])}
+"""
+
+
+def agree(reduce, seeds):
+    """Compare generated protocols, and return how many have fewer states when reduced."""
+    smaller = 0
+    for seed in seeds:
+        text = random_protocol(seed)
+        (system,) = systems(text)
+        try:
+            whole, less = compared(system, reduce, 20_000)
+        except AssertionError as different:
+            raise AssertionError(text) from different
+        smaller += less.statistics.states < whole.statistics.states
+    return smaller
