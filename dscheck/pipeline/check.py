@@ -5,16 +5,14 @@ search -> follow-up searches -> confirm in real time -> compare with expectation
 
 import time
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import nullcontext
 from dataclasses import replace
-from functools import partial
 from typing import TYPE_CHECKING
 
-from dscheck.base.limits import SearchEnd, guarded, with_headroom
+from dscheck.base.limits import guarded
 from dscheck.base.options import CheckOptions, Limits, RandomRuns
 from dscheck.base.progress import Observer, Progress, quiet
 from dscheck.base.property_kinds import Method
-from dscheck.base.record import record
 from dscheck.engines.merging import with_notes
 from dscheck.engines.strategy import explore_system
 from dscheck.language import syntax
@@ -36,7 +34,6 @@ from dscheck.verdicts.check_results import (
 )
 from dscheck.verdicts.expectations import (
     after_pruning,
-    awaited,
     depth_bound,
     evaluate_expectation,
     expected_steps,
@@ -44,102 +41,14 @@ from dscheck.verdicts.expectations import (
     without_longer_runs,
     without_releases,
 )
-from dscheck.verdicts.vacuity.follow_up_searches import (
-    with_closest_counts,
-    with_hidden_branches,
-    with_initial_tightness,
-    with_restart_assumptions,
-    with_vacuous_premises,
-    with_vacuous_step_properties,
-)
-from dscheck.verdicts.vacuity.unused_faults import with_unseen_faults
+from dscheck.verdicts.running_check import RunningCheck
+from dscheck.verdicts.vacuity.passes import with_follow_up_searches
 
 if TYPE_CHECKING:
     from dscheck.engines.probabilistic.native_recording import ChoiceRecorder
 
 _SUSPICIOUS_STATES = 1_000_000  # A search that gets this large, or takes this long, is examined for growth.
 _SUSPICIOUS_SECONDS = 5
-_MIN_SECONDS_FOR_TIMES = 3.0  # Lets a run that was found just before the timeout be confirmed.
-
-
-@record
-class _RunningCheck:
-    """A check that is being run.
-
-    Attributes:
-        limits: The caller's limits, with the check's own depth.
-        observer: Receives progress reports, and adds the names of the file and the check.
-        proofs: The results of the timing blocks that prove its assumptions.
-        start_time: By `time.monotonic`, moved back by `lowering_seconds`. The timeout counts from then.
-    """
-
-    checked: CheckedSpec
-    plan: Plan
-    system: System
-    options: CheckOptions
-    limits: Limits
-    observer: Observer
-    proofs: Mapping[str, BlockResult]
-    lowering_seconds: float
-    start_time: float
-
-    def remaining_limits(self) -> Limits:
-        return self.limits.after(time.monotonic() - self.start_time)
-
-    def stops_at(self) -> Callable[[str], bool]:
-        """Return whether a violation of the named property decides the check."""
-        return awaited(self.plan.expectation, self.system.assumed)
-
-    def finding_times(self) -> AbstractContextManager[None]:
-        """Enforce the timeout while z3 finds the real times of runs, which is slow for long ones."""
-        limits = self.remaining_limits()
-        if self.system.timing is None or limits.timeout is None:
-            return nullcontext()
-        return guarded(with_headroom(replace(limits, timeout=max(limits.timeout, _MIN_SECONDS_FOR_TIMES))))
-
-    def search_again(self, variant: System) -> Exploration:
-        """Search a variant of the system, for the same properties. No reduction applies to the observers of drift."""
-        has_clocks = variant.timing is not None and variant.timing.clocks
-        return explore_system(
-            constrained(variant),
-            self.options.engine,
-            self.remaining_limits(),
-            self.stops_at(),
-            self.observer,
-            replace(self.options.native, checkpoint=None),
-            self.options.reduce if has_clocks else "none",
-            search=replace(self.options.search, needs_shortest=expected_steps(self.plan.expectation) is not None),
-        )
-
-    def follow_up(self, variant: System, goal: str) -> Exploration:
-        """Search a variant of the system until the property `goal` is violated."""
-        return explore_system(
-            constrained(variant),
-            self.options.engine,
-            # It follows a complete search, so a limit on the depth has served its purpose.
-            replace(self.remaining_limits(), max_depth=None),
-            lambda name: name == goal,
-            self.observer,
-            replace(self.options.native, checkpoint=None),
-            self.options.reduce,
-        )
-
-    def inquire(self, variant: System, goal: str) -> Exploration:
-        """Like `follow_up`, for a search that only adds remarks. If it is interrupted, so is the whole check."""
-        result = self.follow_up(variant, goal)
-        if result.end is SearchEnd.INTERRUPTED:
-            raise KeyboardInterrupt
-        return result
-
-    def probe(self, variant: System, goal: str, max_states: int) -> Exploration:
-        """Like `inquire`, for at most this many states and without the reductions that omit messages or steps."""
-        limits = replace(self.limits, max_states=min(max_states, self.limits.max_states or max_states))
-
-        def search(reduce: str) -> Exploration:
-            return replace(self, options=replace(self.options, reduce=reduce), limits=limits).inquire(variant, goal)
-
-        result = search("none")  # Most probes end too early to repay the analyses.
-        return search("values,inclusion,symmetry") if result.end is SearchEnd.MAX_STATES else result
 
 
 def run_check(
@@ -166,7 +75,7 @@ def run_check(
         observer(replace(progress, file=checked.source.path, check=plan.name))
 
     proofs = _proofs(checked, plan, system, blocks, options)
-    check = _RunningCheck(
+    check = RunningCheck(
         checked, plan, system, options, limits, report_progress, proofs, spent, time.monotonic() - spent
     )
     if plan.scenario is not None:
@@ -188,7 +97,7 @@ def run_check(
     return with_proofs(result, system, proofs, blocks)
 
 
-def _check_scenario(check: _RunningCheck) -> CheckResult:
+def _check_scenario(check: RunningCheck) -> CheckResult:
     """Execute the steps of a scenario."""
     from dscheck.verdicts.next_command import NextCommands
     from dscheck.verdicts.scenarios.replay import check_scenario
@@ -199,7 +108,7 @@ def _check_scenario(check: _RunningCheck) -> CheckResult:
         return check_scenario(check.checked, check.plan, check.system, rerun, opener.command)
 
 
-def _check_by_random_runs(check: _RunningCheck, runs: RandomRuns) -> CheckResult:
+def _check_by_random_runs(check: RunningCheck, runs: RandomRuns) -> CheckResult:
     """Sample executions, which can show a violation or a witness but prove nothing."""
     from dscheck.verdicts.random_runs import at_random, without_unevaluated_length
 
@@ -215,7 +124,7 @@ def _check_by_random_runs(check: _RunningCheck, runs: RandomRuns) -> CheckResult
     return _with_chances(check, _compare_with_expectation(check, searched, exploration), None)
 
 
-def _check_by_search(check: _RunningCheck) -> CheckResult:
+def _check_by_search(check: RunningCheck) -> CheckResult:
     """Explore the state space."""
     options, expectation = check.options, check.plan.expectation
     searched = constrained(check.system)
@@ -241,13 +150,13 @@ def _check_by_search(check: _RunningCheck) -> CheckResult:
 
         exploration = with_shortened_runs(searched, exploration, check.remaining_limits())
     routine = exploration.notes  # An engine qualifies its result by outcomes and assumptions, never by notes.
-    exploration = _in_real_time(check, _with_follow_up_searches(check, exploration), check.search_again)
+    exploration = _in_real_time(check, with_follow_up_searches(check, exploration), check.search_again)
     result = _compare_with_expectation(check, searched, exploration, routine)
     return _with_chances(check, result, recorder)
 
 
 def _in_real_time(
-    check: _RunningCheck, exploration: Exploration, search: Callable[[System], Exploration]
+    check: RunningCheck, exploration: Exploration, search: Callable[[System], Exploration]
 ) -> Exploration:
     """Keep only the runs that are possible in real time. `search` looks for others in a variant of the system."""
     if check.system.timing is None or not (exploration.violations or exploration.witnesses):
@@ -258,29 +167,8 @@ def _in_real_time(
         return in_real_time(check.system, exploration, check.stops_at(), search)
 
 
-def _with_follow_up_searches(check: _RunningCheck, exploration: Exploration) -> Exploration:
-    """Add what only a search of a variant of the system shows, mostly about assumptions and vacuity."""
-    system, plan, stops_at = check.system, check.plan, check.stops_at()
-    exploration = with_initial_tightness(system, exploration, check.follow_up)
-    exploration = with_restart_assumptions(system, exploration, check.inquire)
-    if any(stops_at(assumption.name) for assumption in system.assumed):
-        from dscheck.verdicts.vacuity.suppressed_timeouts import with_late_releases, with_suppressed_timeouts
-
-        exploration = with_late_releases(system, exploration, check.follow_up)
-        exploration = with_suppressed_timeouts(system, exploration, check.follow_up, check.remaining_limits())
-    if exploration.end is SearchEnd.EXHAUSTED and isinstance(plan.expectation, syntax.ExpectHolds):
-        exploration = with_closest_counts(system, exploration, check.inquire)
-        exploration = with_vacuous_step_properties(system, exploration, check.inquire)
-        exploration = with_vacuous_premises(system, exploration, check.inquire)
-        exploration = with_unseen_faults(system, plan.configuration, exploration, check.probe)
-        if not plan.prefix:  # The probes would start from the initial states.
-            lower_probe = partial(lower, check.checked, plan.configuration)
-            exploration = with_hidden_branches(system, exploration, lower_probe, check.inquire)
-    return exploration
-
-
 def _compare_with_expectation(
-    check: _RunningCheck, searched: System, exploration: Exploration, routine_notes: Sequence[str] = ()
+    check: RunningCheck, searched: System, exploration: Exploration, routine_notes: Sequence[str] = ()
 ) -> CheckResult:
     """Turn the exploration of `searched`, which is the system with its constraint, into the result of the check."""
     system, plan, options = check.system, check.plan, check.options
@@ -301,7 +189,7 @@ def _compare_with_expectation(
     return replace(result, routine_notes=(*routine_notes, *asymmetries))
 
 
-def _with_chances(check: _RunningCheck, result: CheckResult, recorder: "ChoiceRecorder | None") -> CheckResult:
+def _with_chances(check: RunningCheck, result: CheckResult, recorder: "ChoiceRecorder | None") -> CheckResult:
     """Compute the probabilities and means of the spec, on the graph of `recorder` if the search has recorded one."""
     if not any(syntax.described(prop).method is Method.PROBABILITIES for prop in check.checked.properties.values()):
         return result

@@ -14,7 +14,7 @@ from dscheck.base.internal_errors import InternalErrorCollector
 from dscheck.base.limits import SearchEnd, end_of, guarded, with_headroom
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, quiet
-from dscheck.base.record import record
+from dscheck.base.record import mutable, record
 from dscheck.base.source import SourceFile
 from dscheck.base.wording import hint
 from dscheck.engines.errors import CheckpointError, PlaceError, usable_disk
@@ -130,22 +130,20 @@ def _check_sources(
         if isinstance(source, tuple):
             path, diagnostic = source
             return FileResult(path, "", None, diagnostics=(diagnostic,))
-        checkpoint_of = None if folder is None else partial(folder.of_check, number + 1)
-        internal_errors = InternalErrorCollector(_REPORTED_BY_CALLER)
+        run = _FileRun(
+            options=options.for_file(source.path),
+            observer=observer,
+            internal_errors=InternalErrorCollector(_REPORTED_BY_CALLER),
+            checkpoint_of=None if folder is None else partial(folder.of_check, number + 1),
+            blocks_only=blocks_only,
+            is_interrupted=stopped.is_set(),
+        )
         result = FileResult(source.path, "", source)
-        with internal_errors.catching():
-            result = _check_file(
-                source,
-                options.for_file(source.path),
-                observer,
-                checkpoint_of,
-                internal_errors,
-                stopped=stopped.is_set(),
-                blocks_only=blocks_only,
-            )
+        with run.internal_errors.catching():
+            result = _check_file(source, run)
         if any(item.interrupted for item in result.questions):
             stopped.set()
-        return replace(result, diagnostics=(*internal_errors.errors, *result.diagnostics))
+        return replace(result, diagnostics=(*run.internal_errors.errors, *result.diagnostics))
 
     def speculate(number: int) -> FileResult | None:
         """Check a file in a worker. Errors and unknown results are left to the parent process."""
@@ -160,10 +158,7 @@ def _check_sources(
 def check_text(source_text: str, options: CheckOptions, *, path: str = "<text>", observer: Observer = quiet) -> Report:
     """Check a spec given as text. `path` is the name used in reports."""
     source = SourceFile.of_bytes(path, source_text.encode())
-    internal_errors = InternalErrorCollector((Exception,))
-    return Report(
-        version(), (_check_file(source, options, observer, None, internal_errors, stopped=False, blocks_only=False),)
-    )
+    return Report(version(), (_check_file(source, _FileRun(options, observer, InternalErrorCollector((Exception,)))),))
 
 
 def check_names(path: Path | str) -> tuple[tuple[str, int], ...]:
@@ -191,20 +186,27 @@ def _block_lines(checked: CheckedSpec) -> Iterator[tuple[str, int]]:
 # Checking one file
 
 
-# Returns the checkpoint folder of a check, given its number and name.
-_CheckpointPath = Callable[[int, str], Path]
+@mutable
+class _FileRun:
+    """What the checks of one file share.
+
+    Attributes:
+        checkpoint_of: Returns the checkpoint folder of a check, given its number and name.
+        blocks_only: Whether only schedules and timing blocks are evaluated.
+        is_interrupted: Whether the user has pressed Ctrl-C, so that whatever has not started is skipped.
+    """
+
+    options: CheckOptions
+    observer: Observer
+    internal_errors: InternalErrorCollector
+    checkpoint_of: Callable[[int, str], Path] | None = None
+    blocks_only: bool = False
+    is_interrupted: bool = False
 
 
-def _check_file(
-    source: SourceFile,
-    options: CheckOptions,
-    observer: Observer,
-    checkpoint_of: _CheckpointPath | None,
-    internal_errors: InternalErrorCollector,
-    *,
-    stopped: bool,
-    blocks_only: bool,
-) -> FileResult:
+def _check_file(source: SourceFile, run: _FileRun) -> FileResult:
+    """Read a spec, lower its selected checks, evaluate its blocks, and then run the checks."""
+    options, blocks_only = run.options, run.blocks_only
     try:
         # A limit that ends the reading makes the file invalid. Memory that was in use before is not the file's fault.
         with guarded(with_headroom(options.limits)):
@@ -215,7 +217,7 @@ def _check_file(
             checked, constants = configure_blocks(checked, overrides) if checked.blocks else (checked, {})
         remarks = () if blocks_only else unused_override_warnings(checked, overrides, chosen)
         # Lower all checks first, so that an invalid setting is reported before any search starts.
-        ready = tuple(_lower_all(checked, chosen, options, internal_errors, stopped=stopped))
+        ready = tuple(_lower_all(checked, chosen, run))
     except SpecError as error:
         return FileResult(source.path, "", error.source, diagnostics=error.diagnostics)
     except KeyboardInterrupt as interrupt:  # The results of earlier files are still reported.
@@ -228,14 +230,11 @@ def _check_file(
         names = " or ".join(f"`{name}`" for name in options.checks)
         unchecked = f"this file has no {'block' if blocks_only else 'check'} {names}, so nothing in it was checked"
         remarks += (Diagnostic("", unchecked, severity=Severity.WARNING),)
-    blocks = tuple(evaluate_blocks(checked, selected, constants, options, observer, stopped=stopped))
-    stopped = stopped or any(block.interrupted for block in blocks)
+    blocks = tuple(evaluate_blocks(checked, selected, constants, options, run.observer, stopped=run.is_interrupted))
+    run.is_interrupted |= any(block.interrupted for block in blocks)
     if len(ready) + len(blocks) == 1:  # The only result of a report is printed in full.
-        options = replace(options, is_brief=False)
-    blocks_by_name = {block.name: block for block in blocks}
-    results = tuple(
-        _check_all(checked, ready, blocks_by_name, options, observer, checkpoint_of, internal_errors, stopped=stopped)
-    )
+        run.options = replace(options, is_brief=False)
+    results = tuple(_check_all(checked, ready, {block.name: block for block in blocks}, run))
     if options.strict:
         results, blocks = tuple(map(strictly, results)), tuple(map(strictly, blocks))
     warnings = _at_most(MAX_WARNINGS, checked.warnings)
@@ -272,18 +271,12 @@ class _LoweredCheck:
     seconds: float
 
 
-def _lower_all(
-    checked: CheckedSpec,
-    plans: Iterable[Plan],
-    options: CheckOptions,
-    internal_errors: InternalErrorCollector,
-    *,
-    stopped: bool,
-) -> Iterator[_LoweredCheck]:
+def _lower_all(checked: CheckedSpec, plans: Iterable[Plan], run: _FileRun) -> Iterator[_LoweredCheck]:
     """Lower every check, or raise a `SpecError` if one is invalid."""
+    options, stopped = run.options, run.is_interrupted
     for plan in plans:
         start_time = time.monotonic()
-        with internal_errors.catching(checked.source, plan.line, propagate=(SpecError,)):
+        with run.internal_errors.catching(checked.source, plan.line, propagate=(SpecError,)):
             system: System | CheckResult
             try:
                 if stopped:
@@ -298,33 +291,24 @@ def _lower_all(
 
 
 def _check_all(
-    checked: CheckedSpec,
-    ready: Iterable[_LoweredCheck],
-    blocks: Mapping[str, BlockResult],
-    options: CheckOptions,
-    observer: Observer,
-    checkpoint_of: _CheckpointPath | None,
-    internal_errors: InternalErrorCollector,
-    *,
-    stopped: bool,
+    checked: CheckedSpec, ready: Iterable[_LoweredCheck], blocks: Mapping[str, BlockResult], run: _FileRun
 ) -> Iterator[CheckResult]:
+    options = run.options
     for number, lowered in enumerate(ready, start=1):
-        plan = lowered.plan
-        system = lowered.system
-        if stopped and not isinstance(system, CheckResult):
+        plan, system = lowered.plan, lowered.system
+        if run.is_interrupted and not isinstance(system, CheckResult):
             system = skipped_result(checked, plan, options, SKIPPED, KeyboardInterrupt())
         if isinstance(system, CheckResult):
             yield with_resume_command(system, options)
             continue
-        native = replace(options.native, checkpoint=None if checkpoint_of is None else checkpoint_of(number, plan.name))
-        with internal_errors.catching(checked.source, plan.line):
+        checkpoint = None if run.checkpoint_of is None else run.checkpoint_of(number, plan.name)
+        own_options = replace(options, native=replace(options.native, checkpoint=checkpoint))
+        with run.internal_errors.catching(checked.source, plan.line):
             try:
-                result = run_check(
-                    checked, plan, system, blocks, replace(options, native=native), observer, lowered.seconds
-                )
+                result = run_check(checked, plan, system, blocks, own_options, run.observer, lowered.seconds)
             except KeyboardInterrupt as interrupt:  # The results of earlier checks are still reported.
                 reason = end_text(end_of(interrupt), options.limits)
                 result = skipped_result(checked, plan, options, reason, interrupt)
-            stopped = result.interrupted
+            run.is_interrupted = result.interrupted
             result = replace(result, warnings=(*ambiguous_settings(checked, plan), *result.warnings))
             yield with_resume_command(result, options)

@@ -16,10 +16,10 @@ import dscheck as api
 from dscheck.base.limits import OutOfTime
 from dscheck.base.source import examples_folder
 from dscheck.host.terminal import split_command
-from dscheck.pipeline.check import _RunningCheck
 from dscheck.report.exports.junit import report_as_junit
 from dscheck.testing.assumption_log import collecting
 from dscheck.traces.checks import WrongQuestion
+from dscheck.verdicts.running_check import RunningCheck
 
 pytestmark = pytest.mark.second_tier
 
@@ -567,9 +567,9 @@ def test_every_reader_of_a_directory_counts_the_files_that_it_skips(dscheck, wri
 
 
 def test_a_quiet_run_says_that_a_limit_stopped_the_search_for_vacuity(dscheck, write, monkeypatch):
-    follow_up = _RunningCheck.follow_up
+    follow_up = RunningCheck.follow_up
     monkeypatch.setattr(
-        _RunningCheck,
+        RunningCheck,
         "follow_up",
         lambda check, *goal: follow_up(replace(check, limits=replace(check.limits, max_states=1)), *goal),
     )

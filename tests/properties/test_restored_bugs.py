@@ -135,7 +135,12 @@ BUGS = {
         POLLING,
     ),
     "expiry is a trap": ("lowering/liveness", "conjunction(belongs, nothing_expired(lowering))", "belongs", LIVENESS),
-    "restarted timers are not listed": ("../verdicts/follow_up_searches", "in dependent.items():", "in ():", RESTARTS),
+    "restarted timers are not listed": (
+        "../verdicts/vacuity/follow_up_searches",
+        "in dependent.items():",
+        "in ():",
+        RESTARTS,
+    ),
     "a futile retry disturbs quiet in proofs": (
         "../engines/parameterized/quiescence",
         "_fair_actions(translator, _certainly_disturbs)",

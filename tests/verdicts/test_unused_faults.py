@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 import dscheck
-from dscheck.pipeline.check import _RunningCheck
 from dscheck.results.verdict import strictly
+from dscheck.verdicts.running_check import RunningCheck
 
 SPEC = """protocol Store
 const SPARES = 1
@@ -213,8 +213,8 @@ def test_a_fault_is_judged_although_the_unreduced_state_space_exceeds_the_limit(
 
 
 def test_a_fault_gets_a_warning_if_a_limit_stops_the_search_for_it(monkeypatch):
-    probe = _RunningCheck.probe
-    monkeypatch.setattr(_RunningCheck, "probe", lambda check, system, goal, _: probe(check, system, goal, 5))
+    probe = RunningCheck.probe
+    monkeypatch.setattr(RunningCheck, "probe", lambda check, system, goal, _: probe(check, system, goal, 5))
     (result,) = dscheck.check_text(f"{WIDE}check c: network.loss = 1 expect holds\n").checks
     assert result.met
     assert not strictly(result).met
@@ -224,12 +224,12 @@ def test_a_fault_gets_a_warning_if_a_limit_stops_the_search_for_it(monkeypatch):
 
 
 def test_a_pass_says_so_if_a_limit_stops_the_search_for_a_branch(monkeypatch):
-    follow_up = _RunningCheck.follow_up
+    follow_up = RunningCheck.follow_up
 
     def limited(check, system, goal):
         return follow_up(replace(check, limits=replace(check.limits, max_states=2)), system, goal)
 
-    monkeypatch.setattr(_RunningCheck, "follow_up", limited)
+    monkeypatch.setattr(RunningCheck, "follow_up", limited)
     text = """protocol Deferring
 message Ask
 process Node:

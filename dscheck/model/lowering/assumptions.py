@@ -2,7 +2,7 @@
 
 Two generated properties keep an assumption from hiding executions. It must not be the only thing that disables a
 timeout in a final state, since that would remove the timeout. And some execution must delay a timeout and then
-release it, or the assumption is vacuous. `verdicts.suppressed_timeouts` extends the first to cycles,
+release it, or the assumption is vacuous. `verdicts.vacuity.suppressed_timeouts` extends the first to cycles,
 and the second to a delay that pauses before it ends.
 
 A delay ends when the condition reads a variable of a crashed process, which cannot make it true. Evaluation

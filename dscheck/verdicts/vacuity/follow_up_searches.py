@@ -11,6 +11,7 @@ from dscheck.model.analysis.traversal import effects_in
 from dscheck.model.domains import Int
 from dscheck.model.effects import Effects, If, Require
 from dscheck.model.expressions import Apply, Expression, Literal
+from dscheck.model.lower import lower
 from dscheck.model.lowering.antecedents import antecedents_of
 from dscheck.model.lowering.context import FALSE, conjunction, disjunction, negation
 from dscheck.model.lowering.failure_conditions import compare
@@ -21,24 +22,27 @@ from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.evaluate import evaluate, initial_count, scope_of
 from dscheck.semantics.replay import replay
+from dscheck.verdicts.running_check import RunningCheck
 
 _MAX_GAP = 2**20  # between a count and its limit
 MAPPING_CHANGES = "a step changes the mapped state"
-Search = Callable[[System, str], Exploration]  # Explores a system until the named property is violated.
 
 
-def with_initial_tightness(system: System, exploration: Exploration, search: Search) -> Exploration:
+def with_initial_tightness(check: RunningCheck, exploration: Exploration) -> Exploration:
     """Recheck each violated `tight` for executions in which only `on start` increments a counter.
 
     The main search accepts equality only after a step has counted. It has shown that no execution exceeds the limit,
     so an execution reaches the limit exactly if it exceeds the limit minus one.
     """
+    system = check.system
     for tight in system.properties:
         totals = [system.initial_counts[name] for name, _ in tight.counters if name in system.initial_counts]
         if tight.kind != "tight" or not totals or exploration.outcomes[tight.name] is not Outcome.VIOLATED:
             continue
         has_counted = disjunction(*(compare(">", total, 0) for total in totals))
-        result = _search_below(system, replace(tight, condition=conjunction(has_counted, tight.condition)), 1, search)
+        result = _search_below(
+            system, replace(tight, condition=conjunction(has_counted, tight.condition)), 1, check.follow_up
+        )
         if violation := result.violations.get(tight.name):
             exploration = replace(
                 exploration,
@@ -51,7 +55,9 @@ def with_initial_tightness(system: System, exploration: Exploration, search: Sea
     return exploration
 
 
-def _search_below(system: System, tight: Property, gap: int, search: Search) -> Exploration:
+def _search_below(
+    system: System, tight: Property, gap: int, search: Callable[[System, str], Exploration]
+) -> Exploration:
     """Search for a run that misses the limit of a `tight` by less than `gap`."""
     assert tight.limit is not None
     less = Literal(gap, Int(gap, gap))
@@ -59,15 +65,16 @@ def _search_below(system: System, tight: Property, gap: int, search: Search) -> 
     return search(replace(system, properties=(replace(tight, kind="bound", limit=limit),)), tight.name)
 
 
-def with_closest_counts(system: System, exploration: Exploration, search: Search) -> Exploration:
+def with_closest_counts(check: RunningCheck, exploration: Exploration) -> Exploration:
     """Note how close a run comes to each bound that is not tight, found by bisection."""
+    system = check.system
     for tight in system.properties:
         if tight.kind != "tight" or exploration.outcomes[tight.name] is not Outcome.VIOLATED:
             continue
         assert tight.limit is not None
         least, gap, probe, note = 1, _MAX_GAP, _MAX_GAP, ""  # No run misses the limit by less than `least`.
         while least < gap:
-            result = _search_below(system, tight, probe, search)
+            result = _search_below(system, tight, probe, check.inquire)
             if violation := result.violations.get(tight.name):
                 run = replay(system, violation.schedule)
                 scope = scope_of(system, run.states[-1])
@@ -84,13 +91,14 @@ def with_closest_counts(system: System, exploration: Exploration, search: Search
     return exploration
 
 
-def with_vacuous_step_properties(system: System, exploration: Exploration, search: Search) -> Exploration:
+def with_vacuous_step_properties(check: RunningCheck, exploration: Exploration) -> Exploration:
     """Mark the step properties that hold although no step satisfies an antecedent, or changes the mapped state."""
+    system = check.system
     for prop in system.properties:
         if prop.kind != "step" or exploration.outcomes[prop.name] is not Outcome.HOLDS:
             continue
         for text, never in _vacuous_cases(system, prop):
-            result = search(replace(system, properties=(Property(prop.name, "step", never),)), prop.name)
+            result = check.inquire(replace(system, properties=(Property(prop.name, "step", never),)), prop.name)
             if result.outcomes[prop.name] is Outcome.HOLDS:
                 exploration = replace(exploration, unexercised=(*exploration.unexercised, (prop.name, text)))
             elif result.outcomes[prop.name] is Outcome.UNKNOWN:
@@ -109,8 +117,9 @@ def _vacuous_cases(system: System, step: Property) -> list[tuple[str, Expression
     return [(text, negation(left)) for text, left in antecedents if constant_truth(left) is None]
 
 
-def with_vacuous_premises(system: System, exploration: Exploration, search: Search) -> Exploration:
+def with_vacuous_premises(check: RunningCheck, exploration: Exploration) -> Exploration:
     """Mark the general temporal formulas that hold although no fair run satisfies the left side of an implication."""
+    system = check.system
     denials = {
         (prop.name, text, parts): replace(prop, name=f"{text} of {prop.name}", instances=instances, antecedents=())
         for prop in system.properties
@@ -120,7 +129,7 @@ def with_vacuous_premises(system: System, exploration: Exploration, search: Sear
     }
     if not denials:
         return exploration
-    result = search(replace(system, properties=tuple(denials.values())), "")
+    result = check.inquire(replace(system, properties=tuple(denials.values())))
     for (name, text, parts), denial in denials.items():
         if _is_reported(exploration, name, parts):  # Single premises come before their combinations.
             continue
@@ -151,17 +160,11 @@ def _denied_premises(prop: Property) -> dict[str, tuple[tuple[str, ...], tuple[I
     return {text: (parts[text], tuple(instances)) for text, instances in denials.items()}
 
 
-def with_hidden_branches(
-    system: System, exploration: Exploration, lower_probe: Callable[[int], System], search: Search
-) -> Exploration:
-    """Mark the uncovered branches that are taken without a transition: in `on start`, or on the way to a `defer`.
-
-    Args:
-        system: The system that was explored completely.
-        exploration: The result of that search.
-        lower_probe: Lowers the spec again, with a failing assertion in place of the given branch outcome.
-        search: Runs a follow-up search.
-    """
+def with_hidden_branches(check: RunningCheck, exploration: Exploration) -> Exploration:
+    """Mark the uncovered branches that are taken without a transition: in `on start`, or on the way to a `defer`."""
+    if check.plan.prefix:  # The probes would start from the initial states.
+        return exploration
+    system = check.system
     covered = bytearray(exploration.branches)
     in_start = {outcome for outcome, _ in _branch_outcomes(system.initial)}
     deferring = {
@@ -171,14 +174,16 @@ def with_hidden_branches(
         if Require(FALSE) in effects_in(block)
     }
     for outcome in sorted(in_start | deferring):
-        spans = system.branches[outcome // 2]
-        if covered[outcome] or not covered[outcome ^ 1] or spans is None or spans[outcome % 2] is None:
+        branch, side = divmod(outcome, 2)
+        spans, opposite = system.branches[branch], 2 * branch + (1 - side)
+        if covered[outcome] or not covered[opposite] or spans is None or spans[side] is None:
             continue
-        result = search(replace(lower_probe(outcome), properties=()), "assertion")
+        probe = lower(check.checked, check.plan.configuration, outcome)  # It has a failing assertion in that place.
+        result = check.inquire(replace(probe, properties=()), "assertion")
         # "Never runs" is claimed only after a complete search.
         covered[outcome] = result.outcomes["assertion"] is not Outcome.HOLDS
         if result.outcomes["assertion"] is Outcome.UNKNOWN:
-            line = system.source.line_of(spans[outcome % 2])
+            line = system.source.line_of(spans[side])
             note = f"not checked: vacuity, as a limit stopped the search for a run of the branch in line {line}"
             exploration = replace(exploration, notes=(*exploration.notes, note))
     return replace(exploration, branches=bytes(covered))
@@ -191,13 +196,14 @@ def _branch_outcomes(effects: Effects) -> Iterator[tuple[int, Effects]]:
             yield 2 * effect.branch + 1, effect.otherwise
 
 
-def with_restart_assumptions(system: System, exploration: Exploration, search: Search) -> Exploration:
+def with_restart_assumptions(check: RunningCheck, exploration: Exploration) -> Exploration:
     """List the restarted timers that a liveness property needs in order to hold.
 
     `start` does not postpone a running timer, so weak fairness makes it expire. Many real timers are postponed. The
     properties that hold are therefore checked again with each `start` discharging the timeout.
     All timers are listed for a property that is checked only up to a depth, and for `chance` and `mean`.
     """
+    system = check.system
     live = [prop for prop in system.properties if prop.instances and prop.method is Method.FAIR_CYCLES]
     properties = tuple(prop for prop in live if exploration.outcomes[prop.name] is Outcome.HOLDS)
     untested = [prop.name for prop in system.properties if prop.method is Method.PROBABILITIES]
@@ -212,7 +218,7 @@ def with_restart_assumptions(system: System, exploration: Exploration, search: S
     def outcomes_without(postponed: list[str]) -> dict[str, Outcome]:
         """Return the outcomes of the properties that do not hold if `start` postpones these timers."""
         variant = replace(system, rules=tuple(with_starts_discharging(system.rules, postponed)), properties=properties)
-        result = search(variant, "")
+        result = check.inquire(variant)
         outcomes = {prop.name: result.outcomes[prop.name] for prop in properties}
         return {name: outcome for name, outcome in outcomes.items() if outcome is not Outcome.HOLDS}
 

@@ -17,7 +17,6 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from dscheck.base.limits import SearchEnd, guarded
-from dscheck.base.options import Limits
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.constraints import constrained
 from dscheck.model.domains import Id, Int, element_of
@@ -32,7 +31,7 @@ from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.search.stepper import Formulas
 from dscheck.semantics.replay import Schedule, ScheduledStep
-from dscheck.verdicts.vacuity.follow_up_searches import Search
+from dscheck.verdicts.running_check import RunningCheck
 
 _FAULTS_ENDED = Read("faults have ended", (), BOOL)
 
@@ -50,8 +49,9 @@ class _Timer(NamedTuple):
     is_allowed: Expression
 
 
-def with_late_releases(system: System, exploration: Exploration, search: Search) -> Exploration:
+def with_late_releases(check: RunningCheck, exploration: Exploration) -> Exploration:
     """Recheck the assumptions that delay a timeout, but whose condition never becomes true in the very next step."""
+    system = check.system
     for prop in system.properties:
         name = released_name(prop.name)
         if (
@@ -60,7 +60,7 @@ def with_late_releases(system: System, exploration: Exploration, search: Search)
             or (prop.name, DELAYS) in exploration.unexercised
         ):
             continue
-        result = search(_with_watched_delay(system, name, _timers(system, prop)), name)
+        result = check.follow_up(_with_watched_delay(system, name, _timers(system, prop)), name)
         if release := result.violations.get(name):
             violation = Violation(name, "release", _original_run(system, release.schedule))
             exploration = replace(
@@ -99,8 +99,9 @@ def _with_watched_delay(system: System, name: str, timers: Sequence[_Timer]) -> 
     )
 
 
-def with_suppressed_timeouts(system: System, exploration: Exploration, search: Search, limits: Limits) -> Exploration:
+def with_suppressed_timeouts(check: RunningCheck, exploration: Exploration) -> Exploration:
     """Recheck the assumptions that hold after a complete search. They become unknown if a limit prevents that."""
+    system = check.system
     if exploration.end is SearchEnd.MAX_DEPTH:
         names = ", ".join(assumption.name for assumption in system.assumed)
         unchecked = f"the timeout of {names} is not suppressed on a cycle; only a complete search checks that"
@@ -114,7 +115,7 @@ def with_suppressed_timeouts(system: System, exploration: Exploration, search: S
     ]
     if not held:
         return exploration
-    result = search(_with_end_of_faults(system, held), "")
+    result = check.follow_up(_with_end_of_faults(system, held))
     outcomes = dict(exploration.outcomes)
     violations = dict(exploration.violations)
     depths = dict(exploration.depths)
@@ -125,7 +126,7 @@ def with_suppressed_timeouts(system: System, exploration: Exploration, search: S
         unfreed = result.violations.get(_freed(prop))
         may_recur = outcomes[prop.name] is Outcome.HOLDS and result.outcomes[_freed(prop)] is not Outcome.HOLDS
         if may_recur or (trap and unfreed and unfreed.length < trap.length):  # A recurring delay may be nearer.
-            with guarded(limits):
+            with guarded(check.remaining_limits()):
                 run = _run_to_recurring_delay(system, _timers(system, prop)) or run
         if run:
             outcomes[prop.name] = Outcome.VIOLATED

@@ -1,15 +1,16 @@
 """Vacuity warnings for the faults in a check's settings that no execution contains.
 
-There is one rule: every fault that the settings allow occurs in a complete search, or it gets a warning.
+Every fault that the settings allow occurs in a complete search, or it gets a warning, unless it is excused.
 Rule counts miss a reset, the loss of a persistent message, a crash inside `on start`, and a fault on a dead message
 that was eliminated. For those, a *probe* sets a flag where the fault occurs, and is searched with all its messages.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import NamedTuple
 
 from dscheck.base.limits import SearchEnd
+from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.analysis.rewriting import map_effects
@@ -20,31 +21,49 @@ from dscheck.model.expressions import Apply, Bound, Read
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, negation
 from dscheck.model.lowering.faults import TORN_START
 from dscheck.model.plans import Plan
-from dscheck.model.settings import Configuration
 from dscheck.model.system import Property, Rule, System, Variable
 from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
+from dscheck.verdicts.running_check import RunningCheck
 
 _NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full", "network.delay"})
 _IN_TOTAL = frozenset({"byzantine", "crash", "down", "cut", "loss", "duplicate", "pause"})
-_NEEDS = {"recover": "crash", "torn": "crash", "reset": "crash", "down": "crash", "crash": "down", "heal": "cut"}
 _OCCURRED = Read("the fault has occurred", (), BOOL)
 _MARK = Write(_OCCURRED.variable, (), TRUE)
 _BUDGETS = {"loss": "losses left", "duplicate": "duplicates left"}
 _MIN_STATES = 200_000  # A probe may visit this many states, or as many as the main search.
 
 
-class _Use(NamedTuple):
-    """What a search has shown about one setting.
+class _Fault(NamedTuple):
+    """How a search shows that a fault occurs.
 
     Attributes:
-        reason: the usual cause if it does not occur.
-        is_excused: whether it cannot occur because a fault that it needs is switched off or gets a warning itself.
+        evidence: The kind of rule that must fire, or None if a probe decides.
+        prerequisite: The setting whose budget of 0 can block it.
+        reason: The usual cause if it does not occur.
     """
 
-    occurs: bool
+    evidence: str | None
+    prerequisite: str
     reason: str
-    is_excused: bool = False
+
+
+_FAULTS = {
+    "loss": _Fault(None, "", "no message is ever in flight{in_time}"),
+    "duplicate": _Fault(None, "", "no message is ever in a channel{in_time}"),
+    "cut": _Fault("cut", "", "no two processes{among} exchange messages, so there is no link to cut"),
+    "heal": _Fault("heal", "cut", "no link can be cut"),
+    "crash": _Fault("crash", "down", "no {process} can ever crash"),
+    "down": _Fault("crash", "crash", "no {process} can ever crash"),
+    "recover": _Fault("recover", "crash", "{process} has no crash budget"),
+    "pause": _Fault("pause", "", "no {process} can ever be paused"),
+    "pause_for": _Fault("pause", "", "no {process} can ever be paused"),
+    "torn": _Fault(None, "crash", "no process takes a step while it can crash"),
+    "reset": _Fault(None, "crash", "no crash ever discards a message"),
+    "total": _Fault("", "", "it only limits other faults, and none has a budget"),
+    "byzantine": _Fault("", "", "there is no {process}"),
+}
+_ANY_OTHER = _Fault("", "", "it occurs in no run")
 
 
 def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration: Exploration) -> Iterator[Caution]:
@@ -57,16 +76,21 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
     if not is_complete or not isinstance(plan.expectation, syntax.ExpectHolds):
         return
     allowed = {key: amount for key, amount in plan.configuration.shown().items() if amount != "0"}
+    fired = [rule for rule, count in zip(system.rules, exploration.fired, strict=True) if count]
     for key in allowed | ({"network.heal": ""} if plan.configuration.heal != 0 else {}):
         group, _, fault = key.partition(".")
         if group not in {"network", "faults"} or not fault or key in _NOT_FAULTS:
             continue
-        use = _use_of(fault, checked, plan, system, exploration)
-        blocker = _NEEDS.get(fault.partition(".")[0], "")
+        name, _, process = fault.partition(".")
+        setting = _Setting(checked, plan, system, fired, name, process, fault not in exploration.unseen_faults)
         is_limited = fault != "total" and (fault, plan.configuration.duplicate) != ("duplicate", None)
         if plan.configuration.total == 0 and is_limited:
-            use, blocker = _Use(False, "faults.total is 0", is_excused=True), "total"
-        if use.occurs or (use.is_excused and not _is_requested(fault, blocker, plan)):
+            reason, blocker = "faults.total is 0", "total"
+        elif setting.occurs():
+            continue
+        else:
+            reason, blocker = setting.reason(), setting.fault.prerequisite
+        if (blocker == "total" or setting.is_excused()) and not _is_requested(fault, blocker, plan):
             continue
         block = checked.network if group == "network" else checked.faults
         line = plan.line if block is None else system.source.line_of(block.span)
@@ -75,8 +99,7 @@ def unused_faults(checked: CheckedSpec, plan: Plan, system: System, exploration:
         if system.starts_midway:  # The scenario may have spent the budget.
             yield Caution("remark", f"after the scenario, {claim}", line)
         else:
-            reason = use.reason if is_certain else "a limit stopped the search for it"
-            yield Caution("vacuity", f"{claim}: {reason}", line)
+            yield Caution("vacuity", f"{claim}: {reason if is_certain else 'a limit stopped the search for it'}", line)
 
 
 def _is_requested(fault: str, blocker: str, plan: Plan) -> bool:
@@ -87,79 +110,96 @@ def _is_requested(fault: str, blocker: str, plan: Plan) -> bool:
     return name in named and blocker not in named
 
 
-def _use_of(fault: str, checked: CheckedSpec, plan: Plan, system: System, exploration: Exploration) -> _Use:
-    """Look for a fault, such as `loss` or `crash.Node`, among the fired rules and the results of the probes."""
-    fired = [rule for rule, count in zip(system.rules, exploration.fired, strict=True) if count]
-    is_found = fault not in exploration.unseen_faults
-    settings = plan.configuration
-    name, _, process = fault.partition(".")
-    kinds = {rule.kind for rule in fired if not process or rule.process == process}
-    # Dead-message elimination removes messages before a fault can hit them, but it still counts their deliveries.
-    # Byzantine messages are never in flight.
-    traffic = [rule for rule in fired if rule.kind in {"arrival", "quorum", "discard"} and rule.fault_variant != "lie"]
-    crashes = "crash" in kinds
-    overridden = {override.key[1] for override in plan.overrides if len(override.key) > 1}
-    no_crash = f"{process} has no crash budget"
-    in_time = " before other faults use up faults.total" if traffic and settings.total else ""
-    match name:
-        case "loss":
-            return _Use(is_found, f"no message is ever in flight{in_time}")
-        case "duplicate" if settings.duplicate is None:
-            return _Use(bool(traffic), "no message is ever delivered")
-        case "duplicate":
-            if settings.capacity is not None and traffic:
-                return _Use(is_found, f"no channel ever has room for a copy{in_time}")
-            return _Use(is_found, f"no message is ever in a channel{in_time}")
-        case "cut":
-            among = f" of {settings.cut_of}" if settings.cut_of else ""
-            return _Use("cut" in kinds, f"no two processes{among} exchange messages, so there is no link to cut")
-        case "heal":
-            declared = {option.name.name for option in checked.network.options} if checked.network else set()
-            return _Use("heal" in kinds, "no link can be cut", "cut" in declared | overridden and "cut" not in kinds)
-        case "crash":
-            reason = (
-                f"faults.down.{process} is 0" if settings.down.get(process) == 0 else f"no {process} can ever crash"
-            )
-            return _Use(crashes, reason, process in settings.down)
-        case "down":
-            if settings.crash[process] != 0:
-                return _Use(crashes, f"no {process} can ever crash")
-            options = checked.faults.options if checked.faults else ()
-            is_fixed = any(option.name.name == "crash" and option.amount == syntax.Number(0) for option in options)
-            return _Use(crashes, no_crash, "down" not in overridden and ("crash" in overridden or not is_fixed))
-        case "pause" | "pause_for":
-            return _Use("pause" in kinds, f"no {process} can ever be paused", name == "pause_for")
-        case "recover":
-            return _Use("recover" in kinds, no_crash, process in settings.crash and not crashes)
-        case "torn" | "reset" if not crashes:
-            return _Use(False, "no process has a crash budget", bool(settings.crash))
-        case "torn":
-            return _Use(is_found, "no process takes a step while it can crash")
-        case "reset":
-            return _Use(is_found, "no crash ever discards a message")
-        case "total":  # It only limits other budgets, and each of those has its own warning.
-            limited = (settings.loss, settings.duplicate, settings.cut, settings.byzantine, settings.pause)
-            is_used = any(limited) or any(budget != 0 for budget in settings.crash.values())
-            blocks = (
-                checked.network.options if checked.network else (),
-                checked.faults.options if checked.faults else (),
-            )
-            declared = {option.name.name for block in blocks for option in block}
-            reason = "it only limits other faults, and none has a budget"
-            return _Use(is_used or not _IN_TOTAL.isdisjoint(overridden), reason, not _IN_TOTAL.isdisjoint(declared))
-        case "byzantine":  # Staying silent is a fault too, so choosing the process is enough.
-            return _Use(system.processes[process] > 0, f"there is no {process}")
-        case _:
-            return _Use(False, "it occurs in no run")
+@record
+class _Setting:
+    """One fault that a check allows, such as `loss` or `crash.Node`, with what the search has shown.
 
-
-def with_unseen_faults(
-    system: System, settings: Configuration, exploration: Exploration, search: Callable[[System, str, int], Exploration]
-) -> Exploration:
-    """Record which of loss, bounded duplication, torn steps and resets were found in no run.
-
-    `search` explores at most the given number of states, with all messages, until the named property is violated.
+    Attributes:
+        fired: The rules that the search took.
+        is_found: False if a probe did not find the fault.
     """
+
+    checked: CheckedSpec
+    plan: Plan
+    system: System
+    fired: list[Rule]
+    name: str
+    process: str
+    is_found: bool
+
+    @property
+    def fault(self) -> _Fault:
+        return _FAULTS.get(self.name, _ANY_OTHER)
+
+    def occurs(self) -> bool:
+        settings = self.plan.configuration
+        match self.name:
+            case "duplicate" if settings.duplicate is None:
+                return self._has_traffic()
+            case "torn" | "reset" if not self._has_fired("crash"):
+                return False
+            case "total":  # It only limits other budgets, and each of those has its own warning.
+                limited = (settings.loss, settings.duplicate, settings.cut, settings.byzantine, settings.pause)
+                is_used = any(limited) or any(budget != 0 for budget in settings.crash.values())
+                return is_used or not _IN_TOTAL.isdisjoint(self._overridden())
+            case "byzantine":  # Staying silent is a fault too, so choosing the process is enough.
+                return self.system.processes[self.process] > 0
+        return self.is_found if self.fault.evidence is None else self._has_fired(self.fault.evidence)
+
+    def reason(self) -> str:
+        """Return why the fault does not occur: the usual cause, unless the settings show a more exact one."""
+        settings, process, text = self.plan.configuration, self.process, self.fault.reason
+        match self.name:
+            case "duplicate" if settings.duplicate is None:
+                text = "no message is ever delivered"
+            case "duplicate" if settings.capacity is not None and self._has_traffic():
+                text = "no channel ever has room for a copy{in_time}"
+            case "crash" if settings.down.get(process) == 0:
+                text = "faults.down.{process} is 0"
+            case "down" if settings.crash[process] == 0:
+                text = "{process} has no crash budget"
+            case "torn" | "reset" if not self._has_fired("crash"):
+                text = "no process has a crash budget"
+        in_time = " before other faults use up faults.total" if self._has_traffic() and settings.total else ""
+        return text.format(process=process, in_time=in_time, among=f" of {settings.cut_of}" if settings.cut_of else "")
+
+    def is_excused(self) -> bool:
+        """Return whether a fault that this one needs is switched off on purpose, or gets a warning itself."""
+        settings, overridden = self.plan.configuration, self._overridden()
+        blocks = (self.checked.network, self.checked.faults)
+        declared = {option.name.name for block in blocks if block for option in block.options}
+        match self.name:
+            case "heal":
+                return "cut" in declared | overridden and not self._has_fired("cut")
+            case "crash":
+                return self.process in settings.down
+            case "down" if settings.crash[self.process] == 0:
+                options = self.checked.faults.options if self.checked.faults else ()
+                is_fixed = any(option.name.name == "crash" and option.amount == syntax.Number(0) for option in options)
+                return "down" not in overridden and ("crash" in overridden or not is_fixed)
+            case "recover":
+                return self.process in settings.crash and not self._has_fired("crash")
+            case "torn" | "reset":
+                return bool(settings.crash) and not self._has_fired("crash")
+            case "total":
+                return not _IN_TOTAL.isdisjoint(declared)
+        return self.name == "pause_for"
+
+    def _has_fired(self, kind: str) -> bool:
+        return any(rule.kind == kind and self.process in ("", rule.process) for rule in self.fired)
+
+    def _has_traffic(self) -> bool:
+        # Dead-message elimination removes messages before a fault can hit them, but it still counts their deliveries.
+        # Byzantine messages are never in flight.
+        return any(rule.kind in {"arrival", "quorum", "discard"} and rule.fault_variant != "lie" for rule in self.fired)
+
+    def _overridden(self) -> set[str]:
+        return {override.key[1] for override in self.plan.overrides if len(override.key) > 1}
+
+
+def with_unseen_faults(check: RunningCheck, exploration: Exploration) -> Exploration:
+    """Record which of loss, bounded duplication, torn steps and resets were found in no run."""
+    system, settings = check.system, check.plan.configuration
     # A constraint adds a rule at the end, which the counts still include.
     fired = (rule for rule, count in zip(system.rules, exploration.fired, strict=False) if count)
     seen = {"torn" if rule.torn else rule.kind for rule in fired}
@@ -171,7 +211,7 @@ def with_unseen_faults(
         if not has_place or settings.total == 0 or (fault not in _BUDGETS and "crash" not in seen):
             unseen[fault] = True
             continue
-        result = search(probe, fault, max(_MIN_STATES, exploration.statistics.states))
+        result = check.probe(probe, fault, max(_MIN_STATES, exploration.statistics.states))
         if result.outcomes[fault] is not Outcome.VIOLATED:
             unseen[fault] = result.outcomes[fault] is Outcome.HOLDS
     return replace(exploration, unseen_faults=unseen)

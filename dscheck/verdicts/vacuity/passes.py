@@ -1,0 +1,48 @@
+"""The passes that search again after the main search, in the order in which they run."""
+
+from collections.abc import Callable
+
+from dscheck.base.limits import SearchEnd
+from dscheck.language import syntax
+from dscheck.search.exploration import Exploration
+from dscheck.verdicts.running_check import RunningCheck
+from dscheck.verdicts.vacuity.follow_up_searches import (
+    with_closest_counts,
+    with_hidden_branches,
+    with_initial_tightness,
+    with_restart_assumptions,
+    with_vacuous_premises,
+    with_vacuous_step_properties,
+)
+from dscheck.verdicts.vacuity.unused_faults import with_unseen_faults
+
+Pass = Callable[[RunningCheck, Exploration], Exploration]
+
+
+def _with_assumed_timeouts(check: RunningCheck, exploration: Exploration) -> Exploration:
+    if not any(check.stops_at()(assumption.name) for assumption in check.system.assumed):
+        return exploration
+    from dscheck.verdicts.vacuity.suppressed_timeouts import with_late_releases, with_suppressed_timeouts
+
+    return with_suppressed_timeouts(check, with_late_releases(check, exploration))
+
+
+_AFTER_EVERY_SEARCH: tuple[Pass, ...] = (with_initial_tightness, with_restart_assumptions, _with_assumed_timeouts)
+# Only a complete search of a check that expects everything to hold can show that something never happens.
+_AFTER_A_COMPLETE_SEARCH: tuple[Pass, ...] = (
+    with_closest_counts,
+    with_vacuous_step_properties,
+    with_vacuous_premises,
+    with_unseen_faults,
+    with_hidden_branches,
+)
+
+
+def with_follow_up_searches(check: RunningCheck, exploration: Exploration) -> Exploration:
+    """Add what only a search of a variant of the system shows, mostly about assumptions and vacuity."""
+    for extend in _AFTER_EVERY_SEARCH:
+        exploration = extend(check, exploration)
+    if exploration.end is SearchEnd.EXHAUSTED and isinstance(check.plan.expectation, syntax.ExpectHolds):
+        for extend in _AFTER_A_COMPLETE_SEARCH:
+            exploration = extend(check, exploration)
+    return exploration
