@@ -29,10 +29,12 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import ORDERS, Event, EventKind, OrderKind, Place, Trace, TraceHeader, draft, finished
 from dscheck.traces.events.packed_events import nodes_in
+from dscheck.traces.events.recorded_values import SCALAR_TYPES
 from dscheck.traces.events.snapshots import Snapshots
-from dscheck.traces.formats.fields import KINDS
+from dscheck.traces.formats.fields import FIELDS, KINDS
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.readers.json_lines import FORMAT, header_in, with_unread_zeros, zeros_in
+from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.writers import json_lines
 from dscheck.traces.reading.signals import mentions_leader
 
@@ -40,7 +42,7 @@ NodeId = str | int
 ExceptionTypes = type[BaseException] | tuple[type[BaseException], ...]
 
 _FIRST_LINE = 2  # line 1 of a file is the header
-_NOWHERE = Place("-", 0)
+_FIELD_OF_ATTRIBUTE = {attribute: name for name, (attribute, _) in FIELDS.items()}
 _NO_CLOCK: VectorClock[str] = VectorClock()
 _MESSAGE_ID = re.compile(r"m(\d+)-([0-9a-f]{8})")
 _OPERATION_KINDS = ("invoke", "ok", "fail", "info")
@@ -153,8 +155,8 @@ class TraceRecorder:
         """
         with self._lock:
             fields = {"op": self._new_id("o"), "function": function, "key": self._snapshots.of(key)}
-            self._record(node, "invoke", value=value, **fields)
-        return RecordedCall(lambda kind, result: self._record(node, kind, value=result, **fields), fail_on)
+            self._record(node, "invoke", **fields, value=value)
+        return RecordedCall(lambda kind, result: self._record(node, kind, **fields, value=result), fail_on)
 
     def transaction(self, node: NodeId, *, fail_on: ExceptionTypes = ()) -> "RecordedTransaction":
         """Record the start of a transaction. Put BEGIN and COMMIT inside `with` or `async with` on the result.
@@ -168,7 +170,7 @@ class TraceRecorder:
             fields: dict[str, Any] = {"op": self._new_id("o"), "function": "txn"}
             self._record(node, "invoke", **fields)
         return RecordedTransaction(
-            lambda kind, steps: self._record(node, kind, value=steps, **fields), fail_on, self._snapshot
+            lambda kind, steps: self._record(node, kind, **fields, value=steps), fail_on, self._snapshot
         )
 
     def operation(self, node: NodeId, kind: EventKind, function: str, value: Any = None, key: Any = None) -> None:
@@ -191,7 +193,7 @@ class TraceRecorder:
             if kind == "invoke" or node not in self._open_operations:
                 self._open_operations[node] = self._new_id("o")
             operation_id = self._open_operations[node] if kind == "invoke" else self._open_operations.pop(node)
-            self._record(node, kind, op=operation_id, function=function, value=value, key=key)
+            self._record(node, kind, op=operation_id, function=function, key=key, value=value)
 
     def acquire(self, node: NodeId, lock: str | int) -> None:
         """Record that a node holds a lock from now on. Call this after the lock has been granted."""
@@ -402,14 +404,7 @@ class TraceRecorder:
             with suppress(Exception):  # A stream can record what cannot be copied.
                 key, value = self._snapshots.of(key), self._snapshots.of(value)
             fields["other"] = self._confused.examine(fields["function"], key, value)
-        stream.write(self._event(node, 0, kind, _NOWHERE, fields))
-
-    def _event(self, node: str, seq: int, kind: EventKind, place: Place, fields: Mapping[str, Any]) -> Event:
-        event = draft(place)
-        event.node, event.seq, event.kind, event.time = node, seq, kind, self._last_time
-        for name, value in fields.items():
-            setattr(event, name, value)
-        return finished(event)
+        stream.write(node, kind, self._last_time, fields)
 
     def _record(
         self, node: NodeId, kind: EventKind, sender_clock: VectorClock[str] | None = None, **fields: Any
@@ -433,8 +428,11 @@ class TraceRecorder:
             if kind == "recv" and sender_clock is None:
                 self._incomplete_clocks.add(node)
             fields["vector"] = None if node in self._incomplete_clocks else dict(clock.counts)
-            place = Place(self._name, len(self._events) + _FIRST_LINE)
-            self._events.append(self._event(node, clock[node], kind, place, fields))
+            event = draft(Place(self._name, len(self._events) + _FIRST_LINE))
+            event.node, event.seq, event.kind, event.time = node, clock[node], kind, self._last_time
+            for name, value in fields.items():
+                setattr(event, name, value)
+            self._events.append(finished(event))
 
 
 class RecordedCall:
@@ -563,15 +561,28 @@ class _Stream:
         self._file = self.path.open("ab")
         self.close = finalize(self, self._file.close)
 
-    def write(self, event: Event) -> None:
-        record = json_lines.event_record(event)
-        del record["seq"], record["src"]  # both follow from the position in the file
+    def write(self, node: str, kind: EventKind, timestamp: int, fields: Mapping[str, Any]) -> None:
+        """Write an event from its attributes. Its `seq` and `src` follow from its position in the file."""
+        record: dict[str, Any] = {"node": node} if kind == "internal" else {"node": node, "kind": kind}
+        for attribute, value in fields.items():
+            if attribute == "other":
+                record.update(value)
+            elif value is not None and (attribute not in ("arguments", "variables") or value):
+                record[_FIELD_OF_ATTRIBUTE[attribute]] = value if _is_json(value) else encode(value)
+        record["ts"] = timestamp
         self._file.write(json_lines.json_line(record).encode())
         self._file.flush()
 
     def read(self) -> Trace:
         (trace,) = read_traces([str(self.path)], json_lines.NAME)
         return trace
+
+
+def _is_json(value: Any) -> bool:
+    """Return whether a value is a scalar or a flat record, which need no encoding. One key alone may be a tag."""
+    if type(value) is not dict:
+        return type(value) in SCALAR_TYPES
+    return len(value) > 1 and set(map(type, value)) == {str} and SCALAR_TYPES.issuperset(map(type, value.values()))
 
 
 def _shared_flag() -> memoryview:
@@ -586,6 +597,8 @@ def _shared_flag() -> memoryview:
 
 
 def _node_name(node: object) -> str:
+    if type(node) is str:
+        return node
     if not isinstance(node, str | int):
         raise TypeError(f"a node must be a string or an integer, not {node!r}")
     return text_of_name(node)

@@ -88,7 +88,8 @@ class ConfusedValues:
             return False
         if kind is list or kind is tuple or kind is dict:
             for part in (*value, *value.values()) if kind is dict else value:
-                if not (part is None or type(part) is int or self._set_aside(role, part, depth + 1)):
+                is_known = part is None or type(part) is int or (type(part) is str and (role, True, part) in waiting)
+                if not (is_known or self._set_aside(role, part, depth + 1)):
                     return False
         elif kind is not str:
             return value is None or kind is int or kind is bool or (kind is float and math.isfinite(value))
@@ -123,7 +124,7 @@ class ConfusedValues:
         if own is not None:
             own.places.setdefault(key, set()).add(field)
             return None
-        bits = _filter_bits(role, form) if self._forgotten and not isinstance(value, str | Mapping) else []
+        bits = _filter_bits(role, form) if self._forgotten and not isinstance(value, str | Mapping) else ()
         if bits and all(self._forgotten[index] & bit for index, bit in bits):
             return f"include {value!r:.80}, and perhaps a plain one like it that the stream no longer remembers"
         same_hash.append(own := _Seen(value, form, {key: {field}}))
@@ -160,10 +161,10 @@ def classes_in(value: object) -> Iterator[tuple[object, str]]:
             yield _hashable(frozen(part)), type(part).__name__
 
 
-def _filter_bits(role: str, form: object) -> list[tuple[int, int]]:
+def _filter_bits(role: str, form: object) -> tuple[tuple[int, int], ...]:
     """Return the bytes and bits of a text or a map in the Bloom filter."""
-    code = hash((role, _hashable(frozenset(form) if isinstance(form, Mapping) else form)))
-    return [((part >> 3) % _FILTER_BYTES, 1 << (part & 7)) for part in (code, code >> 32)]
+    code = hash((role, _hashable(frozenset(form) if isinstance(form, dict) else form)))
+    return ((code >> 3) % _FILTER_BYTES, 1 << (code & 7)), ((code >> 35) % _FILTER_BYTES, 1 << (code >> 32 & 7))
 
 
 def _reason(role: str, problem: str) -> str:
