@@ -4,6 +4,7 @@ import json
 import re
 from collections.abc import Callable, Iterable, Iterator
 from functools import cache
+from itertools import count
 from typing import Any, NoReturn
 
 from dscheck.traces.errors import TraceError, shortened
@@ -14,6 +15,8 @@ CUT_OFF = "the file ends in the middle of a value; remove the incomplete record 
 ONLY_RECORDS = "expected JSON here"
 _ARRAY_START = re.compile(r"\s*\[\s*[{\]]")
 _SPACE = re.compile(r"[ \t\n\r]*")
+_FAST_FROM = 2_000  # texts. For fewer, importing msgspec takes longer than it saves.
+_parsed = count()
 
 
 def _refuse_constant(name: str) -> NoReturn:
@@ -76,7 +79,7 @@ def parse_object(text: str, file: str, line: int) -> dict[str, Any]:
 def object_or_none(text: str) -> dict[str, Any] | None:
     """Parse a JSON object; return None if the text is anything else."""
     try:
-        value = fast_decode()(text)
+        value = fast_decode()(text) if next(_parsed) >= _FAST_FROM else RECORD_DECODER.decode(text)
     except (ValueError, RecursionError):
         try:
             value = RECORD_DECODER.decode(text.strip("\0"))

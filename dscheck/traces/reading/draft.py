@@ -13,6 +13,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS
 from dscheck.traces.formats.service_logs.log_lines import FILE, TEXT, TIME
 from dscheck.traces.formats.timestamps import TimestampError, TimestampParser
+from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import (
     EVENT_FIELDS,
     LEVEL_KEYS,
@@ -35,14 +36,14 @@ _MAX_PER_SHAPE = 20
 _MAX_DEPTH = 4
 _MAX_TEXT = 400
 _MAX_LISTED = 4
-RELEVANT_WORDS = re.compile(rf"{ROLE_WORDS}|acquir|releas")
-_PLAIN_KEY = re.compile(r"[A-Za-z_@][\w@-]*")
+RELEVANT_WORDS = lazy_pattern(rf"{ROLE_WORDS}|acquir|releas")
+_PLAIN_KEY = lazy_pattern(r"[A-Za-z_@][\w@-]*")
 # A path that describes an earlier state or another node.
-_NOT_OWN = re.compile(r"(?:(?<![A-Za-z])|(?=[A-Z]))(?i:old|prev|last|from|peer|vote)")
+_NOT_OWN = lazy_pattern(r"(?:(?<![A-Za-z])|(?=[A-Z]))(?i:old|prev|last|from|peer|vote)")
 _KNOWN_ROLE = rf"(?i)^(?:{ROLE_WORDS})$"
 _TERM_WORDS = ("term", "epoch", "view", "ballot", "generation", "gen", "round")  # the likeliest first
 # The whole name of an event, such as `lock_acquired`. A longer text may negate it, or be about something else.
-_LOCK_EVENT = re.compile(
+_LOCK_EVENT = lazy_pattern(
     r"(?i)(?:(lock|lease|mutex)[ _.-])?(?:(acquired?|granted|locked)|released?|unlocked)(?:[ _.-](lock|lease|mutex))?"
 )
 _LOCK_KEYS = ("lock", "lockname", "lockid", "lease", "leasename", "resource", "mutex", "key")

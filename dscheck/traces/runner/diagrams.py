@@ -13,7 +13,6 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import TraceFinding, TraceOutcome, is_of_rule
-from dscheck.traces.formats.writers.shiviz import described
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.runner.source_lines import with_source_lines
 from dscheck.traces.time_formatting import format_timestamp
@@ -258,6 +257,8 @@ def _causes_first(chosen: _Events, messages: Sequence[tuple[int, int]]) -> list[
 
 def _drawn(event: Event, lanes: tuple[str, ...], note: str, *, clocks: bool, variables: bool) -> DiagramEvent:
     """Build a labelled event. Valid vector clocks can be omitted, because the arrows imply them."""
+    from dscheck.traces.formats.writers.shiviz import described
+
     values: dict[str, str] = {}
     name = shortened(described(event).removeprefix("internal "))
     if variables:

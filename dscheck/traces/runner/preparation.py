@@ -15,7 +15,6 @@ from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, nod
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
-from dscheck.traces.formats.readers import itf
 from dscheck.traces.formats.time_bases import has_plain_times
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.time_formatting import EPOCH_SECONDS
@@ -106,7 +105,7 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
     Args:
         words: replacement names for roles, by their recorded names in lower case.
     """
-    if trace.format == itf.NAME and {*trace.header.nodes, *nodes_in(trace.events)} == {EVERYWHERE}:
+    if trace.format == "itf" and {*trace.header.nodes, *nodes_in(trace.events)} == {EVERYWHERE}:
         return trace  # Only conformance can check such states.
     names: set[str] = set()
     unreadable: dict[str, Event] = {}  # the first event for each variable

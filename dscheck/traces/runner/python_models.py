@@ -6,7 +6,6 @@ from contextlib import contextmanager
 from dataclasses import replace
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
-from pkgutil import iter_modules
 
 from dscheck.base.wording import hint
 from dscheck.host.terminal import shell_command
@@ -58,6 +57,8 @@ def _importing_from(folder: Path) -> Iterator[None]:
 
     The neighbours of earlier model files are hidden too: they may have been edited, or not be meant for this one.
     """
+    from pkgutil import iter_modules
+
     names = {found.name for found in iter_modules([str(folder)])}
     names |= {part.name for part in folder.glob("*/") if _file_of(part.name) is None}  # packages without `__init__.py`
     new = names - sys.modules.keys()

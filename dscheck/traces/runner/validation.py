@@ -3,7 +3,7 @@
 Headers come from several readers, from mapping files and from programs. All of them pass through here.
 """
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
 from dscheck.base.wording import closest, listed
@@ -27,7 +27,7 @@ from dscheck.traces.formats.header_fields import (
     UNITS,
     expected,
 )
-from dscheck.traces.formats.readers import itf, json_lines
+from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
 
@@ -142,10 +142,13 @@ def _header_place(trace: Trace, file: str) -> Place:
 
 
 def _unknown_keys(trace: Trace) -> Iterator[tuple[str, Any]]:
-    # The header of an ITF trace keeps that format's own metadata, unless it is restored from a converted trace.
-    has_metadata = itf.NAME in trace.format and itf.FIRST in trace.header.other
-    if not has_metadata or trace.files:  # Another file may add a header of its own.
-        known = {*_SETTINGS, *_DESCRIPTIVE, *(itf.HEADER_KEYS if has_metadata else ())}
+    metadata: Iterable[str] = ()
+    if "itf" in trace.format:  # Its header keeps that format's metadata, unless it is restored from a converted trace.
+        from dscheck.traces.formats.readers import itf
+
+        metadata = itf.HEADER_KEYS if itf.FIRST in trace.header.other else ()
+    if not metadata or trace.files:  # Another file may add a header of its own.
+        known = {*_SETTINGS, *_DESCRIPTIVE, *metadata}
         yield from ((str(key), value) for key, value in trace.header.other.items() if key not in known)
 
 

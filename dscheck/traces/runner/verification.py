@@ -7,7 +7,6 @@ from functools import partial
 from itertools import filterfalse
 from pathlib import Path
 from time import perf_counter
-from traceback import walk_tb
 from typing import TYPE_CHECKING
 
 from dscheck.base.diagnostics import SpecError
@@ -557,6 +556,8 @@ def _to_join(trace: Trace) -> Trace:
 
 def _problem_of_value(error: Exception) -> tuple[str, str] | None:
     """Return a message and a remedy if an exception comes from comparing or hashing a recorded Python object."""
+    from traceback import walk_tb
+
     for frame, _ in walk_tb(error.__traceback__):
         if frame.f_code.co_name == "__eq__" and not frame.f_globals.get("__name__", "").startswith("dscheck."):
             message = f"`{frame.f_code.co_qualname}` raised {error!r} when recorded values were compared"

@@ -1,10 +1,12 @@
-"""Registry of the trace readers, and format detection."""
+"""Registry of the trace readers, and format detection. A reader is imported when it is first needed."""
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
+from importlib import import_module
 from pathlib import Path
+from typing import Any
 
 from dscheck.base.wording import hint
 from dscheck.host.interpreter import gc_paused
@@ -12,23 +14,10 @@ from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
-from dscheck.traces.formats.exports import cloudwatch, journald
 from dscheck.traces.formats.json_text import starts_array_of_objects
-from dscheck.traces.formats.readers import (
-    csv_table,
-    itf,
-    jepsen,
-    json_lines,
-    service_log,
-    shiviz,
-    text_log,
-)
+from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import NO_OPTIONS, Reader, ReadOptions
-from dscheck.traces.formats.service_logs.log_envelopes import LineReader
 from dscheck.traces.formats.sources import Source, open_source, source_of
-from dscheck.traces.formats.spans import jaeger, otlp
-from dscheck.traces.formats.spans.conversion import maps_attributes
-from dscheck.traces.reading.detection.system_logs import covers, recognized_mappings
 from dscheck.traces.reading.mapping.log_pattern import compiled
 from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
@@ -38,38 +27,55 @@ from dscheck.traces.reading.skipped_lines import with_doubts_of_source
 _COMPLETE_EXPORT = Assumption(AssumptionKind.COMPLETENESS, "The export is assumed to omit and to repeat no record.")
 
 
-def _export_reader(name: str, about: str, lines: LineReader, looks_like: Callable[[str, str], str | None]) -> Reader:
+def _imported(path: str) -> Any:
+    """Return `MODULE.NAME` from the package of formats."""
+    module, _, name = path.rpartition(".")
+    return getattr(import_module(f"dscheck.traces.formats.{module}"), name)
+
+
+def _reader(name: str, about: str, module: str, read: str = "read", looks_like: str | None = "looks_like") -> Reader:
+    """Return the reader that consists of two functions of a module. Without `looks_like`, it is never detected."""
+    reader = Reader(name, about, lambda *arguments: _imported(f"{module}.{read}")(*arguments))
+    if looks_like is None:
+        return reader
+    return replace(reader, looks_like=lambda head, file: _imported(f"{module}.{looks_like}")(head, file))
+
+
+def _export_reader(name: str, about: str) -> Reader:
     """Return the reader for the export of a log collector, whose messages form a service log or a text log."""
 
     def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
+        from dscheck.traces.formats.readers import service_log, text_log
+
         has_pattern = options.pattern or mapping_of(options).pattern
-        messages = partial(cloudwatch.lines, defaults=options.times) if lines is cloudwatch.lines else lines
+        lines = _imported(f"exports.{name}.lines")
+        messages = partial(lines, defaults=options.times) if name == "cloudwatch" else lines
         traces = (text_log.read if has_pattern else service_log.read)(source, options, why, name, messages)
         return tuple(replace(trace, notes=(*trace.notes, _COMPLETE_EXPORT)) for trace in traces)
 
-    return Reader(name, about, read, looks_like)
+    return replace(_reader(name, about, f"exports.{name}"), read=read)
 
 
 # Detection tries the readers in this order.
 READERS: tuple[Reader, ...] = (
-    _export_reader(journald.NAME, "exports of the systemd journal", journald.lines, journald.looks_like),
-    _export_reader(cloudwatch.NAME, "exports of Amazon CloudWatch Logs", cloudwatch.lines, cloudwatch.looks_like),
-    Reader(json_lines.NAME, "JSON Lines, dscheck-trace/1", json_lines.read, json_lines.looks_like),
-    Reader(itf.NAME, "runs of Apalache and Quint, ADR-015", itf.read, itf.looks_like),
-    Reader(otlp.NAME, "OpenTelemetry spans in JSON", otlp.read, otlp.looks_like),
-    Reader(jaeger.NAME, "spans of Jaeger in JSON", jaeger.read, jaeger.looks_like),
-    Reader(jepsen.JSON, "Jepsen histories in JSON", jepsen.read_json, jepsen.looks_like_json),
-    Reader(jepsen.EDN, "Jepsen and Knossos histories in EDN", jepsen.read_edn, jepsen.looks_like_edn),
-    Reader(jepsen.LOG, "logs of Jepsen runs", jepsen.read_log, jepsen.looks_like_log),
-    Reader(shiviz.NAME, "ShiViz and GoVector logs", shiviz.read, shiviz.looks_like),
-    Reader(csv_table.NAME, "tables with named columns", csv_table.read, csv_table.looks_like),
-    Reader(service_log.NAME, "service logs in JSON, logfmt or text", service_log.read),
-    Reader(service_log.JSON, "any NDJSON, with a mapping file", service_log.read_json),
-    Reader(text_log.NAME, "any text log, with a regular expression", text_log.read),
+    _export_reader("journald", "exports of the systemd journal"),
+    _export_reader("cloudwatch", "exports of Amazon CloudWatch Logs"),
+    _reader("native", "JSON Lines, dscheck-trace/1", "readers.json_lines"),
+    _reader("itf", "runs of Apalache and Quint, ADR-015", "readers.itf"),
+    _reader("otlp", "OpenTelemetry spans in JSON", "spans.otlp"),
+    _reader("jaeger", "spans of Jaeger in JSON", "spans.jaeger"),
+    _reader("jepsen-json", "Jepsen histories in JSON", "readers.jepsen", "read_json", "looks_like_json"),
+    _reader("jepsen-edn", "Jepsen and Knossos histories in EDN", "readers.jepsen", "read_edn", "looks_like_edn"),
+    _reader("jepsen-log", "logs of Jepsen runs", "readers.jepsen", "read_log", "looks_like_log"),
+    _reader("shiviz", "ShiViz and GoVector logs", "readers.shiviz"),
+    _reader("csv", "tables with named columns", "readers.csv_table"),
+    _reader("log", "service logs in JSON, logfmt or text", "readers.service_log", looks_like=None),
+    _reader("ndjson", "any NDJSON, with a mapping file", "readers.service_log", "read_json", None),
+    _reader("text", "any text log, with a regular expression", "readers.text_log", looks_like=None),
 )
-_EXPORT_KEYS = {journald.NAME: journald.KEYS, cloudwatch.NAME: cloudwatch.KEYS}
-# The formats whose readers apply a whole mapping file.
-_MAPPED = frozenset({*_EXPORT_KEYS, shiviz.NAME, csv_table.NAME, service_log.NAME, service_log.JSON, text_log.NAME})
+_EXPORTS = ("journald", "cloudwatch")
+_SPANS = ("otlp", "jaeger")
+_MAPPED = frozenset({*_EXPORTS, "shiviz", "csv", "log", "ndjson", "text"})  # These apply a whole mapping file.
 _CONTROL = re.compile(r"[\x01-\x06\x0e-\x1a]")
 _MAX_CONTROL_SHARE = 0.01  # of the characters of a text file
 _MULTILINE_JSON = re.compile(r'\s*\{ *\n\s*"|\s*\[\s*[\[\]]')
@@ -87,16 +93,19 @@ def choose(source: Source, name: str | None = None, options: ReadOptions = NO_OP
         )
     if not source.head.strip():
         raise TraceError(file, "the file is empty")
-    if (implied := _implied_by_options(source, options)) is not None:
+    has_options = (options.pattern, options.mapping, options.system) != (None, None, None)
+    if has_options and (implied := _implied_by_options(source, options)) is not None:
         return implied
-    for reader in READERS:
+    has_header = json_lines.HEADER_LINE.match(source.head)
+    for reader in (_BY_NAME["native"], *READERS) if has_header else READERS:
         if (evidence := reader.looks_like(source.head, source.name)) is None:
             continue
-        if reader.name == json_lines.NAME and service_log.has_logger_records(source.head):
-            return _BY_NAME[service_log.NAME], "log, since its records have the fields of a logging library"
+        may_be_log = reader.name == "native" and not has_header
+        if may_be_log and _imported("readers.service_log.has_logger_records")(source.head):
+            return _BY_NAME["log"], "log, since its records have the fields of a logging library"
         return reader, f"{reader.name}, since {evidence}"
     _require_lines_of_text(source)
-    return _BY_NAME[service_log.NAME], "log, since no other format matches"
+    return _BY_NAME["log"], "log, since no other format matches"
 
 
 def _require_lines_of_text(source: Source) -> None:
@@ -121,13 +130,16 @@ def _require_lines_of_text(source: Source) -> None:
 
 def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, str] | None:
     """Return the reader implied by a mapping file or a regular expression, if any."""
+    from dscheck.traces.formats.readers import csv_table
+
     mapping = mapping_of(options)
     if mapping.format is not None:
         return _BY_NAME[mapping.format], f"{mapping.format}, as {mapping.file} says"
     pattern = options.pattern or mapping.pattern
-    wrappers = [otlp.NAME, jaeger.NAME] if maps_attributes(mapping) and pattern is None else []
+    wrappers = list(_SPANS) if _imported("spans.conversion.maps_attributes")(mapping) and pattern is None else []
     sources = [rule.lines[0].path for rule in (*mapping.rules, *mapping.keep)]
-    for name, keys in _EXPORT_KEYS.items():
+    for name in _EXPORTS:
+        keys = _imported(f"exports.{name}.KEYS")
         # Other rules and patterns describe the records of the export, rather than the messages in them.
         if mapping.detect is not None or (pattern is None and not any(map(keys.fullmatch, sources))):
             wrappers.append(name)
@@ -135,18 +147,18 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
         if (evidence := _BY_NAME[name].looks_like(source.head, source.name)) is not None:
             return _BY_NAME[name], f"{name}, since {evidence}"
     if mapping.detect is not None:
-        return _BY_NAME[text_log.NAME], f"text, as {mapping.file} says"
+        return _BY_NAME["text"], f"text, as {mapping.file} says"
     if pattern is not None:
         groups = compiled(pattern, Place(source.name, 0), ()).groupindex
         if {"host", "clock", "event"} <= groups.keys():
-            return _BY_NAME[shiviz.NAME], "shiviz, since the regular expression has the groups host, clock and event"
-        return _BY_NAME[text_log.NAME], "text, since a regular expression is given"
+            return _BY_NAME["shiviz"], "shiviz, since the regular expression has the groups host, clock and event"
+        return _BY_NAME["text"], "text, since a regular expression is given"
     if mapping.rules:
-        name = service_log.NAME
+        name = "log"
         if source.head.lstrip().startswith("{") or starts_array_of_objects(source.head):
-            name = service_log.JSON
+            name = "ndjson"
         elif csv_table.looks_like(source.head, source.name) or csv_table.has_mapped_column(source.head, mapping):
-            name = csv_table.NAME
+            name = "csv"
         return _BY_NAME[name], f"{name}, since a mapping without a regular expression is given"
     return None
 
@@ -159,9 +171,9 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
     """
     reader, why = choose(source, name, options)
     note = ""
-    is_log = reader.name in _EXPORT_KEYS or (name is None and reader.name == service_log.NAME)
+    is_log = reader.name in _EXPORTS or (name is None and reader.name == "log")
     if is_log and not mapping_of(options).describes_layout and options.pattern is None:
-        options, note = _with_recognized_mapping(source, options, is_export=reader.name in _EXPORT_KEYS)
+        options, note = _with_recognized_mapping(source, options, is_export=reader.name in _EXPORTS)
         reader, why = (reader, why) if options.system is None else choose(source, name, options)
     mapping = mapping_of(options)
     options = with_mapped_settings(options)
@@ -174,7 +186,7 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
         traces = [with_unused_settings(trace, options, mapping, source) for trace in traces]
         traces = [json_lines.with_converted_fields(trace, source.name) for trace in traces]
         if reader.name not in _MAPPED:
-            of_spans = reader.name in (otlp.NAME, jaeger.NAME) and maps_attributes(mapping)
+            of_spans = reader.name in _SPANS and _imported("spans.conversion.maps_attributes")(mapping)
             traces = [
                 with_mapped_header(trace, options, fields_are_mapped=of_spans, settings_are_used=True)
                 for trace in traces
@@ -186,6 +198,8 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
 
 def _with_recognized_mapping(source: Source, options: ReadOptions, *, is_export: bool) -> tuple[ReadOptions, str]:
     """Select the named mapping of a log, unless that would lose events. Return the options and a note."""
+    from dscheck.traces.reading.detection.system_logs import covers, recognized_mappings
+
     head = source.head.replace("\\n", "\n") if is_export else source.head  # a message in JSON may have several lines
     names = recognized_mappings(head)
     if len(names) == 1 and covers(names[0], head):

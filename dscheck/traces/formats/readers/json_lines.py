@@ -74,7 +74,7 @@ from dscheck.traces.reading.skipped_lines import SkippedLines, is_truncated
 NAME = "native"
 FORMAT = "dscheck-trace/1"
 RECORD = "dscheck"  # the key under which other formats embed native records
-_HEADER_LINE = re.compile(r'^\{ ?"format" ?: ?"dscheck-trace/', re.MULTILINE)
+HEADER_LINE = re.compile(r'^\{ ?"format" ?: ?"dscheck-trace/', re.MULTILINE)
 _SCANNED_FIELDS = {
     "key": Column.KEY,
     "value": Column.VALUE,
@@ -105,7 +105,7 @@ def looks_like(head: str, _: str) -> str | None:
         else:
             record = json.loads(head.lstrip().split("\n", 1)[0])
     except (ValueError, RecursionError):
-        return "a line is the header of a native trace" if _HEADER_LINE.search(head) else None
+        return "a line is the header of a native trace" if HEADER_LINE.search(head) else None
     if not isinstance(record, dict):
         return None
     if str(record.get("format", "")).startswith(FORMAT_FAMILY):
