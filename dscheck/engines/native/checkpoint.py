@@ -29,9 +29,9 @@ from dscheck.engines.native.ffi import PROGRAM_PARTS
 from dscheck.engines.native.library import Buffer, NativeSearch, Part, Program
 from dscheck.engines.native.supervisor import SavedLevels
 from dscheck.host.files import open_for_update, sync_file, sync_folder
-from dscheck.version import version
 
 FORMAT = 3
+_LAYOUT_SINCE = "0.2.0"  # The oldest release that saved the same bytes. Raising it makes older searches restart.
 LEVELS = "levels"
 _PIECE = 1 << 24  # Bytes written or checksummed per call.
 _MAX_WASTE = 3  # The maximum ratio of a file's size to its live data.
@@ -102,7 +102,7 @@ class CheckpointFiles:
         self._known = _read_index(folder)
         image = compiled.image
         digest = blake2b(repr(image.parts).encode() + bytes(image.code) + bytes(image.constants), digest_size=16)
-        self._identity = {"dscheck": version(), "format": FORMAT, "model": digest.hexdigest(), "store": store}
+        self._identity = {"dscheck": _LAYOUT_SINCE, "format": FORMAT, "model": digest.hexdigest(), "store": store}
         self._is_hull = is_hull
         self._has_graph = bool(compiled.queries.runs or compiled.queries.progress)
         self._number = 0  # The suffix of new files.

@@ -239,6 +239,13 @@ def test_a_checkpoint_of_another_version_restarts(saved: Path) -> None:
         assert note.endswith("of dscheck or with other reductions, so the search restarted")
 
 
+@pytest.mark.second_tier
+def test_a_checkpoint_of_an_earlier_release_with_the_same_layout_continues(saved: Path) -> None:
+    for index in (saved / "command.json", saved / "01-01-everything" / "state.json"):
+        changed(index, dscheck="0.2.0")
+    assert notes(resume(saved)) == []
+
+
 def test_an_unknown_command_format_is_reported(saved: Path, error_of: Callable[..., str]) -> None:
     changed(saved / "command.json", dscheck="9.9", format=2)
     assert "was written by dscheck 9.9" in error_of("resume", saved)
