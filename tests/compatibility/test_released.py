@@ -67,6 +67,22 @@ def test_checkpoints_resume(name, tmp_path):
     assert "1 met" in process.stdout
 
 
+@pytest.mark.parametrize(
+    "target",
+    [
+        "dscheck.workflow:check_paths",
+        "dscheck.options:CheckOptions",
+        "dscheck.integrations.pygments_lexer:SpecLexer",
+        "dscheck.integrations.textmate:grammar_text",
+        "dscheck.integrations.pytest_plugin:pytest_addoption",
+        "dscheck.results.spacetime:DiagramEvent",
+    ],
+)
+def test_module_paths_still_import(target):
+    module, _, name = target.partition(":")
+    assert callable(getattr(importlib.import_module(module), name))
+
+
 def test_explorer_links_open():
     link = (RELEASED / "run.txt").read_text("utf-8").strip()
     assert "on Grant" in run("explore", "centralized_lock.dsc", "--text", "--run", link, stdin="quit\n").stdout
