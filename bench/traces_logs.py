@@ -57,6 +57,12 @@ def role(number: int) -> Message:
     return "role changed", {"node": f"n{node}", "role": "leader" if node == term % 5 else "follower", "term": term + 1}
 
 
+def etcd_role(number: int) -> Message:
+    """Return an event in the words of etcd."""
+    _, fields = role(number)
+    return f"5d923f548df014c{number % 5} became {fields['role']} at term {fields['term']}", {}
+
+
 def request(generator: random.Random) -> Message:
     """Return an irrelevant message of one shape."""
     fields = {"method": "GET", "path": f"/api/orders/{generator.randrange(99999)}", "status": 200}
@@ -133,6 +139,16 @@ LOGS = {
     "kubectl": Log(as_text, prefix="[pod/shop-0/app] {}000000Z "),
     "json-varied": Log(as_json, other=varied),
     "text-varied": Log(as_text, other=varied),
+    "etcd": Log(as_json, event=etcd_role),
+    "pattern": Log(as_text),
+}
+OPTIONS = {
+    "etcd": ["--mapping", "etcd"],
+    "pattern": [
+        "--skip-unmatched",
+        "--pattern",
+        r"(?<ts>\S+ \S+) .* node=(?<node>\S+) lock=(?<lock>\w+) hold=(?<hold>\w+)",
+    ],
 }
 
 
@@ -193,7 +209,9 @@ def main() -> None:
                 print(f"{'json, ten times the size':40}{formatted([dscheck_cost(['verify', path])])}", flush=True)
             else:
                 LOGS[name].write(path, size=options.megabytes * 1e6)
-                compare(name, [path, "--mapping", mapping] if "mapped" in name else [path], options)
+                compare(
+                    name, [path, "--mapping", mapping] if "mapped" in name else [path, *OPTIONS.get(name, ())], options
+                )
                 if LOGS[name].layout is as_json:
                     time_json_loop(path)
 

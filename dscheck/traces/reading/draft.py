@@ -11,6 +11,7 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS
+from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.service_logs.log_lines import FILE, TEXT, TIME
 from dscheck.traces.formats.timestamps import TimestampError, TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -110,6 +111,8 @@ def _flattened(record: Mapping[str, Any], prefix: str = "", depth: int = 1) -> I
 @lru_cache(maxsize=1024)
 def _is_path(key: str) -> bool:
     """Return whether a key, as the source of a rule, yields the value of that key."""
+    if _PLAIN_KEY.fullmatch(key):
+        return constant(key) is key  # unlike `true`
     value = object()
     try:
         return parse_mapping(f"value = {key}").rules[0].value({key: value}, "") is value
@@ -180,7 +183,8 @@ class _Draft:
             self._events += [record for record in self._records if paths[0] in record] if events is None else events
 
     def _add_roles(self) -> None:
-        terms = [path for word in _TERM_WORDS for path in self._holding(is_term) if path.lower().endswith(word)]
+        numbers = self._holding(is_term)
+        terms = [path for word in _TERM_WORDS for path in numbers if path.lower().endswith(word)]
         own = [path for path in self._holding(is_role) if not path.startswith("@") and not _NOT_OWN.search(path)]
         paths = sorted(own, key=lambda path: path not in self._named("newrole"))
         for path in _needed(paths, self._records):

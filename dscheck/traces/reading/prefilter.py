@@ -1,4 +1,4 @@
-"""Counts the irrelevant lines of a service log without interpreting them.
+"""Counts the irrelevant lines of a log without interpreting them.
 
 A line is only counted if it has none of the words that `relevance` derives, spells no word with escapes, is not
 damaged, and does not continue a stack trace or a split line. Every other line goes to the reader.
@@ -7,36 +7,32 @@ damaged, and does not continue a stack trace or a split line. Every other line g
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
-from itertools import islice
+from itertools import compress, islice
 from string import ascii_letters, digits
 
-from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE, text_in_plain_envelope
+from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
-    TextRecord,
-    may_be_damaged,
-    parse_line,
     split_prefix,
 )
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.detection.log_fields import message_text, resembles_time
+from dscheck.traces.reading.detection.log_fields import resembles_time
 from dscheck.traces.reading.relevance import Relevance
 from dscheck.traces.reading.signals import repeats_previous_line
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.reading.thresholds import THRESHOLDS
-from dscheck.traces.reading.word_queries import WordIndex
+from dscheck.traces.reading.word_queries import Query, WordIndex
 
 # The text of a line with one of these may have other words than its bytes: escapes, colours, tagged values, and the
 # characters that equal a letter of ASCII if case is ignored.
 _RESPELLINGS = ("\0", "\\x", "\x1b", SYSLOG_ESCAPE, '"#', "\u0130", "\u0131", "\u017f", "\u212a")
-# The same in JSON's escapes. Loggers use others, for `<` or `é`, which only end a word.
-_ESCAPED_LETTER = lazy_pattern(r"\\u(?i:00(?:[014-7]|2[de])|013[01]|017f|212a)")
+# The same in JSON's escapes, and `:` and `=`. Loggers use others, for `<` or `é`, which only end a word.
+_ESCAPED_LETTER = lazy_pattern(r"\\u(?i:00(?:[014-7]|2[de]|3[ad])|013[01]|017f|212a)")
 _COLLECTION_IN_STRING = lazy_pattern(r"""["'=]\s*+[\[{(]""")
 _ALPHANUMERIC = f"{ascii_letters}{digits}".encode()
 _MAX_SAMPLES = 2000  # lines
+_SAMPLES_PER_WORD = 100  # times those per layout
 
 
 class Prefilter:
@@ -56,6 +52,7 @@ class Prefilter:
         self._needs_next_line = needs_next_line
         self._thresholds = THRESHOLDS.get()
         self._layouts: Counter[bytes] = Counter()
+        self._word_samples: Counter[Query] = Counter()
         self._samples_left = _MAX_SAMPLES if self._thresholds.samples else 0
 
     def lines(self, blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
@@ -86,15 +83,20 @@ class Prefilter:
         """Return the indices of the lines to read, in order. The last line is always among them."""
         index = WordIndex(data)
         selected = {*index.selected(relevance.always, range(len(lines))), *self._samples(data), len(lines) - 1}
+        for word in relevance.sampled:
+            wanted = _SAMPLES_PER_WORD * self._thresholds.samples - self._word_samples[word]
+            samples = index.selected(word, range(len(lines)))[:wanted] if wanted else ()
+            self._word_samples[word] += len(samples)
+            selected.update(samples)
         selected.update(_with_hidden_words(data, lines, enters_strings=relevance.enters_strings))
         for at in [at for at in selected if "repeated" in lines[at] and repeats_previous_line(lines[at])]:
             selected.update(_up_to_previous_of_container(lines, at))
         others = [at for at in range(len(lines)) if at not in selected]
-        if_json = set(index.selected(relevance.if_json, others))
-        if_no_message = set(index.selected(relevance.if_no_message, others))
-        selected.update(at for at in others if not _is_plain(lines[at], at in if_json, at in if_no_message))
+        conditions = [set(index.selected(query, others)).__contains__ for query in relevance.conditions]
+        are_plain = map(relevance.is_plain, map(lines.__getitem__, others), *(map(one, others) for one in conditions))
+        plain = list(compress(others, are_plain))[::-1]
+        selected.update(set(others).difference(plain))
         # The last plain line shows that a damaged one did not end the log, and the last date how long it has run.
-        plain = [at for at in reversed(others) if at not in selected]
         selected.update(plain[:1], islice((at for at in plain if resembles_time(lines[at])), 1))
         for at in list(selected) if relevance.whole_entries else ():
             while at > 0 and at - 1 not in selected and split_prefix(lines[at])[1].startswith((" ", "\t")):
@@ -132,20 +134,3 @@ def _up_to_previous_of_container(lines: list[str], start: int) -> Iterator[int]:
         prefix, text = split_prefix(lines[at])
         if prefix.get(CONTAINER) == container and text.strip():
             return
-
-
-def _is_plain(line: str, must_be_text: bool, needs_message: bool) -> bool:
-    """Return whether a line is one whole record, which has no object and has a message if these are required."""
-    text = (text_in_plain_envelope(line) or "").strip()
-    if text.startswith("{"):
-        members = None if must_be_text else object_or_none(text)
-        return members is not None and (not needs_message or bool(message_text(members)))
-    has_message = not needs_message or ("=" in text and '=""' not in text and "=''" not in text)
-    if has_message and not ((must_be_text or needs_message) and "{" in text) and not may_be_damaged(text):
-        return bool(text)
-    try:
-        record = parse_line(text)
-    except DamagedLine:
-        return False
-    is_text = isinstance(record, TextRecord)
-    return bool((is_text or not must_be_text) and not (record.unparsed or record.label) and message_text(record))

@@ -1,11 +1,16 @@
-"""Derives the words without which a line of a service log cannot matter, from the fields, rules and signals in use."""
+"""Derives the words without which a line of a log cannot matter, from the fields, rules and signals in use."""
 
-from collections.abc import Iterator
+import re
+from collections.abc import Callable, Iterator
+from functools import partial
 from typing import NamedTuple
 
 from dscheck.traces.events.event import REPORTED_LEADER, Place
 from dscheck.traces.formats.header_fields import FORMAT_FAMILY, REQUIREMENTS
-from dscheck.traces.formats.service_logs.log_lines import FILE, TRACEBACK_START
+from dscheck.traces.formats.json_text import object_or_none
+from dscheck.traces.formats.service_logs.key_values import DamagedLine
+from dscheck.traces.formats.service_logs.log_envelopes import text_in_plain_envelope
+from dscheck.traces.formats.service_logs.log_lines import FILE, TRACEBACK_START, TextRecord, may_be_damaged, parse_line
 from dscheck.traces.reading.detection.log_fields import (
     ALIASES,
     DOTTED_FIELDS,
@@ -13,24 +18,43 @@ from dscheck.traces.reading.detection.log_fields import (
     ROLE,
     TERM_ONLY_WITH_ROLE,
     TEXT_KEYS,
+    message_text,
 )
 from dscheck.traces.reading.draft import RELEVANT_WORDS
 from dscheck.traces.reading.mapping.expressions import pattern_and_value
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.rules import Rule
-from dscheck.traces.reading.signals import SIGNALS
+from dscheck.traces.reading.signals import ROLE_FIELD, SIGNALS
 from dscheck.traces.reading.word_queries import (
     EVERY_LINE,
-    NO_LINE,
     Query,
+    Word,
     all_of,
     any_of,
     key_query,
     pattern_query,
     phrase_query,
+    within_words,
 )
 
 _CHECKED_OTHERS = ("other", "other.observes", f"other.{REPORTED_LEADER}")
+
+
+def _is_whole_record(line: str, must_be_text: bool = False, needs_message: bool = False) -> bool:
+    """Return whether a line is one whole record, which has no object and has a message if these are required."""
+    text = (text_in_plain_envelope(line) or "").strip()
+    if text.startswith("{"):
+        members = None if must_be_text else object_or_none(text)
+        return members is not None and (not needs_message or bool(message_text(members)))
+    has_message = not needs_message or ("=" in text and '=""' not in text and "=''" not in text)
+    if has_message and not ((must_be_text or needs_message) and "{" in text) and not may_be_damaged(text):
+        return bool(text)
+    try:
+        record = parse_line(text)
+    except DamagedLine:
+        return False
+    is_text = isinstance(record, TextRecord)
+    return bool((is_text or not must_be_text) and not (record.unparsed or record.label) and message_text(record))
 
 
 class Relevance(NamedTuple):
@@ -38,35 +62,74 @@ class Relevance(NamedTuple):
 
     Attributes:
         always: those that may be an event, or raise a doubt.
-        if_json: those that may be an event if they hold an object.
-        if_no_message: those that may be an event or a header if they have no message.
+        is_plain: whether any other line may be counted, given the line and whether each of `conditions` selects it.
+        sampled: words of which a draft mapping needs examples.
         enters_strings: a path may lead into JSON in a string, which raises a doubt if it is cut off.
         whole_entries: an indented line also needs those before it, back to the first line of its entry.
     """
 
     always: Query
-    if_json: Query
-    if_no_message: Query
+    is_plain: Callable[..., bool] = _is_whole_record
+    conditions: tuple[Query, ...] = ()
+    sampled: tuple[Query, ...] = ()
     enters_strings: bool = False
     whole_entries: bool = False
 
 
 def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | None:
-    """Return the relevant lines of a log that is read with a mapping, or None if every line counts."""
+    """Return the relevant lines of a service log that is read with a mapping, or None if every line counts."""
     if mapping.carry or mapping.mentions or mapping.allows_crashes or any(rule.kind for rule in mapping.keep):
         return None
     always = [
-        *map(pattern_query, SIGNALS),
-        *map(phrase_query, (FORMAT_FAMILY, TRACEBACK_START)),
+        signal_query(),
+        phrase_query(FORMAT_FAMILY),
         *(_rule_query(rule) for rule in mapping.rules if _makes_events(rule)),
         *(_default_queries(has_spec=has_spec) if mapping.is_partial else ()),
-        NO_LINE if mapping.rules else pattern_query(RELEVANT_WORDS),
     ]
+    # A JSON record with a mapped node is an event, and so is any with a node but no message.
     is_kept = any_of(map(_rule_query, mapping.keep)) if mapping.keep else EVERY_LINE
     has_node = all_of((is_kept, any_of(_rule_query(rule) for rule in mapping.rules if rule.name == "node")))
-    if_no_message = any_of((has_node, *map(key_query, ("node", *REQUIREMENTS))))
+    needs_message = any_of((has_node, *map(key_query, ("node", *REQUIREMENTS))))
     paths = (names for rule in (*mapping.rules, *mapping.keep) for names, _ in rule.lines[0].paths)
-    return Relevance(any_of(always), has_node, if_no_message, enters_strings=any(len(names) > 1 for names in paths))
+    return Relevance(
+        any_of(always),
+        conditions=(has_node, needs_message),
+        sampled=() if mapping.rules else tuple(map(Word, RELEVANT_WORDS.pattern.split("|"))),
+        enters_strings=any(len(names) > 1 for names in paths),
+    )
+
+
+def relevance_of_matches(
+    expression: re.Pattern[str], mapping: FieldMapping, *, searches: bool, skips_unmatched: bool
+) -> Relevance | None:
+    """Return the relevant lines of a log that is read with a pattern, or None if every line counts.
+
+    The others match and are dropped by `keep`, or else do not match and may be skipped.
+    """
+    always = [signal_query()]
+    if mapping.detect is not None:  # A line with a role that the mapping does not keep raises a doubt.
+        roles = (_group_query(rule, expression) for rule in mapping.rules if rule.name == "role")
+        always += [pattern_query(ROLE_FIELD), *roles]
+    is_kept = any_of(EVERY_LINE if rule.kind else _group_query(rule, expression) for rule in mapping.keep)
+    if mapping.keep and is_kept != EVERY_LINE and not searches:
+        mentions = within_words(any_of(pattern_query(pattern) for pattern, _ in mapping.mentions))
+        return Relevance(any_of((*always, is_kept)), partial(_is_dropped, expression, mapping), (mentions,))
+    if skips_unmatched and (may_match := within_words(pattern_query(expression))) != EVERY_LINE:
+        return Relevance(any_of((*always, may_match)), lambda line: bool((text_in_plain_envelope(line) or "").strip()))
+    return None
+
+
+def _is_dropped(expression: re.Pattern[str], mapping: FieldMapping, line: str, may_mention: bool) -> bool:
+    """Return whether a line without the words of `keep` is one match, and mentions no node."""
+    text = text_in_plain_envelope(line) or ""
+    if "\r" in line or not text.strip() or (may_mention and mapping.mentioned_in(text)):
+        return False
+    return expression.fullmatch(line if mapping.detect is None else text) is not None
+
+
+def signal_query() -> Query:
+    """Return the query for the lines that may have a signal, or start a stack trace."""
+    return any_of((*map(pattern_query, SIGNALS), phrase_query(TRACEBACK_START)))
 
 
 def _makes_events(rule: Rule) -> bool:
@@ -92,6 +155,16 @@ def _rule_query(rule: Rule) -> Query:
         return keys
     if not (rule.name == "keep" or rule.drops_on_purpose or paths[0][-1] in TEXT_KEYS):
         return keys  # A value without a translation gets a warning, unless it is a message.
+    return all_of((keys, _table_query(rule)))
+
+
+def _group_query(rule: Rule, expression: re.Pattern[str]) -> Query:
+    """Like `_rule_query`, for the records that a pattern makes."""
+    translates_group = rule.table and rule.reads_one_path and rule.paths[0] in expression.groupindex
+    return within_words(_table_query(rule)) if translates_group else EVERY_LINE
+
+
+def _table_query(rule: Rule) -> Query:
     rows = (pattern_and_value(line.text, Place("", line.number)) for line in rule.lines[1:])
     no_values = ("null", "false") if rule.name == "keep" else ("null",)
-    return all_of((keys, any_of(pattern_query(pattern) for pattern, value, _ in rows if value not in no_values)))
+    return any_of(pattern_query(pattern) for pattern, value, _ in rows if value not in no_values)

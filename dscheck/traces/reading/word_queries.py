@@ -7,6 +7,7 @@ Cox, "Regular Expression Matching with a Trigram Index" (2012). A query may sele
 import re
 from collections.abc import Iterable, Sequence
 from functools import cached_property
+from itertools import filterfalse
 from re import _compiler, _parser  # type: ignore[attr-defined]  # The standard library has no public syntax tree.
 from string import ascii_letters
 from typing import Any, NamedTuple
@@ -16,6 +17,7 @@ from dscheck.traces.lazy_pattern import KeywordPattern
 _JOINERS = b"_-."  # A key may have these between its letters.
 _KEPT = {ord(one): one.lower() for one in f"{ascii_letters}{_JOINERS.decode()}\n"} | dict.fromkeys(b"0123456789", "0")
 _AS_TOKENS = "".join(_KEPT.get(code, " ") for code in range(256)).encode()
+_AS_KEYS = bytes(ord("=") if code in b"=:" else token for code, token in enumerate(_AS_TOKENS))
 _AS_WORDS = bytes.maketrans(b"0" + _JOINERS, b"    ")
 _LETTERS = re.compile("[a-z]+")
 _ESCAPED_SPACE = re.compile(rb"\\(?:[bfnrt]|u[\da-fA-F]{4})")
@@ -27,7 +29,7 @@ class Word(NamedTuple):
 
     Attributes:
         text: the letters in lower case, with a space at each end at which the word must begin or end.
-        is_key: it is a whole word, in which `_`, `-` and `.` are ignored. Digits do not end it.
+        is_key: it is a whole word before `=` or `:`, in which `_`, `-` and `.` are ignored. Digits do not end it.
     """
 
     text: str
@@ -88,6 +90,13 @@ def pattern_query(pattern: re.Pattern[str] | KeywordPattern) -> Query:
     return _sequence_query(_parser.parse(pattern.pattern, pattern.flags), follows_break=False)[0]
 
 
+def within_words(query: Query) -> Query:
+    """Return the query for a part of a line, which may begin or end in the middle of a word."""
+    if isinstance(query, Word):
+        return Word(query.text.strip())
+    return _combined(map(within_words, query.parts), needs_all=query.needs_all)
+
+
 def _sequence_query(items: Iterable[tuple[Any, Any]], *, follows_break: bool) -> tuple[Query, bool]:
     """Return the query of consecutive nodes of a syntax tree, and whether a letter after them would begin a word."""
     queries: list[Query] = []
@@ -127,7 +136,9 @@ def _node_query(operator: Any, argument: Any, follows_break: bool) -> tuple[Quer
             return EVERY_LINE, follows_break or _sequence_query(argument[1], follows_break=False)[1]
         case _parser.ASSERT_NOT if argument[0] < 0 and len(argument[1]) == 1 and argument[1][0][0] is _parser.IN:
             return EVERY_LINE, follows_break or all(map(_compiler.compile(argument[1]).fullmatch, ascii_letters))
-        case _parser.ASSERT | _parser.ASSERT_NOT:
+        case _parser.ASSERT:
+            return _sequence_query(argument[1], follows_break=False)[0], follows_break
+        case _parser.ASSERT_NOT:
             return EVERY_LINE, follows_break
     return EVERY_LINE, False
 
@@ -144,6 +155,7 @@ class WordIndex:
             block = b"\n".join(
                 [line + b" " + _ESCAPED_SPACE.sub(b" ", line) if b"\\" in line else line for line in lines]
             )
+        self._block = block
         self._tokens = block.translate(_AS_TOKENS)
         distinct = b" ".join(set(self._tokens.split()))
         self._distinct_words = b" ".join((b"", *set(distinct.translate(_AS_WORDS).split()), b"")).decode()
@@ -159,7 +171,7 @@ class WordIndex:
 
     @cached_property
     def _keys(self) -> list[str]:
-        return _padded_lines(self._tokens.translate(None, _JOINERS))
+        return _padded_lines(self._block.translate(_AS_KEYS, _JOINERS).replace(b"=", b" = "))
 
     def _pruned(self, query: Query) -> Query:
         if isinstance(query, Word):
@@ -169,14 +181,22 @@ class WordIndex:
         return _combined(map(self._pruned, query.parts), needs_all=query.needs_all)
 
     def _among(self, query: Query, indices: Sequence[int]) -> Sequence[int]:
+        if isinstance(query, Word) and query.is_key:
+            has_key, lines = re.compile(f"{query.text} *=").search, self._keys
+            return [index for index in indices if has_key(lines[index])]
         if isinstance(query, Word):
-            text, lines = query.text, self._keys if query.is_key else self._words
+            text, lines = query.text, self._words
             return [index for index in indices if text in lines[index]]
         if query.needs_all:
             for part in query.parts:
                 indices = self._among(part, indices)
             return indices
-        return list({index for part in query.parts for index in self._among(part, indices)})
+        found: list[int] = []
+        for part in query.parts:
+            if selected := set(self._among(part, indices)):
+                found += selected
+                indices = list(filterfalse(selected.__contains__, indices))
+        return found
 
 
 def _padded_lines(text: bytes) -> list[str]:

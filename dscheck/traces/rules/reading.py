@@ -38,7 +38,6 @@ from dscheck.traces.formats.service_logs.log_lines import (
     FILE,
     TEXT,
     TIME,
-    TRACEBACK_START,
     LogRecord,
     StackTraces,
     TextRecord,
@@ -63,14 +62,14 @@ from dscheck.traces.reading.mapping.log_pattern import compiled, matched_groups
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.prefilter import Prefilter
-from dscheck.traces.reading.relevance import Relevance
-from dscheck.traces.reading.signals import SIGNALS, repeats_previous_line
+from dscheck.traces.reading.relevance import Relevance, signal_query
+from dscheck.traces.reading.signals import repeats_previous_line
 from dscheck.traces.reading.skipped_lines import (
     SkippedLines,
     is_truncated,
     with_doubts_of_source,
 )
-from dscheck.traces.reading.word_queries import NO_LINE, Word, all_of, any_of, pattern_query, phrase_query
+from dscheck.traces.reading.word_queries import Word, all_of, any_of
 
 LOG_FORMATS = (service_log.NAME, service_log.JSON, text_log.NAME, journald.NAME, cloudwatch.NAME)
 _MESSAGE_KEYS = (*(key for key in TEXT_KEYS if key != TEXT), "@m", "short_message", "body", "Body", "Message", "text")
@@ -235,8 +234,7 @@ class RuleReader:
         self._filtered.add(file)
         # A word of a template may be a part of one in the line, as in `v{number}`.
         words = (re.findall("[a-z]+", " ".join(template.words).lower()) for template in self._templates)
-        queries = [*(all_of(map(Word, own)) for own in words), *map(pattern_query, SIGNALS)]
-        return Relevance(any_of((*queries, phrase_query(TRACEBACK_START))), NO_LINE, NO_LINE, whole_entries=True)
+        return Relevance(any_of((*(all_of(map(Word, own)) for own in words), signal_query())), whole_entries=True)
 
     def lines_like(self, template: str) -> Iterable[str]:
         """Return a line of each shape, including those that the prefilter has skipped and that resemble a template."""

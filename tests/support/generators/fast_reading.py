@@ -3,6 +3,7 @@
 import json
 import random
 import re
+from pathlib import Path
 from typing import Any
 
 from dscheck.traces.errors import TraceError
@@ -23,7 +24,7 @@ def outcome(data: bytes, options: ReadOptions, thresholds: Thresholds, form: str
         {
             "events": [repr(event) for event in trace.events],  # `repr` tells 1 from True.
             "header": trace.header,
-            "lines": (trace.edges.lines, trace.skipped),
+            "lines": (trace.edges.lines, trace.skipped, trace.mentioned),
             "doubts": [(str(doubt), doubt.cause, doubt.subjects) for doubt in trace.unparsed],
             "for other files": (trace.spellings, trace.claims, trace.edges.last_line, trace.edges.ending),
             "times": (trace.time_bases, trace.unread_time),
@@ -135,3 +136,36 @@ def random_log(generator: random.Random) -> tuple[bytes, ReadOptions]:
     text = "".join(f"{prefix(line, number)}\n" for number, line in enumerate(lines, 1))
     unread = generator.choice([frozenset(), frozenset({"other"})])  # The first means that there is a spec.
     return text.encode(), ReadOptions(mapping=generator.choice(MAPPINGS), unread=unread)
+
+
+SYSTEMS = Path(__file__).parents[2] / "traces/reading/mapping/failovers"
+SYSTEM_LINES = [
+    "2026-03-14 10:00:01.204 INFO apply request took too long",
+    "2026-03-14 10:00:01.204 WARN failed to send a heartbeat to 8e9e05c52164694d",
+    "2026-03-14 10:00:01,204 INFO Cannot open channel to 7, Got response from pg9, voted for 0123456789ab",
+    "2026-03-14 10:00:01,204 INFO Notification: 8 (n.sid), Address:10.0.0.9:8300",
+    '{"ts":"2026-03-14T10:00:01Z","msg":"synced","role":"follower"}',
+    "2026-03-14 10:00:01.204 INFO worker became leader",
+    "2026-03-14 10:00:01.204 INFO synced2026-03-14 10:00:02.204 INFO LEADING",
+    "Mar 14 10:00:01 host1 app[12]: logger dropped 3 lines",
+]
+PATTERN_LINES = ["10 a lock jobs true", "11 a unlock jobs false", "12 b GET /items/3 200", "13 b blocked x y", "14 c"]
+PATTERNS = [
+    "pattern = (?<ts>\\d+) (?<node>\\w+) (?:un)?lock (?<lock>\\w+) (?<hold>true|false)\nunmatched = skip\n",
+    "pattern = (?<node>[a-c]) (?:un)?lock (?<lock>\\w+) (?<hold>true|false)\nunmatched = skip\n",
+    "pattern = .*?(?<node>[a-c]) (?:un)?(?<action>.*)|.*\nkeep = action\n  /^lock / -> true\n",
+    "pattern = \\d+ (?<node>\\w+) (?:un)?(?<action>.*)\nkeep = action\n  lock* -> true\nunmatched = skip\n",
+]
+
+
+def random_text_log(generator: random.Random) -> tuple[bytes, ReadOptions]:
+    """Return a log that is read with a named mapping or a pattern, and the options to read it with."""
+    if generator.random() < 0.5:
+        system = generator.choice(sorted(path for path in SYSTEMS.iterdir() if path.is_dir()))
+        mapping, usual = system.name, [*(system / "n1.log").read_text().splitlines(), *SYSTEM_LINES * 2]
+    else:
+        mapping, usual = generator.choice(PATTERNS), PATTERN_LINES
+    chosen = [generator.choice(RAW_LINES if generator.random() < 0.06 else usual) for _ in range(30)]
+    prefix = generator.choice([PREFIXES[0], *PREFIXES])
+    text = "".join(f"{prefix(line, number)}\n" for number, line in enumerate("\n".join(chosen).split("\n"), 1))
+    return text.encode(), ReadOptions(mapping=mapping)

@@ -6,23 +6,24 @@ import re
 
 import pytest
 
-from dscheck.traces.formats.readers import read_source, service_log
+from dscheck.traces.formats.readers import read_source, service_log, text_log
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.reading import plans
 from dscheck.traces.reading.thresholds import AT_ONCE, NEVER, USUAL, fast_path
 from dscheck.traces.reading.word_queries import WordIndex, pattern_query
-from tests.support.generators.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log
+from tests.support.generators.fast_reading import LAYOUTS, MAPPINGS, PREFIXES, outcome, random_log, random_text_log
 
 
 @pytest.mark.parametrize("seeds", [range(150), pytest.param(range(150, 5000), marks=pytest.mark.slow)], ids=str)
-def test_fast_path_agrees_with_general_reader(seeds: range) -> None:
+@pytest.mark.parametrize(("generate", "form"), [(random_log, "log"), (random_text_log, "text")], ids=["log", "text"])
+def test_fast_path_agrees_with_general_reader(seeds: range, generate, form: str) -> None:
     with_events = 0
     for seed in seeds:
-        data, options = random_log(random.Random(seed))
-        expected = outcome(data, options, NEVER)
-        assert outcome(data, options, AT_ONCE) == expected, seed
+        data, options = generate(random.Random(seed))
+        expected = outcome(data, options, NEVER, form)
+        assert outcome(data, options, AT_ONCE, form) == expected, seed
         with_events += isinstance(expected, list)
     assert with_events > len(seeds) / 4
 
@@ -62,7 +63,23 @@ def test_pipe_reports_progress() -> None:
 
 def test_query_selects_every_line_that_its_expression_matches() -> None:
     generator = random.Random(1)
-    atoms = ["ab", "c", "Ab", " ", "-", "1", r"\b", r"\w", ".", "^", "(?<![a-z])", r"(?<!\w)", "(?<=c)", "(?!c)"]
+    atoms = [
+        "ab",
+        "c",
+        "Ab",
+        " ",
+        "-",
+        "1",
+        r"\b",
+        r"\w",
+        ".",
+        "^",
+        "(?<![a-z])",
+        r"(?<!\w)",
+        "(?<=c)",
+        "(?=ab)",
+        "(?!c)",
+    ]
 
     def expression(depth: int) -> str:
         parts = generator.choices(atoms, k=3)
@@ -101,3 +118,22 @@ def test_long_log_is_mostly_counted(layout, prefix, mapping, monkeypatch: pytest
     (trace,) = read_source(Source("service.log.gz", [data]), service_log.NAME, ReadOptions(mapping=mapping))
     assert (len(trace.events), trace.skipped) == (40, 1960)
     assert len(parsed) < USUAL.lines + 100
+
+
+@pytest.mark.parametrize(
+    ("mapping", "event"),
+    [
+        ("etcd", "5d923f548df014c6 became leader at term 3"),
+        ("zookeeper", "[QuorumPeer[myid=1]] - LOOKING"),
+        ("pattern = (?<node>\\w+) locks (?<lock>\\w+) (?<hold>\\w+)\nunmatched = skip\n", "a locks jobs true"),
+    ],
+    ids=["etcd", "zookeeper", "pattern"],
+)
+def test_long_text_log_is_mostly_counted(mapping: str, event: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    read = []
+    split = text_log.split_prefix
+    monkeypatch.setattr(text_log, "split_prefix", lambda line: read.append(line) or split(line))
+    data = "".join(f"request {n} sent to disk\n" if n % 50 else f"{event}\n" for n in range(2000)).encode()
+    (trace,) = read_source(Source("server.log", [data]), None, ReadOptions(mapping=mapping))
+    assert (len(trace.events), trace.skipped) == (40, 1960)
+    assert len({*read}) < USUAL.lines + 100

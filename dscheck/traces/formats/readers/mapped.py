@@ -229,9 +229,10 @@ class MappedReader:
         trace = with_facts(trace, *timing.facts, *order_facts)
         return self.skipped.attach_to(with_recounted_messages(trace))
 
-    def awaits_header(self) -> bool:
-        """Return whether the `header.` rules will read the next record that `keep` drops."""
-        return self._header_record is None and bool(self.mapping.keep and self.mapping.header_rules)
+    def needs_next_line(self) -> bool:
+        """Return whether any line may continue a split one, or be the record that the `header.` rules read."""
+        awaits_header = self._header_record is None and bool(self.mapping.keep and self.mapping.header_rules)
+        return awaits_header or self.skipped.awaits_part()
 
     def _header(self, known: TraceHeader) -> TraceHeader:
         return self.mapping.header(known, self._header_record, self._options.order)

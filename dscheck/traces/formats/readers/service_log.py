@@ -215,11 +215,11 @@ def _relevant_lines(
     skipped = reader.skipped
     if lines is not plain_lines:
         return lines(source, skipped)
-
-    def needs_next_line() -> bool:
-        return stack_traces.is_open() or skipped.awaits_part() or reader.awaits_header()
-
-    prefilter = Prefilter(lambda: relevance_under(reader.mapping, has_spec=skipped.has_spec), skipped, needs_next_line)
+    prefilter = Prefilter(
+        lambda: relevance_under(reader.mapping, has_spec=skipped.has_spec),
+        skipped,
+        lambda: stack_traces.is_open() or reader.needs_next_line(),
+    )
     return unwrapped_lines(prefilter.lines(source.line_blocks(errors="backslashreplace")), skipped)
 
 

@@ -17,9 +17,9 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     LoggedLine,
     contradicted_keys,
     has_own_fields,
-    plain_lines,
-    system_lines,
+    unwrapped_lines,
     without_delay,
+    without_syslog_headers,
 )
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
@@ -35,7 +35,8 @@ from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS
 from dscheck.traces.reading.detection.system_logs import has_role
 from dscheck.traces.reading.mapping.log_pattern import SYNONYMS, compiled, matched_groups, text_fields
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
-from dscheck.traces.reading.skipped_lines import SkippedLines
+from dscheck.traces.reading.prefilter import Prefilter
+from dscheck.traces.reading.relevance import relevance_of_matches
 
 NAME = "text"
 _SEARCH_LENGTH = 2000  # characters; searching with a user's expression can take quadratic time
@@ -56,14 +57,23 @@ def read(
         )
     expression = compiled(pattern, Place(source.name if options.pattern else mapping.file, 0), ())
     reader = MappedReader(source.name, options, text_fields, groups=expression.groupindex)
-    lines = lines or (_whole_lines if reader.mapping.detect is None else plain_lines)
     return (reader.trace(_records(source, lines, expression, reader), format_name, why),)
 
 
-def _whole_lines(source: Source, _: SkippedLines) -> Iterator[LoggedLine]:
-    """Yield the lines with their container prefix, which a user's expression describes too."""
-    for number, line in source.lines(errors="backslashreplace"):
-        yield number, split_prefix(line)[0], line
+def _lines(
+    source: Source, exported: LineReader | None, reader: MappedReader, prefilter: Prefilter
+) -> Iterator[LoggedLine]:
+    """Yield the lines of an export, or those of a plain file that can matter.
+
+    A user's expression describes the container prefix too, whereas a named mapping expects what the server wrote.
+    """
+    numbered = prefilter.lines(source.line_blocks(errors="backslashreplace"))
+    if reader.mapping.detect is not None:
+        lines = exported(source, reader.skipped) if exported else unwrapped_lines(numbered, reader.skipped)
+        return without_syslog_headers(lines, is_export=exported is not None)
+    if exported:
+        return exported(source, reader.skipped)
+    return ((number, split_prefix(line)[0], line) for number, line in numbered)
 
 
 def _full_match(expression: re.Pattern[str], line: str) -> re.Match[str] | None:
@@ -97,7 +107,7 @@ def _describes_part_of_line(expression: re.Pattern[str], head: str) -> bool:
 
 
 def _records(
-    source: Source, lines: LineReader, expression: re.Pattern[str], reader: MappedReader
+    source: Source, exported: LineReader | None, expression: re.Pattern[str], reader: MappedReader
 ) -> Iterator[tuple[int, TextRecord]]:
     skipped = reader.skipped
     stack_traces = StackTraces()
@@ -110,9 +120,14 @@ def _records(
     custom = CustomFields(reader.mapping, skipped, expression.groupindex)
     matched = expression.search if searches else partial(_full_match, expression)
     skipped.is_event = lambda text: bool((match := matched(text)) and custom.is_event(_with_aliases(match)))
-    is_plain = lines in (_whole_lines, plain_lines)
-    needs_correction = lines is _whole_lines and TIME in reader.mapping.source_keys  # Other readers correct all times.
-    for number, prefix, line in lines(source, skipped) if detect is None else system_lines(source, skipped, lines):
+    # Other readers correct all times.
+    needs_correction = not exported and detect is None and TIME in reader.mapping.source_keys
+    prefilter = Prefilter(
+        lambda: relevance_of_matches(expression, reader.mapping, searches=searches, skips_unmatched=skipped.permitted),
+        skipped,
+        lambda: stack_traces.is_open() or reader.needs_next_line(),
+    )
+    for number, prefix, line in _lines(source, exported, reader, prefilter):
         has_custom = bool(prefix) and has_own_fields(prefix)
         if not line or line.isspace():
             custom.pass_over_line(number, prefix)
@@ -144,7 +159,7 @@ def _records(
             continue
         elif is_specific and _occurs(expression, line):
             skipped.add_partial_match(number, line)
-        elif number == source.unterminated_line and number > 1 and (is_plain or source.last_text.endswith(line)):
+        elif number == source.unterminated_line and number > 1 and (not exported or source.last_text.endswith(line)):
             skipped.add_truncated(number, line)
         elif skipped.permitted:
             skipped.add_text(number, line)

@@ -143,16 +143,16 @@ def _is_part(line: str, text: str) -> bool:
     return line.removesuffix(text).endswith(("stdout P ", "stderr P "))
 
 
-def system_lines(source: Source, skipped: SkippedLines, lines: LineReader = plain_lines) -> Iterator[LoggedLine]:
+def without_syslog_headers(lines: Iterable[LoggedLine], *, is_export: bool) -> Iterator[LoggedLine]:
     """Yield the lines of a log for a named mapping, which expects them as the server wrote them."""
-    for number, prefix, text in lines(source, skipped):
+    for number, prefix, text in lines:
         if not (syslog := _syslog_prefix(text)):
             yield number, prefix, text
             continue
         if syslog[3]:
             writer = f"{syslog[1]}/{syslog[2]}"
             # A stream may relay hosts, and hosts may share a name.
-            if lines is not plain_lines and CONTAINER in prefix:
+            if is_export and CONTAINER in prefix:
                 prefix.update({CONTAINER: f"{prefix[CONTAINER]}/{writer}", PID: syslog[3], INVOCATION: None})
             prefix.setdefault(CONTAINER, writer)
             prefix.setdefault(PID, syslog[3])

@@ -209,6 +209,8 @@ class StackTraces:
 
     def includes(self, line: str, container: str | None = None) -> bool:
         """Return whether the next line of a container is part of a stack trace."""
+        if not self._margins and "Traceback" not in line:
+            return _STACK_LINE.match(line) is not None
         was_open = container in self._margins
         if self.is_frame(line, container) or container in self._margins:
             return True
