@@ -5,33 +5,17 @@ Recorded arguments, senders and message fields fix parameter values, so the sear
 
 from collections.abc import Iterator, Mapping
 
-from dscheck.base.record import record
 from dscheck.model.analysis.traversal import effects_in, parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Choose, LetIn
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, Rule, System
-from dscheck.traces.conformance.constraints import EventConstraint, MessagePattern, RecordedStep
+from dscheck.traces.conformance.constraints import MessagePattern, RecordedStep
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import process_set
 
 Choices = Mapping[int, frozenset[Value]]  # candidate values by parameter position
-
-
-@record
-class ParameterConstraints:
-    """The constraints that a recorded step puts on the parameters of one rule.
-
-    Attributes:
-        known: the candidate values that do not depend on the state.
-        channel: the slot of the channel that must hold the message; None if it is not determined.
-        pattern: the recorded parts of that message.
-    """
-
-    known: Choices
-    channel: int | None = None
-    pattern: MessagePattern | None = None
 
 
 def kinds_sent(system: System) -> tuple[frozenset[str], ...]:
@@ -90,13 +74,13 @@ class CandidateRules:
         return pattern is None or pattern.kinds is None or not pattern.kinds.isdisjoint(self._sent[index])
 
 
-def parameter_constraints(matcher: StepMatcher, item: RecordedStep, rule: Rule) -> ParameterConstraints:
-    """Return the constraints on the parameters of `rule`, assuming that it produced the recorded step."""
-    known: dict[int, frozenset[Value]] = {}
-    if item.actor is not None:
-        known[0] = frozenset((item.actor[1],))
+def recorded_parameters(matcher: StepMatcher, item: RecordedStep, rule: Rule) -> Choices:
+    """Return the values that a recorded step leaves for the parameters of a rule, whatever the state."""
+    known: dict[int, frozenset[Value]] = {} if item.actor is None else {0: frozenset((item.actor[1],))}
     if rule.kind == "arrival":
-        return _arrival(matcher, item, rule, known)
+        if peer := item.first.event.kind == "recv" and item.actor and item.first.message and item.first.message.peer:
+            known[1] = frozenset((peer[1],) if process_set(rule.parameters[1].domain) == peer[0] else ())
+        return known
     shown = [at for at, parameter in enumerate(rule.parameters) if parameter.shown]
     fields = item.first.arguments if item.first.message is None else item.first.message.fields
     if rule.kind == "quorum" and item.first.message is not None:
@@ -112,22 +96,7 @@ def parameter_constraints(matcher: StepMatcher, item: RecordedStep, rule: Rule) 
             values = matcher.recorded.values(recorded, parameter.domain)
             if values is not None:
                 known[at] = known.get(at, frozenset(values)) & frozenset(values)
-    return ParameterConstraints(known)
-
-
-def argument_readings(matcher: StepMatcher, event: EventConstraint) -> Iterator[str]:
-    """Say how each argument is read that may denote both a value of the named step and another one of its message."""
-    for at in sorted(event.rules or ()) if event.event.arguments else ():
-        rule = matcher.system.rules[at]
-        own = matcher.arguments[at]
-        for name in event.event.arguments if own else ():
-            if event.event.kind == "send":
-                is_both = name.isdecimal() or (name in own and _is_other_field(matcher, rule, name))
-            else:
-                is_both = name in own and rule.kind == "arrival" and name in dict(matcher.kinds[rule.about].fields)
-            if is_both:
-                readings = ["a field of the message", f"an argument of `{rule.name}`"]
-                yield f"`{name}` is {', not '.join(readings if event.message else readings[::-1])}"
+    return known
 
 
 def _is_chosen(rule: Rule, name: str) -> bool:
@@ -144,38 +113,18 @@ def _is_other_field(matcher: StepMatcher, rule: Rule, name: str) -> bool:
     return False
 
 
-def choices_at(matcher: StepMatcher, item: RecordedStep, focus: ParameterConstraints, state: State) -> Choices:
-    """Return the candidate parameter values in a state."""
-    if focus.channel is None:
-        return focus.known
-    pattern = focus.pattern
-    assert pattern is not None
-    assert pattern.peer is not None
-    assert item.actor is not None
-    messages = dict.fromkeys(state[focus.channel])
-    matching = frozenset(
-        message for message in messages if matcher.is_message(pattern, message, pattern.peer, item.actor)
-    )
-    return {**focus.known, 2: matching}
-
-
-def _arrival(
-    matcher: StepMatcher, item: RecordedStep, rule: Rule, known: dict[int, frozenset[Value]]
-) -> ParameterConstraints:
-    """Constrain the sender and the channel of a recorded delivery."""
+def with_messages(matcher: StepMatcher, item: RecordedStep, rule: Rule, known: Choices, state: State) -> Choices:
+    """Add the messages of an unordered channel that a delivery from a known sender may consume."""
     pattern = item.first.message
-    if item.first.event.kind != "recv" or pattern is None or pattern.peer is None or item.actor is None:
-        return ParameterConstraints(known)
-    sender, message = rule.parameters[1:3]
-    if process_set(sender.domain) != pattern.peer[0]:
-        return ParameterConstraints({**known, 1: frozenset()})
-    known[1] = frozenset((pattern.peer[1],))
-    if not isinstance(message.over, Read):
-        return ParameterConstraints(known)  # a FIFO rule only considers the head of the channel anyway
+    if rule.kind != "arrival" or not (known.get(1) and pattern and pattern.peer and item.actor):
+        return known
+    if not isinstance(channel := rule.parameters[2].over, Read):
+        return known  # A FIFO rule only considers the head of the channel anyway.
     if pattern.kinds is not None and rule.about not in pattern.kinds:
-        return ParameterConstraints({**known, 2: frozenset()})
-    slot = matcher.layout.slot(message.over.variable, (pattern.peer[1], item.actor[1]))
+        return {**known, 2: frozenset()}
     # Recorded names that are not message fields may be nondeterministic choices of the handler.
-    names = {name for name, _ in matcher.kinds[rule.about].fields}
+    names = dict(matcher.kinds[rule.about].fields)
     fields = {name: value for name, value in pattern.fields.items() if name in names or name.isdecimal()}
-    return ParameterConstraints(known, slot, MessagePattern(frozenset((rule.about,)), fields, pattern.peer))
+    own = MessagePattern(frozenset((rule.about,)), fields, pattern.peer)
+    messages = set(state[matcher.layout.slot(channel.variable, (pattern.peer[1], item.actor[1]))])
+    return {**known, 2: frozenset(one for one in messages if matcher.is_message(own, one, pattern.peer, item.actor))}

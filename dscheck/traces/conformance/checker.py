@@ -13,6 +13,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.base.record import record
+from dscheck.base.wording import counted
 from dscheck.host.interpreter import gc_paused
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, System
@@ -22,10 +23,17 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
-from dscheck.traces.conformance.coverage import coverage_of, other_fields, partly_read_fields, uncovered, unread_fields
+from dscheck.traces.conformance.coverage import (
+    STEP_KINDS,
+    compared_in,
+    coverage_of,
+    other_fields,
+    uncovered,
+    unread_fields,
+)
 from dscheck.traces.conformance.event_classes import EventClasses, flat_value
 from dscheck.traces.conformance.event_translation import EventTranslator
-from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch, rejected
+from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch
 from dscheck.traces.conformance.grouping import GroupedSteps, group_steps
 from dscheck.traces.conformance.moves import Moves
 from dscheck.traces.conformance.name_matching import (
@@ -37,27 +45,28 @@ from dscheck.traces.conformance.name_matching import (
     rules_named,
 )
 from dscheck.traces.conformance.properties import Properties
-from dscheck.traces.conformance.quorum_deliveries import (
-    first_global_delivery,
-    readings,
-    unmarked_tallies,
-    unrecorded_counting,
-)
-from dscheck.traces.conformance.send_times import assumed_send_times
+from dscheck.traces.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
 from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.conformance.steps import Steps, messages_between, persistent_kinds
+from dscheck.traces.conformance.steps import Steps, messages_between
 from dscheck.traces.conformance.validation import Validation
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, NETWORK, Event, Trace
-from dscheck.traces.events.packed_events import kinds_of, sequence_numbers
-from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, assuming, doubted, unconfirmed, unknown
-from dscheck.traces.formats.header_fields import has_settings
+from dscheck.traces.events.packed_events import sequence_numbers
+from dscheck.traces.finding import (
+    TraceFinding,
+    TraceOutcome,
+    accepted,
+    assuming,
+    doubted,
+    limitations,
+    unconfirmed,
+    unknown,
+)
 
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard", *UNOBSERVED_KINDS}  # no process can observe these
 _HANDLER_KINDS = {"arrival", "quorum"}
 _DECLARED_ROLES = ("variable", "shared")
-_RECORDED_KINDS = ("internal", "send", "recv")
 _MAX_UNREAD = 8  # in the note; the data of the finding lists all
 _NO_STEPS = TraceFinding(NAME, TraceOutcome.NOT_ASKED, "the trace records no step of any process")
 
@@ -69,7 +78,6 @@ class _Problem:
     Attributes:
         chosen: their indices, in program order.
         distinct: the first event of each of their classes.
-        partly_read: descriptions of the fields that are left to other checks in some events.
     """
 
     trace: Trace
@@ -83,7 +91,6 @@ class _Problem:
     classes: EventClasses
     chosen: list[int]
     distinct: list[Event]
-    partly_read: list[str]
 
 
 @gc_paused()
@@ -133,7 +140,6 @@ def conforms(
     problem = _Problem(
         trace, steps if sends_only else steps.with_receipts, nodes or {}, words or {}, hidden, sends_only, invariants,
         effort, classes, chosen, list(distinct.values()),
-        list(partly_read_fields(classes, system, ignored, is_generated=has_settings(trace.header))),
     )  # fmt: skip
     unread = [*unapplied, *unread_fields(classes, system, ignored)]
     try:
@@ -206,11 +212,11 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
     results = []
     for reading in readings(problem.steps, grouped, hidden):
         counting = unrecorded_counting(problem.steps, reading.steps.values())
-        results.append(_validate_steps(problem, matcher, reading, hidden | counting, tallies))
-        if results[-1][0].outcome is TraceOutcome.ACCEPTED:
+        results.append(_validate_steps(problem, matcher, reading, hidden | counting))
+        if results[-1].outcome is TraceOutcome.ACCEPTED:
             break
-    finding, assumptions = max(results, key=lambda result: _preference(result[0]))
-    if finding.outcome is not TraceOutcome.ACCEPTED and finding is not (first := results[0][0]):
+    finding = max(results, key=_preference)
+    if finding.outcome is not TraceOutcome.ACCEPTED and finding is not (first := results[0]):
         reason = f"{finding.reason}\nThis assumes that deliveries of votes are unrecorded. Otherwise:\n{first.reason}"
         finding = replace(finding, reason=reason)
     if finding.kind == "no such name" and not _names_a_step(grouped):
@@ -219,7 +225,10 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
         return doubted(replace(finding, core=()), "unbound id", doubt)
     if finding.outcome is TraceOutcome.REJECTED and (doubt := matcher.ids.doubt_about_binding()):
         return unconfirmed(finding, "unbound id", doubt)
-    if not_compared := list(dict.fromkeys((*matcher.ignored, *unread, *grouped.unread))):
+    readings_of_names = (f"It is assumed that {text}." for text in (*matcher.names.assumed, *matcher.ids.assumptions()))
+    assumptions = [Assumption(AssumptionKind.IDENTITY, text) for text in _guessed_nodes(problem, matcher)]
+    assumptions += [Assumption(AssumptionKind.READING, text) for text in readings_of_names]
+    if not_compared := list(dict.fromkeys((*matcher.ignored, *unread))):
         more = f"; and {len(not_compared) - _MAX_UNREAD:,} more" if len(not_compared) > _MAX_UNREAD else ""
         text = f"Not compared: {'; '.join(not_compared[:_MAX_UNREAD])}{more}."
         assumptions.append(Assumption(AssumptionKind.SCOPE, text))
@@ -253,78 +262,51 @@ def _no_step_named(problem: _Problem, system: System) -> Doubt:
 
 
 def _validate_steps(
-    problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, hidden: frozenset[int], tallies: Collection[int]
-) -> tuple[TraceFinding, list[Assumption]]:
-    """Search for a matching execution. Return the finding and, separately, what it assumes."""
+    problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, hidden: frozenset[int]
+) -> TraceFinding:
+    """Search for a matching execution. A verdict that rests on missing information is unknown."""
     trace = problem.trace
     system = matcher.system
-    properties = Properties(system if problem.invariants else replace(system, properties=()), problem.steps.engine)
+    counts = {"events": len(problem.chosen), "steps": len(grouped.steps)}
     pattern = matcher.variables.initial(trace.header.initial)
     initial = [state for state in initial_states(system)[0] if not any(matcher.values(pattern, state))]
-    moves = Moves(problem.steps, matcher, hidden, grouped)
-    validation = Validation(trace, grouped, moves, properties, initial, problem.effort, sends_only=problem.sends_only)
-    finding = validation.run() if initial else rejected(explain_initial_mismatch(matcher, trace), kind="initial")
-    finding = _with_coverage(finding, grouped, properties)
-    acting = {event.node for event in problem.distinct}
-    assumed = {
-        AssumptionKind.IDENTITY: list(_guessed_nodes(problem, matcher, acting)),
-        AssumptionKind.READING: [
-            f"It is assumed that {text}." for text in (*matcher.names.assumed, *matcher.ids.assumptions())
-        ],
-    }
-    if finding.outcome is TraceOutcome.ACCEPTED:
-        execution = validation.execution
-        assert execution is not None
-        unstated = set(matcher.up_slots.values()) - {observed.slot for observed in pattern}
-        unrecorded = [f"deliveries of {kind}" for kind in sorted(moves.deliveries.assumed)]
-        unrecorded += ["a crash in `on start`"] if any(not one[slot] for one in initial for slot in unstated) else []
-        skipped = int(kinds_of(grouped.events, _RECORDED_KINDS).sum()) - sum(map(len, grouped.groups.values()))
-        blank = finding.data["compared"]["blank"]
-        actors = {node: matcher.names.actors[node] for node in acting}
-        send_times = assumed_send_times(trace, grouped, moves, execution, actors, sends_only=problem.sends_only)
-        assumed[AssumptionKind.READING] += _assumed_deliveries(problem, grouped, moves, properties, tallies)
-        assumed |= {
-            AssumptionKind.COMPLETENESS: [*uncovered(system, hidden, skipped=skipped, blank=blank, assumed=unrecorded)],
-            AssumptionKind.ORDER: list(send_times),
-            AssumptionKind.SCOPE: list(_unchecked(problem, matcher, execution.state)),
-        }
-        if others := other_fields(problem.classes, is_itf=trace.format == "itf"):
-            finding = replace(finding, data={**finding.data, "other_fields": others})
-    assumptions = [Assumption(kind, text) for kind, texts in assumed.items() for text in texts]
-    counts = {"events": len(problem.chosen), "steps": len(grouped.steps), **finding.counts}
-    return replace(finding, counts=counts), [*validation.assumptions, *assumptions]
+    if not initial:
+        return replace(explain_initial_mismatch(system, pattern), counts=counts)
+    properties = Properties(system if problem.invariants else replace(system, properties=()), problem.steps.engine)
+    moves = Moves(problem.steps, matcher, hidden, grouped, sends_only=problem.sends_only)
+    validation = Validation(trace, grouped, moves, properties, initial, problem.effort)
+    finding = validation.run()
+    finding = replace(finding, counts={**counts, **finding.counts})
+    if finding.outcome is TraceOutcome.REJECTED and grouped.detached:
+        place = grouped.events[grouped.detached[0]].place
+        cause = f"`step_of` at {place} names no earlier delivery, so the send was matched with the step before it."
+        remedy = "Record the id of that delivery, or pass --sends-only."
+        return unconfirmed(finding, "assumption", Doubt(Cause.INCOMPLETE, cause, remedy, place))
+    if finding.outcome is not TraceOutcome.ACCEPTED:
+        return finding
+    coverage = coverage_of(grouped)
+    if not (compared := compared_in(coverage)):
+        cause = "No event names an action, a message or a variable of the spec, so any steps would match."
+        remedy = "Record `action`, `kind` or `vars`, or supply them with --mapping."
+        return doubted(finding, "nothing checked", Doubt(Cause.VACUOUS, cause, remedy))
+    compared += [counted(properties.count, "property", "properties")] if properties.count else []
+    data = {**finding.data, "compared": coverage}
+    if others := other_fields(problem.classes, is_itf=trace.format == "itf"):
+        data["other_fields"] = others
+    gaps = uncovered(system, grouped, hidden, moves.deliveries.assumed, coverage["blank"])
+    assumptions = [Assumption(AssumptionKind.COMPLETENESS, text) for text in gaps]
+    assumptions += limitations(*_unchecked(matcher, validation.final_state))
+    return accepted(NAME, f"{finding.reason}: {', '.join(compared)}", *assumptions, counts=finding.counts, data=data)
 
 
-def _assumed_deliveries(
-    problem: _Problem, grouped: GroupedSteps, moves: Moves, properties: Properties, tallies: Collection[int]
-) -> Iterator[str]:
-    """Yield sentences on the deliveries and messages that an acceptance may have supplied."""
-    system = moves.matcher.system
-    is_seen = any(one.role == "channel" and one.name in properties.read for one in system.variables)
-    if is_seen and moves.tags.is_fifo and persistent_kinds(system):
-        yield "After a persistent message is delivered, a copy may remain in its FIFO channel."
-    if tallies:
-        place = problem.trace.events[min(tallies)].place
-        yield f"A delivery just before a quorum step, as at {place}, may only join the tally."
-    if (event := first_global_delivery(problem.steps, grouped)) is not None:
-        yield f"`{event.action}` of `{EVERYWHERE}`, as at {event.place}, may be a single delivery."
-    if problem.sends_only and any(one.name.startswith("signed ") for one in system.variables):
-        yield "A message counts as `signed` or `said` from its step on, even if it is never sent."
-    if problem.sends_only and any(channel.has_ghosts for channel in moves.matcher.channels.values()):
-        yield "A delivery may bring the causal past of any equal message, even an unsent one."
-
-
-def _unchecked(problem: _Problem, matcher: StepMatcher, final: State) -> Iterator[str]:
-    """Yield sentences on the parts of the spec and of the events that an acceptance did not test."""
+def _unchecked(matcher: StepMatcher, final: State) -> Iterator[str]:
+    """Yield sentences on the parts of the spec that an acceptance did not test."""
     system = matcher.system
     yield from (f"It is assumed that {text}." for text in system.assumptions)
     if byzantine := _byzantine_processes(matcher, final):
         yield f"It is assumed that {listed_values(byzantine, 3)} {'are' if byzantine[1:] else 'is'} Byzantine."
-    if problem.partly_read:
-        yield f"Left to other checks, if any: {'; '.join(problem.partly_read)}."
-    for kind, noun in ("bound", "Cost bounds"), ("temporal", "Temporal formulas"):
-        if names := [f"`{declared.name}`" for declared in system.properties if declared.kind == kind]:
-            yield f"{noun} are not checked along a trace: {listed_values(names, 3)}."
+    if names := [f"`{declared.name}`" for declared in system.properties if declared.kind in ("bound", "temporal")]:
+        yield f"Cost bounds and temporal formulas are not checked along a trace: {listed_values(names, 3)}."
 
 
 def _byzantine_processes(matcher: StepMatcher, state: State) -> list[str]:
@@ -335,39 +317,21 @@ def _byzantine_processes(matcher: StepMatcher, state: State) -> list[str]:
     ]
 
 
-def _guessed_nodes(problem: _Problem, matcher: StepMatcher, acting: set[str]) -> Iterator[str]:
-    """Yield sentences on the names whose process is a guess that may matter. The `acting` nodes have events."""
+def _guessed_nodes(problem: _Problem, matcher: StepMatcher) -> Iterator[str]:
+    """Yield sentences on the names whose process is a guess that may matter."""
+    acting = {event.node for event in problem.distinct}
     silent = {event.peer for event in problem.distinct} - acting
     is_alone = len(matcher.names.ids) == 1
     guesses = {node: process for node, process in matcher.names.by_position.items() if node in silent or not is_alone}
     guesses |= matcher.names.guessed
     if EVERYWHERE in acting and matcher.names.actors[EVERYWHERE] is None and problem.trace.format != "itf":
         guesses[EVERYWHERE] = "any process"
-    for noun, nodes in ("peer", silent), ("node", guesses.keys() - silent):
-        if texts := [f"`{node}` is {process}" for node, process in guesses.items() if node in nodes]:
-            yield f"It is assumed that the {noun} {listed_values(texts, 3)}; assign it with --node."
+    if texts := [f"`{node}` is {process}" for node, process in guesses.items()]:
+        yield f"It is assumed that the node {listed_values(texts, 3)}; assign it with --node."
     named = {*acting, *silent, *problem.trace.header.nodes}
     unused = [f"`{node}`" for node in problem.nodes if node not in named]
     if unused and any(matcher.names.actors[node] for node in acting - problem.nodes.keys()):
         yield f"Assigned to a process, but neither a node nor a peer of the trace: {listed_values(unused, 3)}."
-
-
-def _with_coverage(finding: TraceFinding, grouped: GroupedSteps, properties: Properties) -> TraceFinding:
-    """Add what was compared to an acceptance. A verdict that rests on missing information becomes unknown."""
-    if finding.outcome is TraceOutcome.REJECTED and finding.kind != "initial" and grouped.detached:
-        place = grouped.events[grouped.detached[0]].place
-        problem = f"`step_of` at {place} names no earlier delivery, so the send was matched with the step before it."
-        remedy = "Record the id of that delivery, or pass --sends-only."
-        return unconfirmed(finding, "assumption", Doubt(Cause.INCOMPLETE, problem, remedy, place))
-    if finding.outcome is not TraceOutcome.ACCEPTED:
-        return finding
-    coverage = coverage_of(grouped)
-    if coverage.is_empty:
-        problem = "No event names an action, a message or a variable of the spec, so any steps would match."
-        remedy = "Record `action`, `kind` or `vars`, or supply them with --mapping."
-        return doubted(finding, "nothing checked", Doubt(Cause.VACUOUS, problem, remedy))
-    tested = f"{finding.reason}: {coverage.describe(properties.count)}"
-    return accepted(NAME, tested, counts=finding.counts, data={**finding.data, "compared": coverage.counts()})
 
 
 def _names_of_values(system: System) -> frozenset[str]:
@@ -382,7 +346,7 @@ def _names_of_values(system: System) -> frozenset[str]:
 
 
 def _is_validated(event: Event, ignored: Collection[str], flat_names: Sequence[str], *, sends_only: bool) -> bool:
-    if event.kind not in _RECORDED_KINDS or event.action in ignored or f"{event.kind} {event.action}" in ignored:
+    if event.kind not in STEP_KINDS or event.action in ignored or f"{event.kind} {event.action}" in ignored:
         return False
     if not sends_only:
         return True

@@ -14,7 +14,7 @@ from operator import is_not
 from typing import Any
 
 from dscheck.traces.events.event import Event
-from dscheck.traces.events.packed_events import column_of, marks_of
+from dscheck.traces.events.packed_events import column_of
 from dscheck.traces.formats.tagged_values import decode
 
 # All that `EventTranslator` and `RecordedStep` take from an event, apart from its place in a step.
@@ -25,11 +25,6 @@ _GROUPING_FIELDS = ("step", "step_of")
 _OBJECTS = {"vars": "variables", "vars_before": "before", "args": "arguments"}
 # The attributes of `Event` for fields of a log that are common names of variables, too.
 NATIVE_FIELDS = {name: name for name in ("role", "term", "lock", "key", "value")} | {"hold": "holds"}
-# The attributes for the fields that always keep their own meaning. Every event has `node`, `seq`, `kind` and `src`.
-_RESERVED_FIELDS = {name: name for name in ("msg", "peer", "action", "op", "dot", "siblings", "group")} | {
-    "f": "function", "ts": "time", "ts_err": "time_error", "lc": "lamport", "vc": "vector", "hlc": "hybrid",
-    "vv": "version", "vv_context": "context", "timestamp": "time",
-}  # fmt: skip
 
 
 def flat_value(event: Event, name: str) -> Any:
@@ -62,36 +57,32 @@ class EventClasses:
     """The events of a trace by class. A class is identified by the index of its first event.
 
     Attributes:
+        names: the variables, parameters and message fields of the spec.
         column: returns a field of each event.
         class_of: the class of each event.
         representatives: the first event of each class, in order of appearance.
         flat_names: the names of the spec that events have as fields of their own, outside `vars` and `args`.
-        foreign_names: the fields such as `http.status`, whose last part is a name of the spec, but the rest no node.
-        unused_names: the entries of `Event.other` that the classes do not tell apart, so that nothing compares them.
-        reserved_names: the other names of the spec that events have as fields, which mean something else there.
+        other_names: the entries of `Event.other` that some event has.
+        unused_names: those that the classes do not tell apart, so that nothing compares them.
     """
 
     def __init__(self, events: Sequence[Event], names: frozenset[str] = frozenset()) -> None:
-        """Classify events. `names` are the variables, parameters and message fields of the spec."""
         self.events = events
+        self.names = names
         self.column = cache(partial(column_of, events))
         self._others = column_of(events, "other")
-        self._other_names: set[str] = set().union(*self._others)
+        self.other_names: set[str] = set().union(*self._others)
         columns = list(map(self.column, _COMPARED_FIELDS))
-        own = set(names & self._other_names - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS})
-        dotted = sorted(name for name in self._other_names if "." in str(name) and name.partition(".")[0] in _OBJECTS)
-        qualified = {name for name in self._other_names - names if str(name).rpartition(".")[2] in names} - {*dotted}
+        own = set(names & self.other_names - {*_COMPARED_OTHER_FIELDS, *_GROUPING_FIELDS})
+        dotted = sorted(name for name in self.other_names if "." in str(name) and name.partition(".")[0] in _OBJECTS)
+        qualified = {name for name in self.other_names - names if str(name).rpartition(".")[2] in names} - {*dotted}
         nodes = set(self.column("node")) if qualified else ()
         own |= {name for name in qualified if name.rpartition(".")[0] in nodes}
-        self.foreign_names = tuple(sorted(qualified - own))
         native = {name: column_of(events, attribute) for name, attribute in NATIVE_FIELDS.items() if name in names}
         native = {name: column for name, column in native.items() if column.count(None) < len(column)}
         self.flat_names = tuple(sorted({*own, *native}))
-        reserved = {name for name in names & _RESERVED_FIELDS.keys() if marks_of(events, _RESERVED_FIELDS[name]).any()}
-        reserved |= names & {"seq", "src"}  # An event has these whether or not they are recorded.
-        self.reserved_names = tuple(sorted((reserved | (names & self._other_names)) - own))
         compared = (*_COMPARED_OTHER_FIELDS, *own, *dotted)
-        self.unused_names = self._other_names.difference(compared, _GROUPING_FIELDS)
+        self.unused_names = self.other_names.difference(compared, _GROUPING_FIELDS)
         columns += [*map(self.other_field, compared), *native.values()]
         # A null differs from a missing field.
         columns += [[name in other for other in self._others] for name in (*own, *dotted)]
@@ -110,11 +101,7 @@ class EventClasses:
 
     def other_field(self, name: str) -> list[Any]:
         """Return one entry of `Event.other` for each event, or None where it is missing."""
-        return [other.get(name) for other in self._others] if name in self._other_names else [None] * len(self._others)
-
-    def has_other_field(self, name: str) -> bool:
-        """Return whether some event has an entry of `Event.other`."""
-        return name in self._other_names
+        return [other.get(name) for other in self._others] if name in self.other_names else [None] * len(self._others)
 
     def members(self, classes: Iterable[int]) -> list[int]:
         """Return the indices of the events in some classes."""

@@ -8,18 +8,9 @@ from dscheck.base.wording import hint
 from dscheck.model.domains import Optional
 from dscheck.model.system import TALLY
 from dscheck.traces.causality.messages import BROADCAST_PEERS
-from dscheck.traces.conformance.constraints import (
-    EventConstraint,
-    MessagePattern,
-)
+from dscheck.traces.conformance.constraints import EventConstraint, MessagePattern
 from dscheck.traces.conformance.event_classes import flat_value
-from dscheck.traces.conformance.name_matching import (
-    UnknownName,
-    messages_named,
-    namesakes,
-    rules_named,
-    without_module,
-)
+from dscheck.traces.conformance.name_matching import UnknownName, messages_named, rules_named, without_module
 from dscheck.traces.conformance.spec_text import recorded_text
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.events.event import Event
@@ -60,7 +51,6 @@ class EventTranslator:
         self._handlers = frozenset(at for at, rule in rules if rule.kind in ("arrival", "quorum")) - self._unhandled
         self._rule_names = {rule.name for rule in system.rules}
         self._rules_named = cache(partial(rules_named, system))
-        self._namesakes = cache(partial(namesakes, system))
         self._messages_named = cache(partial(messages_named, kinds=matcher.kinds))
 
     def constraint(self, event: Event, known: Event | None = None) -> EventConstraint:
@@ -73,25 +63,16 @@ class EventTranslator:
             UnknownName: the spec has no message of the recorded name, or `torn` has an invalid value.
         """
         actor = self._names.actors[event.node]
-        name = self._word(event.action)
-        rules: frozenset[int] | None = None
+        rules = self._rules_named(self._word(event.action)) if event.action else None
         message: MessagePattern | None = None
         kinds: frozenset[str] | None = None
         involves: frozenset[str] | None = None
-        if event.action:
-            rules = self._rules_named(name)
-            if event.kind in ("send", "recv") and (kinds := self._kinds_of_action(event)):
-                if event.kind == "send" and (steps := self._namesakes(rules - self._handlers, actor and actor[0])):
-                    self._names.assumed[f"`{event.action}` on a send is the message, not {' or '.join(steps)}"] = None
-                rules = None
-            elif event.kind != "recv" and len(steps := self._namesakes(rules, actor and actor[0])) > 1:
-                self._names.assumed[f"`{event.action}` may be {' or '.join(steps)}"] = None
         if event.kind in ("send", "recv"):
-            kinds = self._kinds(event, kinds, known)
+            of_action = self._kinds_of_action(event)
+            rules = None if of_action else rules
+            kinds = self._kinds(event, of_action, known)
         elif event.other.get("message") != event.action:
             involves = self._kinds(event, None, None)
-        elif rules and not rules <= self._handlers and self._messages_named(name):
-            self._ignore("`message` where it repeats `action`")
         if event.kind == "internal" and event.peer is not None:
             self._ignore("`peer` of an event whose `kind` is neither send nor recv")
         if self._flat_names:
@@ -119,17 +100,6 @@ class EventTranslator:
             event.kind == "send" and bool(event.peer) and event.peer in BROADCAST_PEERS - self._names.actors.keys(),
             involves,
         )
-
-    def ignore_all_but_variables(self, event: Event) -> None:
-        """Report the fields of an observation that describe a step."""
-        if event.action is not None:
-            self._ignore(f"the action `{event.action}` of an observation")
-        if event.kind != "internal" or event.other.get("message"):
-            self._ignore("the message of an observation")
-        if event.other.get("torn"):
-            self._ignore("`torn` of an observation")
-        for name in event.arguments:
-            self._ignore(f"the argument `{name}` of an observation")
 
     # Steps and messages
 
@@ -172,7 +142,7 @@ class EventTranslator:
         fields = {name: value for name, value in of_send.items() if name in declared or name.isdecimal()}
         fields.update(event.arguments)
         for field in list(fields):
-            is_known = field.isdecimal() or field in self.matcher.fields or self._is_argument(field)
+            is_known = field.isdecimal() or field in self.matcher.fields or any(field in own for own in self._arguments)
             if not is_known and not (event.kind == "recv" and self._is_sender(field, event, kinds)):
                 self._ignore(f"`{field}`, which is not a message field of the spec")
                 del fields[field]
@@ -180,9 +150,6 @@ class EventTranslator:
                 self.matcher.choices_of_sends.add(field)
         peer = known.node if known and event.peer not in self._names.actors else event.peer
         return MessagePattern(kinds, fields, self._names.actors.get(peer) if peer is not None else None)
-
-    def _is_argument(self, name: str) -> bool:
-        return any(name in names for names in self._arguments)
 
     def _is_sender(self, name: str, delivery: Event, kinds: frozenset[str] | None) -> bool:
         """Return whether every handler that may take a delivery calls its sender by this name."""
@@ -209,41 +176,23 @@ class EventTranslator:
             if value is None and name not in event.other:
                 continue
             slot = self._variables.slot(self._names.actors[event.node], name)
-            is_state = slot is not None and name in ("role", "term")  # These describe the node, not its message.
+            domain = None if slot is None else self.matcher.layout.slots[slot][0].domain
+            is_state = domain is not None and name in ("role", "term")  # These describe the node, not its message.
             is_argument = name in declared and not is_state
+            is_unknown = value is None and not isinstance(domain, Optional)
             if name in variables or (is_argument and name in arguments):
                 if value not in [known[name] for known in (variables, arguments) if name in known]:
                     self._ignore(f"the plain field `{name}` of some events")
-                elif slot is not None and name in declared and (name in variables) != (name in arguments):
-                    self._assume_place(name, *(("vars", "args") if name in variables else ("args", "vars")))
-            elif value is None and (is_argument or slot is None or not self._may_be_none(slot)):
-                self._ignore(f"the plain field `{name}` where it is null")
-            elif is_argument:
+            elif is_argument and value is not None:
                 arguments[name] = value
-                self._read_flat(name, "args", "vars" if slot is not None and name not in event.before else "")
-            elif slot is None or name in event.before:
+                self.flat_fields[f"args.{name}"] = None
+            elif is_argument or domain is None or name in event.before or is_unknown:
                 self._ignore(f"the plain field `{name}` of some events")
             else:
-                is_word = name == "role" and not self.matcher.recorded.values(
-                    value, self.matcher.layout.slots[slot][0].domain
-                )
+                is_word = name == "role" and not self.matcher.recorded.values(value, domain)
                 variables[name] = str(value).lower() if is_word else value  # Roles are not case-sensitive.
-                self._read_flat(name, "vars", "args" if name in declared and name not in arguments else "")
-        if len(arguments) + len(variables) == len(event.arguments) + len(event.variables):
-            return event
+                self.flat_fields[f"vars.{name}"] = None
         return replace(event, arguments=arguments, variables=variables)
-
-    def _read_flat(self, name: str, place: str, other: str) -> None:
-        """Record that a plain field is read as an entry of `place`, and report an `other` place that it may mean."""
-        self.flat_fields[f"{place}.{name}"] = None
-        if other:
-            self._assume_place(name, place, other)
-
-    def _assume_place(self, name: str, place: str, other: str) -> None:
-        self._names.assumed[f"the plain field `{name}` is `{place}.{name}`, not `{other}.{name}`"] = None
-
-    def _may_be_none(self, slot: int) -> bool:
-        return isinstance(self.matcher.layout.slots[slot][0].domain, Optional)
 
 
 def switch_of(event: Event, name: str, *words: str) -> bool | str:

@@ -10,20 +10,20 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Any
 
+from dscheck.base.property_kinds import Method
 from dscheck.base.record import record
-from dscheck.base.wording import counted
 from dscheck.model.analysis.traversal import conjuncts, parts_of
 from dscheck.model.expressions import Expression, Let, Literal, Read
 from dscheck.model.layout import State
-from dscheck.model.system import Rule
+from dscheck.model.system import Rule, System
+from dscheck.results.counterexample import Reason
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
 from dscheck.semantics.step import Transition
-from dscheck.traces.conformance.constraints import RecordedStep
+from dscheck.traces.conformance.constraints import ObservedValue, RecordedStep
 from dscheck.traces.conformance.missing_messages import (
     OUT_OF_ORDER,
     compare_lone_send,
-    describe_node,
     explain_missing_delivery,
     explain_other_message,
     explain_undeliverable,
@@ -36,7 +36,7 @@ from dscheck.traces.conformance.nearest import (
     nearest_bindings,
     nearest_values,
 )
-from dscheck.traces.conformance.properties import describe_violation, reason_lines
+from dscheck.traces.conformance.properties import PropertyViolation
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchResult
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.event_descriptions import described, witness
@@ -48,8 +48,10 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, Witness
 NAME = "conformance"
 _MAX_LINE_LENGTH = 150  # characters per line
 _GUARD_FALSE = 3  # the distance of a transition whose guard is false
+_MAX_SOURCES = 200  # search states that are compared with the event
 _MAX_EXPLANATIONS = 3
 _MAX_LINES = 16
+_MAX_REASONS = 8
 _MAX_VALUES = 4
 _Filter = Callable[[StepMatcher, RecordedStep, Rule, EvaluationScope], bool]
 
@@ -71,14 +73,10 @@ class _NearMiss:
     kind: str = "not possible"
 
 
-def explain_initial_mismatch(matcher: StepMatcher, trace: Trace) -> str:
+def explain_initial_mismatch(system: System, pattern: Sequence[ObservedValue]) -> TraceFinding:
     """Explain that no initial state agrees with the header."""
-    pattern = matcher.variables.initial(trace.header.initial)
-    shown = (
-        ", ".join(f"{observed.name} = {text_of(observed.recorded)}" for observed in pattern)
-        or "no initial state at all"
-    )
-    return f"no run of {matcher.system.protocol} starts with the header's initial values: {shown}"
+    shown = ", ".join(f"{one.name} = {text_of(one.recorded)}" for one in pattern) or "no initial state at all"
+    return rejected(f"no run of {system.protocol} starts with the header's initial values: {shown}", kind="initial")
 
 
 def rejected(
@@ -94,7 +92,8 @@ def rejected(
 
 def explain_rejection(trace: Trace, search: ConformanceSearch, found: SearchResult) -> TraceFinding:
     """Explain why the search could not match the next recorded step."""
-    item, sources = _stuck(search, found)
+    item, cut = search.step_order.first_after({candidate.read for candidate in found.furthest})
+    sources = [candidate for candidate in found.furthest if candidate.read == cut][:_MAX_SOURCES]
     matcher = search.moves.matcher
     if item.observes:
         states = [candidate.state for candidate in sources]
@@ -105,21 +104,14 @@ def explain_rejection(trace: Trace, search: ConformanceSearch, found: SearchResu
         key=lambda candidate: candidate[0].distance,
     )
     event = item.first.event
-    where = "" if event.place.line == 0 else f"{event.place}: "
-    lines = [
-        f"{where}{described(event)}: no step of {matcher.system.protocol} matches this event",
-        *describe_node(matcher, item),
-    ]
+    lines = [f"{_where(event)}{described(event)}: no step of {matcher.system.protocol} matches this event"]
+    if item.actor is not None and (process := matcher.system.process_name(*item.actor)) != event.node:
+        lines.append(f"  {event.node} is {process} of {matcher.system.protocol}")
     best, explanation = nearest[0]
-    distinct = list(dict.fromkeys(near.lines for near, _ in nearest))
-    if len(distinct) > 1 or len(sources) > 1:
-        lines.append(f"  {_describe_prefix(len(found.furthest), found.steps)}; none can be extended")
-    for near in distinct[:_MAX_EXPLANATIONS]:
-        lines.extend(f"  {line}" for line in near)
-    if len(distinct) > _MAX_EXPLANATIONS:
-        lines.append(f"  and {counted(len(distinct) - _MAX_EXPLANATIONS, 'explanation')} more")
+    distinct = list(dict.fromkeys(near.lines for near, _ in nearest))[:_MAX_EXPLANATIONS]
+    lines += [f"  {line}" for near in distinct for line in near]
     core = _core(trace, search, item, best.slots, explanation.path())
-    refused = [list(candidate) for candidate in distinct[:_MAX_EXPLANATIONS]]
+    refused = [list(candidate) for candidate in distinct]
     shown = [_truncate(line) for line in lines]
     if len(shown) > _MAX_LINES:
         shown[_MAX_LINES - 1 :] = ["  …"]
@@ -136,25 +128,46 @@ def violation_finding(trace: Trace, search: ConformanceSearch, found: SearchResu
     if violation is None:
         return None
     order = search.step_order
-    first_step = order.located(order.lanes[0].steps[0], order.lanes[0].indices[0])
-    backwards = (order.between(one.read, other.read) for other, one in pairwise(path[at::-1]))
-    item = next(backwards, first_step)
-    hidden = ""
-    if item is None:
-        item = next(filter(None, backwards), None)
-        hidden = "after" if item is not None else "before"
-        item = item or first_step
-    event = item.first.event
+    steps = [order.between(one.read, other.read) for one, other in pairwise(path[: at + 1])]
+    item = next(filter(None, reversed(steps)), order.located(order.lanes[0].steps[0], order.lanes[0].indices[0]))
+    event, broken = item.first.event, violation.property
+    lines = [f"{broken.kind} {broken.name} is broken: {broken.text}"]
+    if steps and steps[-1] is None:
+        lines.append(f"  by a hidden step, {'after' if any(steps) else 'before'} {_where(event)}{described(event)}")
+    elif broken.method is Method.STEPS:
+        lines.append(f"  by {_where(event)}{described(event)}")
+    lines += _violation_details(search.moves.matcher, violation)
     here = witness(event, "broken here")
-    earlier = _earlier_at_node(trace, event)
-    before = [trace.events[max(earlier, key=earlier.__getitem__)]] if earlier else []
-    return rejected(
-        describe_violation(search.moves.matcher, violation, item, hidden),
-        (here,),
-        (here, *(witness(entry, "before it") for entry in before)),
-        violation.property.kind,
-        {"property": violation.property.name},
-    )
+    core = (here, *(witness(trace.events[index], "before it") for index in _previous_at_node(trace, event)))
+    return rejected("\n".join(lines), (here,), core, broken.kind, {"property": broken.name})
+
+
+def _violation_details(matcher: StepMatcher, violation: PropertyViolation) -> list[str]:
+    """Return the changes that break a step property, except those of channels, and why the property is false."""
+    broken, before, after = violation.property, violation.before, violation.after
+    changes = [
+        f"    {matcher.text.slot(slot)}: {matcher.text.at(slot, before)}, then {matcher.text.at(slot, after)}"
+        for slot, (variable, _) in enumerate(matcher.layout.slots)
+        if broken.method is Method.STEPS and before[slot] != after[slot] and variable.role != "channel"
+    ]
+    try:
+        reasons = _reason_lines(explain_formula(matcher.system, broken.condition, after, before))
+    except StepFailed:
+        reasons = ["  it cannot be evaluated here"]
+    return [*changes[:_MAX_VALUES], *(["    …"] if changes[_MAX_VALUES:] else []), *reasons[:_MAX_REASONS]]
+
+
+def _reason_lines(reasons: Sequence[Reason], depth: int = 1) -> list[str]:
+    """Format a tree of reasons as indented lines."""
+    lines = []
+    for reason in reasons:
+        lines.append("  " * depth + (f"{reason.text}: {reason.value}" if reason.value else reason.text))
+        lines += _reason_lines(reason.because, depth + 1)
+    return lines
+
+
+def _where(event: Event) -> str:
+    return f"{event.place}: " if event.place.line else ""
 
 
 def _explain_observation(matcher: StepMatcher, item: RecordedStep, states: Iterable[State]) -> TraceFinding:
@@ -166,22 +179,10 @@ def _explain_observation(matcher: StepMatcher, item: RecordedStep, states: Itera
     if len(nearest) > _MAX_VALUES:
         lines.append(f"and {len(nearest) - _MAX_VALUES} more differ")
     lines = lines or ["the spec reaches this state, but it is not quiescent"]
-    where = "" if event.place.line == 0 else f"{event.place}: "
-    head = f"{where}{matcher.system.protocol} cannot reach the observed state after the preceding steps"
+    head = f"{_where(event)}{matcher.system.protocol} cannot reach the observed state after the preceding steps"
     refused = (witness(event, "refused"),)
     data = {"event": item.index, "refused": [lines]}
     return rejected("\n  ".join(map(_truncate, (head, *lines))), refused, refused, "values", data)
-
-
-def _describe_prefix(explanations: int, steps: int) -> str:
-    before = "the step" if steps == 1 else f"the {steps:,} steps"
-    return f"{explanations:,} explanations of {before} before it" if steps else f"{explanations:,} initial states"
-
-
-def _stuck(search: ConformanceSearch, found: SearchResult) -> tuple[RecordedStep, list[Explanation]]:
-    """Return the first unmatched step and the search states that precede it."""
-    item, first = search.step_order.first_after({candidate.read for candidate in found.furthest})
-    return item, [candidate for candidate in found.furthest if candidate.read == first][:200]
 
 
 def _nearest(search: ConformanceSearch, item: RecordedStep, explanation: Explanation) -> _NearMiss:
@@ -215,7 +216,7 @@ def _nearest(search: ConformanceSearch, item: RecordedStep, explanation: Explana
         )
     ]
     if item.is_lone_send:
-        mine = dict(explanation.unrecorded).get(item.actor, ())
+        mine = dict(explanation.configuration.unrecorded).get(item.actor, ())
         for structural, number, lines, slots in compare_lone_send(matcher, item, state, mine):
             misses.append(_NearMiss((structural, number), lines, slots, "values"))
     nearest = min(misses, key=lambda near: near.distance, default=None)
@@ -309,10 +310,7 @@ def _blocked(
     slots = () if empty is None else _slots_read(empty, scope)
     if not slots:
         return _NearMiss((6, 0), (f"`{rule.name}` has no such arguments",))
-    of = "; ".join(
-        f"{matcher.text.slot(slot)}: {matcher.text.value(state[slot], matcher.layout.slots[slot][0].domain)}"
-        for slot in slots
-    )
+    of = "; ".join(f"{matcher.text.slot(slot)}: {matcher.text.at(slot, state)}" for slot in slots)
     return _NearMiss((6, 0), (f"`{rule.name}` has nothing to choose from: {of}",), slots)
 
 
@@ -324,22 +322,16 @@ def _first_false(matcher: StepMatcher, rule: Rule, scope: EvaluationScope) -> _N
                 passed += 1
                 continue
             closed = _closed(conjunct, rule, scope)
-            because = reason_lines(explain_formula(matcher.system, closed, scope.state, scope.state))
+            because = _reason_lines(explain_formula(matcher.system, closed, scope.state, scope.state))
         except StepFailed as stopped:
             return _NearMiss((4, -passed), (f"`{rule.name}` fails: {stopped.failed.failure.message}",))
         text = "" if conjunct.span is None else matcher.system.source.slice(conjunct.span)
         if not text and rule.kind == "quorum" and not isinstance(conjunct, Read):
-            return _NearMiss(
-                (_GUARD_FALSE, -passed),
-                (f"`{rule.name}` needs a quorum, and too few messages can have been delivered",),
-            )
+            text, because = "a quorum, and too few messages can have been delivered", []
         head = f"`{rule.name}` needs {text}" if text else f"`{rule.name}` is disabled"
         tail = [line for line in because[:_MAX_VALUES] if line.strip() != f"{text}: false"]
-        return _NearMiss(
-            (_GUARD_FALSE, -passed),
-            (head + (", but:" if tail else ""), *(f"  {line}" for line in tail)),
-            _slots_read(conjunct, scope),
-        )
+        lines = (head + (", but:" if tail else ""), *tail)
+        return _NearMiss((_GUARD_FALSE, -passed), lines, _slots_read(conjunct, scope))
     return _NearMiss((4, -passed), (f"`{rule.name}` is disabled",))
 
 
@@ -381,16 +373,16 @@ def _core(
             if (changing := search.step_order.between(before.read, after.read)) is not None:
                 core.setdefault(changing.index, witness(changing.first.event, "changed it last"))
                 break
-    if earlier := _earlier_at_node(trace, event):
-        last = max(earlier, key=earlier.__getitem__)
+    for last in _previous_at_node(trace, event):
         core.setdefault(last, witness(trace.events[last], "previous event of that node"))
     return tuple(core.values())[:4]
 
 
-def _earlier_at_node(trace: Trace, event: Event) -> dict[int, int]:
-    """Return the sequence numbers of the events that precede an event in program order, by their indices."""
+def _previous_at_node(trace: Trace, event: Event) -> list[int]:
+    """Return the index of the event that precedes an event in program order, if there is one."""
     numbered = zip(column_of(trace.events, "node"), sequence_numbers(trace.events).tolist(), strict=True)
-    return {index: seq for index, (node, seq) in enumerate(numbered) if node == event.node and seq < event.seq}
+    earlier = {index: seq for index, (node, seq) in enumerate(numbered) if node == event.node and seq < event.seq}
+    return [max(earlier, key=earlier.__getitem__)] if earlier else []
 
 
 def _other_end(trace: Trace, item: RecordedStep) -> list[int]:

@@ -5,14 +5,13 @@ from dataclasses import replace
 
 from dscheck.base.record import record
 from dscheck.traces.causality.messages import SendOf
-from dscheck.traces.conformance.candidates import CandidateRules, argument_readings
+from dscheck.traces.conformance.candidates import CandidateRules
 from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.event_translation import EventTranslator, switch_of
 from dscheck.traces.conformance.message_links import MessageLinks
-from dscheck.traces.events.arrays import np
+from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.events.event import Event
-from dscheck.traces.events.packed_events import kinds_of, marks_of
 
 # The class of an event, and that of its send if it is a delivery.
 _EventKey = tuple[int, int | None]
@@ -25,8 +24,6 @@ class GroupedSteps:
     Attributes:
         groups: the indices of the events of each step.
         detached: the sends without `step` whose `step_of` names no earlier delivery of their node.
-        unread: descriptions of the fields that would tie events to steps or messages, but have no effect.
-        late: the sends that are recorded after a later step of their node has begun.
     """
 
     events: Sequence[Event]
@@ -34,8 +31,6 @@ class GroupedSteps:
     groups: Mapping[int, Sequence[int]]
     links: MessageLinks
     detached: Sequence[int]
-    unread: Sequence[str]
-    late: Sequence[int]
 
 
 def group_steps(
@@ -57,13 +52,12 @@ def group_steps(
     matcher = translator.matcher
     class_of = classes.class_of
     labels = [None] * len(class_of) if ungrouped else classes.other_field("step")
-    groups, undelivered, late = ({at: [at] for at in chosen}, [], []) if ungrouped else _groups(classes, chosen, labels)
+    groups, detached, late = ({at: [at] for at in chosen}, [], set()) if ungrouped else _groups(classes, chosen, labels)
     keys: list[_EventKey] = [(event_class, None) for event_class in class_of]
     for delivery, send in zip(send_of.deliveries.tolist(), send_of.sends.tolist(), strict=True):
         keys[delivery] = (class_of[delivery], class_of[send])
     maybe_torn = _before_torn_sends(classes, groups, labels)
-    late_sends = set(late)
-    interrupted = {index for index, group in groups.items() if group[-1] in late_sends} if late else set()
+    interrupted = {index for index, group in groups.items() if group[-1] in late} if late else set()
     key_of = keys.__getitem__
     first_equal: dict[Hashable, int] = {}
     originals = [
@@ -82,11 +76,10 @@ def group_steps(
                 event_class, send_class = key
                 send_event = None if send_class is None else classes.representatives[send_class]
                 constraints[key] = translator.constraint(classes.representatives[event_class], send_event)
-                matcher.names.assumed.update(dict.fromkeys(argument_readings(matcher, constraints[key])))
         group = [constraints[key] for key in group_keys]
         if index in maybe_torn or any(event.torn for event in group):  # Events before the crash may still say `false`.
             group = [replace(event, torn=event.torn or None) for event in group]
-        distinct[index] = _recorded_step(translator, index, group, is_labelled=labels[index] is not None)
+        distinct[index] = _recorded_step(matcher, index, group, is_labelled=labels[index] is not None)
     received = frozenset(kind for step in distinct.values() for kind in _received(step))
     candidates = CandidateRules(matcher.system, received)
     has_lone_sends = any(step.is_lone_send for step in distinct.values())
@@ -100,28 +93,13 @@ def group_steps(
     has_observations = any(step.observes for step in distinct.values())  # These neither send nor consume a message.
     acting = [at for at in chosen if at not in steps or not steps[at].observes] if has_observations else chosen
     links = MessageLinks(classes, acting, matcher.names.actors, send_of)
-    kinds = classes.column("kind")
-    detached = [index for index in undelivered if labels[index] is None and kinds[index] == "send"]
-    with_id = np.flatnonzero(kinds_of(classes.events, ("internal",)) & marks_of(classes.events, "msg"))
-    unread = {
-        "`step` and `step_of`, since a send may follow any earlier step": ungrouped
-        and any(value is not None for name in ("step", "step_of") for value in classes.other_field(name)),
-        "`step_of` where it does not tie a send to an earlier delivery": undelivered,
-        "`step` of a send that `step_of` ties to another step": _splits_a_step(classes, groups, labels),
-        "the message id of an event whose `kind` is neither send nor recv": np.isin(with_id, chosen).any(),
-        "`observes` of an event that shares its step with others": classes.has_other_field("observes")
-        and any(
-            step.sends and any(switch_of(one.event, "observes", "quiet") for one in (step.first, *step.sends))
-            for step in distinct.values()
-        ),
-    }
-    return GroupedSteps(classes.events, steps, groups, links, detached, [text for text in unread if unread[text]], late)
+    return GroupedSteps(classes.events, steps, groups, links, detached)
 
 
 def _groups(
     classes: EventClasses, chosen: Sequence[int], labels: Sequence[object]
-) -> tuple[dict[int, list[int]], list[int], list[int]]:
-    """Return the events of each step by its first event, those whose `step_of` has no effect, and the late ones.
+) -> tuple[dict[int, list[int]], list[int], set[int]]:
+    """Return the events of each step by its first event, the detached sends, and those that follow a later step.
 
     Args:
         labels: the field `step` of each event.
@@ -131,27 +109,27 @@ def _groups(
     groups: dict[Hashable, list[int]] = {}
     deliveries: dict[tuple[str, str], Hashable] = {}  # the group of a node's latest delivery of a message
     latest: dict[str, Hashable] = {}  # the group of each node that began last
-    undelivered = []
-    late = []
+    detached = []
+    late = set()
     delivered = {str(cause) for cause in causes if cause is not None}
     for index in chosen:
         label = labels[index]
         key: Hashable = index if label is None else (nodes[index], str(label))
         if delivered and kinds[index] == "recv" and messages[index] in delivered:
             deliveries[nodes[index], messages[index]] = key
-        if causes[index] is not None:
-            if kinds[index] == "send" and (cause := (nodes[index], str(causes[index]))) in deliveries:
+        if causes[index] is not None and kinds[index] == "send":
+            if (cause := (nodes[index], str(causes[index]))) in deliveries:
                 key = deliveries[cause]
-            else:
-                undelivered.append(index)
+            elif label is None:
+                detached.append(index)
         if key in groups:
             groups[key].append(index)
             if latest[nodes[index]] != key:
-                late.append(index)
+                late.add(index)
         else:
             groups[key] = [index]
             latest[nodes[index]] = key
-    return {group[0]: group for group in groups.values()}, undelivered, late
+    return {group[0]: group for group in groups.values()}, detached, late
 
 
 def _before_torn_sends(
@@ -174,26 +152,16 @@ def _before_torn_sends(
     return found
 
 
-def _splits_a_step(classes: EventClasses, groups: Mapping[int, Sequence[int]], labels: Sequence[object]) -> bool:
-    """Return whether `step_of` has put events with the same `step` into different groups."""
-    if all(cause is None for cause in classes.other_field("step_of")):
-        return False
-    nodes = classes.column("node")
-    first: dict[Hashable, int] = {}
-    labelled = ((index, member) for index, group in groups.items() for member in group if labels[member] is not None)
-    return any(first.setdefault((nodes[member], str(labels[member])), index) != index for index, member in labelled)
-
-
 def _recorded_step(
-    translator: EventTranslator, index: int, group: Sequence[EventConstraint], *, is_labelled: bool
+    matcher: StepMatcher, index: int, group: Sequence[EventConstraint], *, is_labelled: bool
 ) -> RecordedStep:
     first, *sends = group
     observation = switch_of(first.event, "observes", "quiet")
     observes = not sends and bool(observation)
-    if observes:
-        translator.ignore_all_but_variables(first.event)
+    if observes and (first.event.action or first.message or first.arguments or first.involves or first.torn):
+        matcher.ignore("all of an observation but its variables")
     is_lone_send = not sends and first.event.kind == "send" and not is_labelled and not observes
-    actor = translator.matcher.names.actors[first.event.node]
+    actor = matcher.names.actors[first.event.node]
     return RecordedStep(actor, index, first, tuple(sends), is_lone_send, observes, observes and observation == "quiet")
 
 

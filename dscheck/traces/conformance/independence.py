@@ -12,12 +12,18 @@ P. Godefroid: Partial-order methods for the verification of concurrent systems. 
 
 from collections.abc import Callable, Iterator, Mapping
 from functools import cached_property
+from typing import Any
 
+from dscheck.model.analysis.read_sets import read_by, written_by
+from dscheck.model.analysis.traversal import inner_fields
+from dscheck.model.domains import Id
+from dscheck.model.effects import Choose, ForEach, LetIn, Write
+from dscheck.model.expressions import Apply, Expression, Invoke, Let, Literal, Read
 from dscheck.model.layout import layout_of
-from dscheck.model.system import System
+from dscheck.model.system import Rule, System, Variable
 from dscheck.traces.conformance.constraints import RecordedStep
-from dscheck.traces.conformance.footprint import shared_variables, variables_accessed
 
+_COMMUTING_ROLES = {"budget", "knowledge", "honest"}  # only decremented, private, and constant, respectively
 _CONSUMING_KINDS = {"arrival", "quorum", "discard"}
 
 
@@ -55,7 +61,7 @@ class Independence:
             return set()
         rules = self._system.rules
         contested = {*self.shared, *watched, *(name for step in distinct for name, own in self._seen(step) if not own)}
-        dependent = {at for at, rule in enumerate(rules) if contested & variables_accessed(self._system, rule)}
+        dependent = {at for at, rule in enumerate(rules) if contested & _accessed(self._system, rule)}
         consuming = {at for at, rule in enumerate(rules) if rule.kind in _CONSUMING_KINDS}
         waiting = {rules[at].process for at in self._hidden & (dependent | consuming)}
         local = [
@@ -84,3 +90,64 @@ class Independence:
                 variable, indices = slots[observed.slot]
                 owner = (variable.indices[0].process, indices[0]) if len(indices) == 1 else None
                 yield variable.name, owner is not None and owner == step.actor and not variable.ghost
+
+
+def _accessed(system: System, rule: Rule) -> frozenset[str]:
+    return read_by(system, (rule.parameters, rule.guard, rule.body)) | written_by(rule.body)
+
+
+def shared_variables(system: System) -> tuple[str, ...]:
+    """Return the variables that may make steps of different processes dependent, in declaration order.
+
+    Steps commute if each accesses only its own process and its own ends of channels. A loss or a duplication affects
+    only whether a delivery from one channel is enabled.
+    """
+    names = {name for rule in system.rules if rule.process for name in _shared_by(system, rule)}
+    has_cuts = any(rule.kind in ("cut", "heal") for rule in system.rules)
+    return tuple(one.name for one in system.variables if one.name in names or (has_cuts and one.role == "cut"))
+
+
+def _shared_by(system: System, rule: Rule) -> Iterator[str]:
+    """Yield the variables that a rule of a process accesses where other processes may access them too."""
+    variables = {variable.name: variable for variable in system.variables}
+    invoked = set()
+    # Each part of the rule comes with the names that certainly denote the process that takes the step.
+    todo: list[tuple[Any, frozenset[str]]] = [((rule.parameters[1:], rule.guard, rule.body), frozenset({"self"}))]
+    while todo:
+        node, own = todo.pop()
+        kind: type = type(node)
+        parts = node if kind is tuple else [getattr(node, field) for field in inner_fields(kind)]
+        match node:
+            # Unreachable code may read the budget of a fault that is disabled, and has no variable.
+            case Read(variable, indices) | Write(variable, indices) if variable in variables:
+                if _is_shared(rule, variables[variable], [_is_own(rule, index, own) for index in indices]):
+                    yield variable
+            case Apply("length", (Read(variable),)) if variables[variable].role == "channel":
+                yield variable  # The length depends on both the sender and the receiver.
+            case Let(name, value, body) | LetIn(name, value, body):
+                parts = [value]
+                todo.append((body, own | {name} if _is_own(rule, value, own) else own - {name}))
+            case ForEach(name) | Choose(name):
+                own -= {name}
+            case Invoke(name, arguments):
+                given = zip(system.definitions[name].parameters, arguments, strict=True)
+                inner = frozenset(parameter for (parameter, _), argument in given if _is_own(rule, argument, own))
+                if (name, inner) not in invoked:
+                    invoked.add((name, inner))
+                    todo.append((system.definitions[name].body, inner))
+        todo += ((part, own) for part in parts)
+
+
+def _is_shared(rule: Rule, variable: Variable, are_own: list[bool]) -> bool:
+    """Return whether an access may conflict with another process, given which of its indices are the own process."""
+    if variable.role in _COMMUTING_ROLES or (variable.ghost and are_own):
+        return False
+    if variable.role == "channel":  # A reset takes away messages that their receivers could have handled first.
+        return not any(are_own) or (rule.kind == "crash" and not are_own[-1])
+    return not are_own or not are_own[0] or variable.role == "cut"
+
+
+def _is_own(rule: Rule, index: Expression, own: frozenset[str]) -> bool:
+    if isinstance(index, Literal):
+        return isinstance(index.domain, Id) and index.domain.process == rule.process and index.domain.size == 1
+    return getattr(index, "name", None) in own

@@ -60,13 +60,8 @@ def explain_undeliverable(
                 text = matcher.text.value(message, messages_of(variable))
                 text += "" if pattern.peer else f" from {matcher.system.process_name(*sender)}"
                 differences = "; ".join(map(matcher.text.difference, mismatches[:_MAX_VALUES]))
-                others.append(
-                    (
-                        any(mismatch.what == "the message" for mismatch in mismatches),
-                        len(mismatches),
-                        f"  {text}: {differences}",
-                    )
-                )
+                is_other_kind = mismatches[0].what == "the message"
+                others.append((is_other_kind, len(mismatches), f"  {text}: {differences}"))
     text = matcher.text.pattern(item.first)
     if not others:
         return (f"{text} cannot be delivered: no message is in flight",), tuple(slots)
@@ -131,17 +126,14 @@ def compare_lone_send(
             slots = tuple(_decisive(matcher, item, sent.rule))
             plain = [slot for slot in slots if not isinstance(matcher.layout.slots[slot][0].domain, List | Map | Bag)]
             context = ", ".join(
-                f"{matcher.text.slot(slot)} is {matcher.text.value(state[slot], matcher.layout.slots[slot][0].domain)}"
-                for slot in plain[:_MAX_VALUES]
+                f"{matcher.text.slot(at)} is {matcher.text.at(at, state)}" for at in plain[:_MAX_VALUES]
             )
             lines += [f"  where {context}"] if context else []
         yield len(mismatches), len(mismatches) + len(of_values), tuple(lines), slots
 
 
 def explain_missing_delivery(matcher: StepMatcher, item: RecordedStep) -> tuple[str, ...] | None:
-    """Explain a lone send that a handler could only make after a delivery which is not recorded, if that is the
-    case.
-    """
+    """Explain a lone send that a handler could only make after an unrecorded delivery, or return None."""
     pattern = item.first.message
     if not item.is_lone_send or pattern is None or pattern.kinds is None or item.actor is None:
         return None
@@ -168,11 +160,3 @@ def _decisive(matcher: StepMatcher, item: RecordedStep, rule: int) -> Iterator[i
         own = len(indices) == 1 and variable.indices[0].process == item.actor[0] and indices[0] == item.actor[1]
         if own and variable.name in names:
             yield slot
-
-
-def describe_node(matcher: StepMatcher, item: RecordedStep) -> tuple[str, ...]:
-    """Return a line such as `5 is Node[4] of Raft` if the spec and the trace name the node differently."""
-    node = item.first.event.node
-    if item.actor is None or matcher.system.process_name(*item.actor) == node:
-        return ()
-    return (f"  {node} is {matcher.system.process_name(*item.actor)} of {matcher.system.protocol}",)

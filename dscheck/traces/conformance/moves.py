@@ -5,11 +5,12 @@ compared with the spec only the first time.
 """
 
 from collections.abc import Collection, Hashable, Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from functools import lru_cache
 
 from dscheck.model.layout import State
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_notes
-from dscheck.traces.conformance.candidates import ParameterConstraints, choices_at, parameter_constraints
+from dscheck.traces.conformance.candidates import Choices, recorded_parameters, with_messages
 from dscheck.traces.conformance.constraints import START, EventConstraint, Link, RecordedStep, SentMessage
 from dscheck.traces.conformance.deferred_sends import SendLedger, initial_ledgers
 from dscheck.traces.conformance.grouping import GroupedSteps
@@ -27,6 +28,7 @@ Move = tuple["Configuration", tuple[State, ...]]
 _MAX_CACHED_STATES = 50_000  # states whose hidden transitions are cached
 
 
+@dataclass(eq=False, slots=True)
 class Configuration:
     """A state of the spec with the sent messages that no event has matched yet. Equal ones are the same object.
 
@@ -36,16 +38,11 @@ class Configuration:
         ledger: replaces `unrecorded`, `tags` and `votes` when only sends and actions are validated.
     """
 
-    __slots__ = ("ledger", "state", "tags", "unrecorded", "votes")
-
-    def __init__(
-        self, state: State, unrecorded: Unrecorded, tags: Tags, votes: Votes, ledger: SendLedger | None
-    ) -> None:
-        self.state = state
-        self.unrecorded = unrecorded
-        self.tags = tags
-        self.votes = votes
-        self.ledger = ledger
+    state: State
+    unrecorded: Unrecorded
+    tags: Tags
+    votes: Votes
+    ledger: SendLedger | None
 
 
 class Moves:
@@ -53,9 +50,13 @@ class Moves:
 
     Args:
         hidden: the indices of the rules that may fire without an event.
+        sends_only: whether a send event may come any time after the step that sent the message.
     """
 
-    def __init__(self, steps: Steps, matcher: StepMatcher, hidden: frozenset[int], grouped: GroupedSteps) -> None:
+    def __init__(
+        self, steps: Steps, matcher: StepMatcher, hidden: frozenset[int], grouped: GroupedSteps, *, sends_only: bool
+    ) -> None:
+        self._sends_only = sends_only
         self.steps = steps
         self.matcher = matcher
         self.hidden = hidden
@@ -67,8 +68,8 @@ class Moves:
         self.deliveries = RecordedDeliveries(steps, grouped.steps.values(), hidden)
         self._configurations: dict[Hashable, Configuration] = {}
         self._matches: dict[Hashable, tuple[Move, ...]] = {}
-        self._hidden_transitions: dict[State, list[tuple[Actor, Transition]]] = {}
-        self._parameters: dict[tuple[int, int], ParameterConstraints] = {}  # by step and rule
+        self._hidden_in = lru_cache(_MAX_CACHED_STATES)(self._hidden_transitions)
+        self._parameters: dict[tuple[int, int], Choices] = {}  # by step and rule
 
     def _configuration(
         self,
@@ -86,6 +87,9 @@ class Moves:
     def initial(self, states: list[State], senders: Collection[Actor]) -> list[Configuration]:
         """Return the initial configurations. The first events of `senders` may record what `on start` sent."""
         found = dict.fromkeys(states, False)
+        if self._sends_only:
+            ledgers = initial_ledgers(self.matcher)
+            return [self._configuration(state, ledger=ledger) for state, ledger in ledgers if state in found]
         configurations = []
         for state, notes in initial_notes(self.steps.system) if senders else ():
             if state not in found or not notes:
@@ -102,12 +106,6 @@ class Moves:
                     tags = self.tags.unmarked(tags, actor)
             configurations.append(self._configuration(state, unrecorded, tags))
         return configurations + [self._configuration(state) for state, is_done in found.items() if not is_done]
-
-    def initial_with_ledgers(self, states: list[State]) -> list[Configuration]:
-        """Return the initial configurations for validation by sends and actions alone."""
-        allowed = set(states)
-        ledgers = initial_ledgers(self.matcher)
-        return [self._configuration(state, ledger=ledger) for state, ledger in ledgers if state in allowed]
 
     # Recorded steps
 
@@ -258,11 +256,11 @@ class Moves:
                 yield from ((step, handler) for handler in self._of_rules(item, counting, step.successor))
 
     def _of_rules(self, item: RecordedStep, rules: frozenset[int], state: State) -> Iterator[Transition]:
-        for rule in sorted(rules):
-            key = (item.index, rule)
-            if key not in self._parameters:
-                self._parameters[key] = parameter_constraints(self.matcher, item, self.steps.system.rules[rule])
-            yield from self.steps.of_rule(rule, state, choices_at(self.matcher, item, self._parameters[key], state))
+        for at in sorted(rules):
+            rule = self.steps.system.rules[at]
+            if (known := self._parameters.get((item.index, at))) is None:
+                known = self._parameters[item.index, at] = recorded_parameters(self.matcher, item, rule)
+            yield from self.steps.of_rule(at, state, with_messages(self.matcher, item, rule, known, state))
 
     # Send events
 
@@ -353,16 +351,8 @@ class Moves:
             elif (ledger := source.ledger.after_step(self.steps, self.matcher, state, step)) is not None:
                 yield self._configuration(step.successor, ledger=ledger)
 
-    def _hidden_in(self, state: State) -> list[tuple[Actor, Transition]]:
-        if not self.hidden:
-            return []
-        if state not in self._hidden_transitions:
-            if len(self._hidden_transitions) >= _MAX_CACHED_STATES:
-                self._hidden_transitions.clear()
-            self._hidden_transitions[state] = [
-                (actor, step) for actor in self.steps.actors for step in self.steps.of(actor, state, self.hidden)
-            ]
-        return self._hidden_transitions[state]
+    def _hidden_transitions(self, state: State) -> list[tuple[Actor, Transition]]:
+        return [(actor, step) for actor in self.steps.actors for step in self.steps.of(actor, state, self.hidden)]
 
 
 def delivery_of(item: RecordedStep) -> Link | None:

@@ -65,14 +65,9 @@ class Naming:
         """
         if process in self.may_lack_zero and str(recorded) == "0":
             raise UnknownName("a value refers to the node `0`, but the nodes are numbered from 1")
-        names = self.ids[process, index]
         if process in self.from_one and str(recorded).isdecimal():
             self.assumed[f"a number denotes a process by its index, so 0 is `{self.from_one[process]}`"] = None
-        if not isinstance(recorded, str | int) or (text := str(recorded)) not in names:
-            return False
-        if self.actors.get(text) not in (None, (process, index)):
-            self.assumed[f"the value `{text}` may denote a process of {process}, and not the node `{text}`"] = None
-        return True
+        return isinstance(recorded, str | int) and str(recorded) in self.ids[process, index]
 
 
 def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] | None = None) -> Naming:
@@ -249,13 +244,6 @@ def rules_named(system: System, name: str) -> frozenset[int]:
     return frozenset(
         index for index, rule in enumerate(system.rules) if plain in map(_plain, _names_of_rule(rule.name))
     )
-
-
-def namesakes(system: System, rules: frozenset[int], process: str | None) -> tuple[str, ...]:
-    """Describe the different steps of a process set, or of any if it is None, among some rules."""
-    own = (system.rules[at] for at in sorted(rules) if process in (None, system.rules[at].process))
-    steps = dict.fromkeys(f"the {'action' if rule.kind == 'action' else 'step'} `{rule.name}`" for rule in own)
-    return tuple(steps)
 
 
 def messages_named(name: str, kinds: Iterable[str]) -> frozenset[str]:

@@ -12,7 +12,7 @@ from dscheck.model.expressions import Read
 from dscheck.model.layout import State
 from dscheck.model.system import Rule
 from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, scope_of
-from dscheck.traces.conformance.candidates import Choices, parameter_constraints
+from dscheck.traces.conformance.candidates import Choices, recorded_parameters
 from dscheck.traces.conformance.constraints import RecordedStep
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import process_set
@@ -23,7 +23,7 @@ _MAX_BINDINGS = 1_000
 
 def nearest_values(matcher: StepMatcher, item: RecordedStep, rule: Rule, state: State) -> Choices:
     """Return the recorded parameter values, replacing those that are out of range with a few alternatives."""
-    recorded = parameter_constraints(matcher, item, rule).known
+    recorded = recorded_parameters(matcher, item, rule)
     first = {0: recorded[0]} if item.actor is not None else {}
     if rule.kind == "arrival":
         return first

@@ -1,6 +1,6 @@
 """Evaluation of invariants and step properties along a validated trace."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from operator import itemgetter
 
@@ -9,16 +9,8 @@ from dscheck.base.record import record
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, System
-from dscheck.results.counterexample import Reason
 from dscheck.search.stepper import Formulas, StepperFactory
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
-from dscheck.semantics.explain import explain_formula
-from dscheck.traces.conformance.constraints import RecordedStep
-from dscheck.traces.conformance.step_matcher import StepMatcher
-from dscheck.traces.event_descriptions import described
-
-_MAX_REASONS = 8
-_MAX_CHANGES = 4
 
 
 @record
@@ -77,53 +69,3 @@ class Properties:
 
 def _slot_getter(slots: Sequence[int]) -> Callable[[State], object]:
     return itemgetter(*slots) if slots else lambda _: ()
-
-
-def describe_violation(matcher: StepMatcher, violation: PropertyViolation, item: RecordedStep, hidden: str) -> str:
-    """Describe a property violation.
-
-    Args:
-        item: the recorded step that causes it, or the one next to the hidden step that does.
-        hidden: `before` or `after`, the position of that hidden step; empty if the recorded step is the cause.
-    """
-    broken = violation.property
-    lines = [f"{broken.kind} {broken.name} is broken: {broken.text}"]
-    event = item.first.event
-    recorded = (f"{event.place}: " if event.place.line else "") + described(event)
-    if hidden:
-        lines.append(f"  by a hidden step, {hidden} {recorded}")
-    elif broken.method is Method.STEPS:
-        lines.append(f"  by {recorded}")
-    if broken.method is Method.STEPS:
-        lines += [f"    {change}" for change in _changes(matcher, violation)]
-    try:
-        reasons = reason_lines(explain_formula(matcher.system, broken.condition, violation.after, violation.before))
-        lines += [f"  {line}" for line in reasons[:_MAX_REASONS]]
-    except StepFailed:
-        lines.append("  it cannot be evaluated here")
-    return "\n".join(lines)
-
-
-def _changes(matcher: StepMatcher, violation: PropertyViolation) -> Iterator[str]:
-    """Yield the variables that the step changed, except channels."""
-    shown = 0
-    for slot, (variable, _) in enumerate(matcher.layout.slots):
-        one = violation.before[slot]
-        other = violation.after[slot]
-        if one == other or variable.role == "channel":
-            continue
-        if shown == _MAX_CHANGES:
-            yield "…"
-            return
-        shown += 1
-        domain = variable.domain
-        yield f"{matcher.text.slot(slot)}: {matcher.text.value(one, domain)}, then {matcher.text.value(other, domain)}"
-
-
-def reason_lines(reasons: Sequence[Reason], depth: int = 0) -> list[str]:
-    """Format a tree of reasons as indented lines."""
-    lines = []
-    for reason in reasons:
-        lines.append("  " * depth + (f"{reason.text}: {reason.value}" if reason.value else reason.text))
-        lines += reason_lines(reason.because, depth + 1)
-    return lines

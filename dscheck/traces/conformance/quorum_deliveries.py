@@ -21,7 +21,7 @@ from dscheck.semantics.step import EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import Mismatch, RecordedStep, ends_of
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.steps import Process, Steps, process_set
-from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.header_fields import has_settings
 
 # The delivered messages that quorum handlers may count: sender, receiver and content.
@@ -111,14 +111,6 @@ def unrecorded_counting(steps: Steps, recorded: Iterable[RecordedStep]) -> froze
     return frozenset(at for at in counting if (rules[at].process, rules[at].about) in missing)
 
 
-def first_global_delivery(steps: Steps, grouped: GroupedSteps) -> Event | None:
-    """Return the first global state whose action may name a quorum step or the delivery of one of its votes."""
-    items = _distinct(steps, grouped.steps.values())
-    return next(
-        (one.first.event for one in items if one.of_anyone and one.first.rules and _delivering(steps, one)), None
-    )
-
-
 def _distinct(steps: Steps, items: Iterable[RecordedStep]) -> list[RecordedStep]:
     """Return the different steps that may matter to a quorum."""
     return list({item.index: item for item in items if not item.observes}.values()) if steps.quorums else []
@@ -149,8 +141,7 @@ class RecordedDeliveries:
     """Relates quorum handlers to the recorded deliveries. Hidden handlers are exempt.
 
     Attributes:
-        assumed: the kinds for which `mismatch` let a handler fire because none of their deliveries is recorded,
-            or at a process that crashes, which erases its tally and needs the votes delivered again.
+        assumed: the kinds for which `mismatch` let a handler fire because none of their deliveries is recorded.
     """
 
     def __init__(self, steps: Steps, items: Iterable[RecordedStep], hidden: frozenset[int]) -> None:
@@ -171,10 +162,6 @@ class RecordedDeliveries:
             for at in self._quorums
             if (rules[at].process, rules[at].about) in (certain if at in self._exact else possible)
         }
-        crashes = {at for at, rule in enumerate(rules) if rule.kind == "crash" or rule.torn}
-        unattributed = hidden.union(*(item.rules for item in items if item.of_anyone))
-        self._hides_crashes = {rules[at].process for at in crashes & unattributed}
-        self._crashing = {item.actor for item in items if not crashes.isdisjoint(item.rules)}
         self.assumed: set[str] = set()
 
     def after_delivery(self, votes: Votes, note: EvaluatedNote) -> Votes:
@@ -200,8 +187,6 @@ class RecordedDeliveries:
         scope = scope_of(self._system, before, layout=self._layout).bind("self", actor[1])
         needed = len(heard) if rule.threshold is None else evaluate(rule.threshold, scope)
         if len(senders) >= needed:
-            if step.rule not in self._exact and (actor in self._crashing or rule.process in self._hides_crashes):
-                self.assumed.add(f"{rule.about} again after a crash")
             return None
         names = ", ".join(self._system.process_name(*entry) for entry in sorted(senders))
         recorded = f"a delivery from {names} alone" if senders else f"no delivery of such a {rule.about}"

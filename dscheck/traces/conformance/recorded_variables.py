@@ -6,14 +6,9 @@ from typing import Any
 from dscheck.base.options import setting_text
 from dscheck.model.layout import layout_of
 from dscheck.model.system import System
-from dscheck.traces.conformance.constraints import (
-    ObservedValue,
-)
+from dscheck.traces.conformance.constraints import ObservedValue
 from dscheck.traces.conformance.event_classes import fingerprint
-from dscheck.traces.conformance.name_matching import (
-    Naming,
-    without_module,
-)
+from dscheck.traces.conformance.name_matching import Naming, without_module
 from dscheck.traces.conformance.spec_text import SpecText
 from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.events.recorded_values import SCALAR_TYPES
@@ -34,10 +29,6 @@ class RecordedVariables:
         self._layout = layout_of(system)
         self._actors = {**{system.process_name(*process): process for process in names.ids}, **names.actors}
         self._slots = {(variable.name, indices): slot for slot, (variable, indices) in enumerate(self._layout.slots)}
-        self._owners: dict[str, list[str]] = {}  # the process sets that have a variable of each name
-        for process, _, name in (variable.name.partition(".") for variable in system.variables):
-            if name and process in system.processes:
-                self._owners.setdefault(name, []).append(process)
         self._observed: dict[tuple[Actor, str, Hashable], ObservedValue] = {}
 
     def initial(self, recorded: Mapping[str, Any]) -> tuple[ObservedValue, ...]:
@@ -57,20 +48,15 @@ class RecordedVariables:
             if key in self._observed:
                 yield self._observed[key]
                 continue
-            slot = None
             short = without_module(name)
-            if list(map(without_module, recorded)).count(short) == 1:
-                slot = self.slot(actor, short)
-            if slot is None and name in self._actors and isinstance(value, Mapping):
-                yield from self.of(self._actors[name], value)
-            elif slot is None and (observations := self._by_process(short, value)):
-                yield from observations
-            elif slot is None and short in self._owners:
-                self._ignore(f"`{name}`, which is recorded without its process")
-            elif slot is None:
-                self._ignore(f"`{name}`, which is not a variable of the spec")
-            else:
+            if list(map(without_module, recorded)).count(short) == 1 and (slot := self.slot(actor, short)) is not None:
                 yield self._observation(slot, value)
+            elif name in self._actors and isinstance(value, Mapping):
+                yield from self.of(self._actors[name], value)
+            elif observations := self._by_process(short, value):
+                yield from observations
+            else:
+                self._ignore(f"`{name}`, which is not a variable of {'the spec' if actor else 'one process'}")
 
     def slot(self, actor: Actor, name: str) -> int | None:
         """Return the slot of a variable. The name may be qualified with a node or a process."""
@@ -98,9 +84,6 @@ class RecordedVariables:
                 if slot is not None and self._names.is_process(key, process, index)
             ]
             if observations and len(observations) == len(value) == len({observed.slot for observed in observations}):
-                others = [other for other in self._owners.get(name, ()) if other != process]
-                if others and all(str(key).isdecimal() for key in value):
-                    self._names.assumed[f"`{name}` by index is that of {process}, not {' or '.join(others)}"] = None
                 return tuple(observations)
         return ()
 

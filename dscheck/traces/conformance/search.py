@@ -17,7 +17,7 @@ from itertools import count
 
 from dscheck.base.record import mutable, record
 from dscheck.model.layout import State
-from dscheck.traces.conformance.moves import Configuration, Moves, Unrecorded
+from dscheck.traces.conformance.moves import Configuration, Moves
 from dscheck.traces.conformance.properties import Properties, PropertyViolation
 from dscheck.traces.conformance.step_order import Cut, StepOrder
 from dscheck.traces.conformance.steps import Actor
@@ -54,11 +54,6 @@ class Explanation:
         """The last state of the execution."""
         return self.configuration.state
 
-    @property
-    def unrecorded(self) -> Unrecorded:
-        """The sent messages that no event has matched yet."""
-        return self.configuration.unrecorded
-
     def path(self) -> "list[Explanation]":
         """Return the path from an initial state to this one."""
         backwards = [self]
@@ -84,16 +79,11 @@ class SearchResult:
 
 @record
 class ConformanceSearch:
-    """The search for an execution that matches the recorded steps.
-
-    Attributes:
-        sends_only: whether a send event may come any time after the step that sent the message.
-    """
+    """The search for an execution that matches the recorded steps."""
 
     moves: Moves
     step_order: StepOrder
     properties: Properties
-    sends_only: bool = False
 
     def run(self, initial: list[State], most: int) -> SearchResult:
         """Find a matching execution that satisfies the properties, or else the one that violates them latest.
@@ -153,8 +143,6 @@ class ConformanceSearch:
         return SearchResult(length - rest, by_rest[rest], max(map(len, by_rest.values())))
 
     def _roots(self, initial: list[State]) -> list[Configuration]:
-        if self.sends_only:
-            return self.moves.initial_with_ledgers(initial)
         firsts: dict[Actor, bool] = {}
         for lane in self.step_order.lanes:
             for step in {id(step): step for step in lane.steps}.values():

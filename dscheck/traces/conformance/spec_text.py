@@ -3,14 +3,10 @@
 from typing import Any
 
 from dscheck.model.domains import Domain, Value
-from dscheck.model.layout import layout_of
+from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.model.values import show
-from dscheck.traces.conformance.constraints import (
-    EventConstraint,
-    Mismatch,
-    SentMessage,
-)
+from dscheck.traces.conformance.constraints import EventConstraint, Mismatch, SentMessage
 from dscheck.traces.conformance.steps import Actor, Process, messages_between
 from dscheck.traces.events.recorded_values import text_of
 
@@ -26,6 +22,10 @@ class SpecText:
     def value(self, value: Value, domain: Domain) -> str:
         """Format a value in the syntax of specs."""
         return show(value, domain, self._system.singletons)
+
+    def at(self, slot: int, state: State) -> str:
+        """Format the value of a slot."""
+        return self.value(state[slot], self._layout.slots[slot][0].domain)
 
     def slot(self, slot: int) -> str:
         """Return the display name of a slot, such as `Node[1].mode`."""

@@ -23,11 +23,7 @@ from dscheck.traces.conformance.constraints import (
     SentMessage,
     ends_of,
 )
-from dscheck.traces.conformance.name_matching import (
-    Naming,
-    aliases,
-    argument_names,
-)
+from dscheck.traces.conformance.name_matching import Naming, aliases, argument_names
 from dscheck.traces.conformance.recorded_ids import RecordedIds
 from dscheck.traces.conformance.recorded_variables import RecordedVariables
 from dscheck.traces.conformance.spec_text import SpecText, recorded_text
@@ -62,11 +58,6 @@ class StepMatcher:
         self.channels = channels_of(system)
         self._messages = messages_between(system)
         self.kinds = {kind.name: kind for message in self._messages.values() for kind in message.kinds}
-        self.up_slots = {
-            (variable.indices[0].process, indices[0]): slot
-            for slot, (variable, indices) in enumerate(self.layout.slots)
-            if variable.role == "up"
-        }
         self.fields = {name for kind in self.kinds.values() for name, _ in kind.fields}
         self._field_layouts = {
             (*pair, kind.name): {name: (at, domain) for at, (name, domain) in enumerate(kind.fields, 1)}
@@ -145,18 +136,18 @@ class StepMatcher:
 
     def sent(self, step: Transition, origin: State | None = None) -> tuple[SentMessage, ...]:
         """Return the messages that a transition from the state `origin` sent, with their receivers."""
-        transfers = [transfer for transfer in step.notes if transfer.note.kind in SENT_KINDS]
+        notes = [note for note in step.notes if note.note.kind in SENT_KINDS]
         names = self.choices_of_sends
         choices = tuple(self._choices(step, names)) if names else ()
-        sent = []
-        for number, one in enumerate(transfers):
-            sent.append(SentMessage(step.rule, one.message, ends_of(one)[1], number, origin, choices))
-        return tuple(sent)
+        return tuple(
+            [SentMessage(step.rule, one.message, ends_of(one)[1], at, origin, choices) for at, one in enumerate(notes)]
+        )
 
     def sent_at_start(self, state: State, notes: tuple[EvaluatedNote, ...]) -> list[tuple[Process, SentMessage]]:
         """Return the messages that `on start` sent on the way to an initial state, with their senders."""
         senders = [ends_of(note)[0] for note in notes if note.note.kind in SENT_KINDS]
-        crashed = {process for process, slot in self.up_slots.items() if not state[slot]}
+        slots = zip(self.layout.slots, state, strict=True)
+        crashed = {(one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and not is_up}
         sent = zip(senders, self.sent(Transition(START, (), state, notes=notes)), strict=True)
         return [(sender, replace(one, rule=TORN_START) if sender in crashed else one) for sender, one in sent]
 
@@ -192,12 +183,7 @@ class StepMatcher:
         if constraint.torn is not None and constraint.torn != self.is_torn(sent):
             return False
         if sent.choices:
-            declared = self._field_layouts[sender[0], sent.receiver[0], sent.message[0]]
-            chosen = _by_name(one for one in sent.choices if one.name in pattern.fields and one.name not in declared)
-            if any(self._argument_mismatch(name, pattern.fields[name], chosen[name]) for name in chosen):
-                return False
-            fields = {name: value for name, value in pattern.fields.items() if name not in chosen}
-            pattern = MessagePattern(pattern.kinds, fields, pattern.peer)
+            return not self._with_choices(pattern, sent.choices, sent.message, sender, sent.receiver, sent.receiver)
         return self.is_message(pattern, sent.message, sender, sent.receiver, sent.receiver)
 
     def is_torn(self, sent: SentMessage) -> bool:
@@ -232,7 +218,7 @@ class StepMatcher:
         fields = {name: value for name, value in pattern.fields.items() if name in own or name.isdecimal()}
         if len(fields) < len(pattern.fields):
             constraint = replace(constraint, message=replace(pattern, fields=fields))
-        return not any(self._message_mismatches(constraint, step, RECEIVED_KINDS))
+        return not self._message_mismatches(constraint, step, RECEIVED_KINDS)
 
     def differences(
         self, pattern: MessagePattern, message: Value, sender: Process, receiver: Process, peer: Actor = None
@@ -253,42 +239,34 @@ class StepMatcher:
             elif not self.agrees(recorded, message[at + 1], fields[at][1]):
                 yield Mismatch(f"{message[0]}.{fields[at][0]}", recorded, message[at + 1], fields[at][1])
 
-    def _message_mismatches(self, constraint: EventConstraint, step: Transition, kinds: set[str]) -> Iterator[Mismatch]:
+    def _with_choices(
+        self, pattern: MessagePattern, choices: Iterable[Binding], message: Value, *ends: Process
+    ) -> list[Mismatch]:
+        """Return the `differences` from a pattern whose other fields may record the choices of the step."""
+        declared = dict(self.kinds[message[0]].fields)
+        chosen = _by_name(one for one in choices if one.name in pattern.fields and one.name not in declared)
+        fields = {name: value for name, value in pattern.fields.items() if name not in chosen}
+        of_message = MessagePattern(pattern.kinds, fields, pattern.peer)
+        of_choices = (self._argument_mismatch(name, pattern.fields[name], chosen[name]) for name in chosen)
+        return [*self.differences(of_message, message, *ends), *filter(None, of_choices)]
+
+    def _message_mismatches(self, constraint: EventConstraint, step: Transition, kinds: set[str]) -> list[Mismatch]:
+        """Return the differences from the closest message that a transition sends or receives."""
         pattern = constraint.message
         assert pattern is not None
-        choices = _by_name(self._choices(step, pattern.fields))
-        extra = {name: value for name, value in pattern.fields.items() if name in choices}
+        is_delivery = constraint.event.kind == "recv"
+        choices = list(self._choices(step, pattern.fields))
         transfers = []
-        for transfer in step.notes:
-            if transfer.note.kind in kinds:
-                sender, receiver = ends_of(transfer)
-                peer = sender if constraint.event.kind == "recv" else receiver
-                if not extra and self.is_message(pattern, transfer.message, sender, receiver, peer):
-                    return
-                transfers.append((transfer.message, sender, receiver, peer))
-        best: list[Mismatch] | None = None
-        for message, sender, receiver, peer in transfers:
-            fields = {name for name, _ in self.kinds[message[0]].fields}
-            known = {name: value for name, value in pattern.fields.items() if name not in extra or name in fields}
-            of_message = MessagePattern(pattern.kinds, known, pattern.peer)
-            differences = list(self.differences(of_message, message, sender, receiver, peer))
-            for name, value in extra.items():
-                if name not in fields and (mismatch := self._argument_mismatch(name, value, choices[name])):
-                    differences.append(mismatch)
-            if not differences:
-                return
-            if best is None or len(differences) < len(best):
-                best = differences
-        if best is None:
-            pattern_text = self.text.pattern(constraint)
-            done = (
-                "absent (the step receives nothing)"
-                if constraint.event.kind == "recv"
-                else "absent (the step sends nothing)"
-            )
-            yield Mismatch("the message", pattern_text, done)
-        else:
-            yield from best
+        for note in step.notes:
+            if note.note.kind in kinds:
+                sender, receiver = ends_of(note)
+                transfers.append((note.message, sender, receiver, sender if is_delivery else receiver))
+                if not choices and self.is_message(pattern, *transfers[-1]):
+                    return []
+        if not transfers:
+            absent = f"absent (the step {'receives' if is_delivery else 'sends'} nothing)"
+            return [Mismatch("the message", self.text.pattern(constraint), absent)]
+        return min((self._with_choices(pattern, choices, *transfer) for transfer in transfers), key=len)
 
     # Arguments
 
@@ -309,8 +287,6 @@ class StepMatcher:
             # in ITF, the acting process may be one of the picks
             if key not in bound and constraint.event.node == EVERYWHERE:
                 key = "self"
-                form = "the index of " if str(recorded).isdecimal() else ""
-                self.names.assumed[f"the argument `{name}` is {form}the process that acts"] = None
             if key not in bound:
                 yield Mismatch(f"argument {name}", recorded_text(recorded), "not declared")
             elif mismatch := self._argument_mismatch(name, recorded, bound[key]):
@@ -326,9 +302,7 @@ class StepMatcher:
         layout = self._field_layouts[sender[0], receiver[0], first.message[0]]
         taken = set(bound)
         for name, (at, domain) in layout.items():
-            if name in bound and name in recorded and bound[name][0].value != first.message[at]:
-                self.names.assumed[f"`{name}` is an argument of `{rule.name}`, not a field of the message"] = None
-            elif all(other.message[at] == first.message[at] for other in handled):
+            if all(other.message[at] == first.message[at] for other in handled):
                 bound.setdefault(name, [Binding(name, first.message[at], domain)])
         for name, (at, domain) in zip(rule.field_names, layout.values(), strict=False):
             if rule.kind == "arrival":

@@ -9,7 +9,7 @@ from functools import cached_property
 
 from dscheck.base.wording import counted
 from dscheck.model.layout import State
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import TableTooLarge, columns_of
 from dscheck.traces.causality.delivery_order import fifo_fault, first_deliveries
 from dscheck.traces.causality.happens_before import NoOrder, matching_of
@@ -26,7 +26,7 @@ from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.independence import Independence
 from dscheck.traces.conformance.moves import Moves
 from dscheck.traces.conformance.properties import Properties
-from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
+from dscheck.traces.conformance.search import ConformanceSearch, SearchLimitExceeded
 from dscheck.traces.conformance.step_order import StepOrder, all_interleavings, one_interleaving
 from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.arrays import np
@@ -41,8 +41,7 @@ class Validation:
     """Decides whether some interleaving of the recorded steps is an execution that satisfies the properties.
 
     Attributes:
-        assumptions: about the interleavings that were tried.
-        execution: the end of the last execution that matched all steps, if any did.
+        final_state: the end of the last execution that matched all steps.
     """
 
     def __init__(
@@ -53,8 +52,6 @@ class Validation:
         properties: Properties,
         initial: list[State],
         effort: int,
-        *,
-        sends_only: bool,
     ) -> None:
         """Prepare searches that each visit up to `effort` states per 1,000 recorded steps."""
         self._trace = trace
@@ -63,10 +60,8 @@ class Validation:
         self._properties = properties
         self._initial = initial
         self._limit = effort * (1 + len(grouped.steps) // 1_000)
-        self._sends_only = sends_only
         self._independence = Independence(moves.steps.system, grouped.steps, moves.hidden, grouped.links.is_certain)
-        self.assumptions: list[Assumption] = []
-        self.execution: Explanation | None = None
+        self.final_state: State = ()
 
     def run(self) -> TraceFinding:
         """Return the verdict. If it depends on whether clocks without a declared skew agree, it is unknown."""
@@ -76,20 +71,17 @@ class Validation:
         return self._overtaking() or finding
 
     def _overtaking(self) -> TraceFinding | None:
-        """Return a rejection if a validated message overtakes another, and note an overtaking among the others.
+        """Return a rejection if a validated message overtakes another.
 
         The searches follow the order in which the steps send, and that of the send events may differ from it.
         """
         columns, matching = columns_of(self._trace), matching_of(self._trace)
         messages = first_deliveries(matching)
-        if (anywhere := fifo_fault(columns, matching, messages)[0]) is None:
+        if fifo_fault(columns, matching, messages)[0] is None:
             return None
         validated = [index for group in self._grouped.groups.values() for index in group]
         is_validated = np.isin(messages.sends, validated) & np.isin(messages.deliveries, validated)
         if (fault := fifo_fault(columns, matching, messages.selected(np.flatnonzero(is_validated)))[0]) is None:
-            place = anywhere.core[0].place
-            text = f"The channels of the spec are FIFO, but a skipped message is out of order at {place}."
-            self.assumptions.append(Assumption(AssumptionKind.SCOPE, text))
             return None
         reason = f"the channels of {self._moves.steps.system.protocol} are FIFO, but {fault.reason}"
         return _with_basis(rejected(reason, fault.core[:1], fault.core, fault.kind), by_timestamps=False)
@@ -137,11 +129,7 @@ class Validation:
 
     def _in_partial_order(self, order: KnownOrder) -> TraceFinding:
         finding = None
-        if shared := self._independence.shared:
-            names = ", ".join(f"`{name}`" for name in shared[:3])
-            text = f"Nodes share {names}, so any interleaving that the known order allows may explain the trace."
-            self.assumptions.append(Assumption(AssumptionKind.ORDER, text))
-        else:
+        if not self._independence.shared:
             finding = self._search(one_interleaving(self._grouped, order))
             is_conclusive = finding.outcome is TraceOutcome.ACCEPTED or (
                 not _is_violation(finding) and len(self._eager) == len(self._grouped.steps)
@@ -168,7 +156,7 @@ class Validation:
         return self._independence.eager()
 
     def _search(self, order: StepOrder) -> TraceFinding:
-        search = ConformanceSearch(self._moves, order, self._properties, self._sends_only)
+        search = ConformanceSearch(self._moves, order, self._properties)
         try:
             found = search.run(self._initial, self._limit)
         except SearchLimitExceeded as limit:
@@ -177,7 +165,7 @@ class Validation:
         if found.steps < order.length:
             finding = explain_rejection(self._trace, search, found)
         else:
-            self.execution = found.furthest[0]
+            self.final_state = found.furthest[0].state
             tested = f"{counted(found.steps, 'step')} of {self._moves.steps.system.protocol}"
             finding = violation_finding(self._trace, search, found) or accepted(NAME, tested)
         return replace(finding, counts={"explained": found.steps, "explanations": found.widest})

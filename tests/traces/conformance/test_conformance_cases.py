@@ -189,7 +189,6 @@ SPECS = {
     .replace("    var n:", "    var last: 0..2 = 0\n    var v: 0..2 = 0\n    var term: 0..2 = 0\n    var n:")
     .replace("when n == 2:\n        send Stop", "when n == 0:\n        send Stop(2)")
     .replace("on Stop:", "on Stop(t):"),
-    "vague pipe": PIPE.replace("    var n:", "    var f: 0..2 = 0\n    var term: 0..2? = 1\n    var n:"),
     "relay": RELAY,
     "poll": POLL,
     "noisy poll": NOISY_POLL,
@@ -262,9 +261,6 @@ SPECS = {
     "signed poll": POLL.replace(" kept", "").replace("on 2 Vote(round)", "on Vote(round) from q"),
     "counting poll": POLL.replace("(round):\n        won = round", "(round) from Q:\n        won = len(Q)"),
     "typed poll": POLL.replace("Vote(round):", "Vote(round) from Q in Voter:"),
-    "lossy poll": POLL.replace("message Open", "message Open kept").replace(
-        "check all", "network:\n    loss up to 1\n\ncheck all"
-    ),
     "tossing tally": TALLY.replace("        heard = 0", "        choose k in {0, 1}:\n            heard = k").replace(
         "heard = min(heard + 1, 2)", "choose j in {2}:\n            heard = j"
     ),
@@ -275,9 +271,6 @@ SPECS = {
     ),
     "looping pipe": PIPE.replace(
         "n += 1", "for k in [0]:\n            n = k\n        choose k in {1}:\n            n = k"
-    ),
-    "settled pipe": PIPE.replace("1..2)", "1..2) kept").replace(
-        "check all", "invariant busy: not quiet or Reader.last == 0\n\ncheck all"
     ),
     "beating pipe": PIPE.replace("action put", "timer put\n    on timeout put").replace(
         "action twice", "action again:\n        send Put(1) to Reader\n        send Stop to Reader\n    action twice"
@@ -444,13 +437,13 @@ CASES = {
         "fragile poll",
         [*VOTES, recv("v01", "Chair"), act("crash", "Chair"), act("recover", "Chair"), recv("v11", "Chair"), WON],
         "accepted",
-        "deliveries of Vote again after a crash",
+        "",
     ),
     "votes before a crash in a global state": (
         "fragile poll",
         [*TALLIED[:4], act("crash", "system"), act("recover", "system"), TALLIED[4], WON],
         "accepted",
-        "deliveries of Vote again after a crash",
+        "",
     ),
     "observed vote": ("poll", [*VOTES, recv("v01", "Chair", message="Vote", observes=True), WON], "accepted", ""),
     "field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 1}}], "accepted", ""),
@@ -494,7 +487,7 @@ CASES = {
         "accepted",
         "",
     ),
-    "message that repeats the action": ("pipe", [act("put", message="put")], "accepted", "repeats `action`"),
+    "message that repeats the action": ("pipe", [act("put", message="put")], "accepted", ""),
     "node with the name of another set": ("poll", [*UNSENT_VOTES, act("open", "voter")], "unknown", "not a process"),
     "set of a node by position": ("poll", [*UNSENT_VOTES, act("open", "ann")], "accepted", "`ann` is Chair"),
     "send after a crash in a global state": (
@@ -520,11 +513,11 @@ CASES = {
         "pipe",
         [act("put", "system", args={"to": "Writer"})],
         "accepted",
-        "`to` is the process that acts",
+        "",
     ),
     # The order of send events
     "late send that overtakes": ("pipe", [*SWAPPED, recv("m1"), recv("m2")], "rejected", "are FIFO"),
-    "late send without FIFO": ("bag", [*SWAPPED, recv("m1"), recv("m2")], "accepted", "follow a later step"),
+    "late send without FIFO": ("bag", [*SWAPPED, recv("m1"), recv("m2")], "accepted", ""),
     "overtaken by an equal kept message": ("kept pipe", [*TWICE, recv("m2"), recv("m1")], "rejected", "are FIFO"),
     "swapped lone sends": ("mixed pipe", [act("twice"), send(None, **TWO), send(None, **ONE)], "rejected", ""),
     "swapped sends of a step": (
@@ -543,7 +536,7 @@ CASES = {
         "pipe",
         [TOTAL, act("put"), recv(None), send(None)],
         "accepted",
-        "follow its send event",
+        "",
     ),
     # One event for a delivery and a quorum handler
     "delivery that completes a quorum": (
@@ -630,7 +623,7 @@ CASES = {
         "queued poll",
         [*GLOBAL_VOTES[:2], act("on Vote", "system")],
         "accepted",
-        "may be a single delivery",
+        "",
     ),
     "FIFO quorum in a global state without deliveries": (
         "queued poll",
@@ -653,9 +646,9 @@ CASES = {
         "small loose tally",
         [GENERATED, *TALLIED[1:3], *COUNTED],
         "accepted",
-        "may only join the tally",
+        "",
     ),
-    "generated votes after a cut": ("cut poll", [GENERATED, *TALLIED[1:3], CUT, *COUNTED], "accepted", "the tally"),
+    "generated votes after a cut": ("cut poll", [GENERATED, *TALLIED[1:3], CUT, *COUNTED], "accepted", ""),
     "generated votes without a quorum step": (
         "small loose tally",
         [GENERATED, *TALLIED[1:3], *COUNTED[:2]],
@@ -708,10 +701,7 @@ CASES = {
         "not a process",
     ),
     "two nodes for one process": ("free", [act("enter", "Node[0]"), act("leave", "node-1")], "unknown", "both match"),
-    "message id without a kind": ("pipe", [act("put", msg="m1")], "accepted", "the message id of an event"),
     "peer without a kind": ("pipe", [act("put", peer="Writer")], "accepted", "`peer` of an event"),
-    "step_of without a kind": ("pipe", [act("put", step_of="m1")], "accepted", "`step_of`"),
-    "observation in a step": ("pipe", [act("put", step=1, observes=True), send("m", step=1)], "accepted", "`observes`"),
     "setting in init": ("bag", [{**TOTAL, "init": {"network.order": "fifo"}}, *PUTS], "accepted", "= unordered"),
     "field of a handler's message": ("pipe", [act("put"), act("Put", "Reader", args={"v": 1})], "accepted", ""),
     "wrong field of a handler's message": ("pipe", [act("put"), act("Put", "Reader", args={"v": 2})], "rejected", ""),
@@ -742,9 +732,9 @@ CASES = {
         "pipe",
         [act("explode", kind="invoke", f="write", vars={"n": 7}), act("put")],
         "accepted",
-        "the action `explode` of an operation event; `n` of",
+        "`n` of an operation event",
     ),
-    "action of an observation": ("pipe", [act("explode", observes=True, vars={"n": 0})], "accepted", "`explode`"),
+    "action of an observation": ("pipe", [act("explode", observes=True, vars={"n": 0})], "accepted", "observation"),
     "observes as text": ("pipe", [{"node": "Writer", "observes": "true", "vars": {"n": 1}}], "rejected", ""),
     "misspelt observes": ("pipe", [{"node": "Writer", "observes": "quite", "vars": {"n": 1}}], "unknown", "`quiet`?"),
     "right variable as a field": ("pipe", [act("put", n=1)], "accepted", "variables"),
@@ -773,9 +763,9 @@ CASES = {
             {"node": "Middle", "step": 9, "observes": True},
         ],
         "accepted",
-        "ties to another step",
+        "",
     ),
-    "step_of that names no delivery": ("pipe", [send("m1", action="put", step_of="a")], "accepted", "`step_of`"),
+    "step_of that names no delivery": ("pipe", [send("m1", action="put", step_of="a")], "accepted", ""),
     # Order
     "sequence numbers against a total order": (
         "free",
@@ -829,7 +819,7 @@ CASES = {
         "rejected",
         "no order",
     ),
-    "crash in a start hook": ("torn relay", [act("recover", "Source")], "accepted", "a crash in `on start`"),
+    "crash in a start hook": ("torn relay", [act("recover", "Source")], "accepted", ""),
     "torn send of a start hook": ("torn relay", [send(None, "Source", torn=True)], "accepted", ""),
     "recovery after a complete start hook": (
         "torn relay",
@@ -841,13 +831,13 @@ CASES = {
         "bag",
         [TOTAL, PUTS[0], act("put", step=2), recv("m1", args={"v": 2}), send("m1", step=2)],
         "accepted",
-        "follow its send event",
+        "",
     ),
     "dotted variable": ("pipe", [act("put", **{"vars.n": 1}), act("put", **{"vars.n": 1})], "rejected", "n is 2"),
     "dotted earlier variable": ("pipe", [act("put", **{"vars_before.n": 1})], "rejected", "n is 0"),
     "dotted argument": ("pipe", [act("twice"), act("stop", **{"args.code": 2})], "rejected", ""),
     "variable in both forms": ("pipe", [act("put", vars={"n": 1}, **{"vars.n": 2})], "accepted", "compared: `vars.n`"),
-    "name of two steps": ("homonymous pipe", [act("twice"), act("stop")], "accepted", "or the step `timeout stop`"),
+    "name of two steps": ("homonymous pipe", [act("twice"), act("stop")], "accepted", ""),
     "action named like a fault": ("lossy pipe", [act("loss"), act("loss"), recv(None, args={"v": 2})], "accepted", ""),
     "delivery named like an action": (
         "pipe",
@@ -942,10 +932,6 @@ def test_sends_only_loses_the_messages_of_a_torn_step_at_the_recovery():
     assert verdict("torn pipe", [torn, recover, sent], sends_only=True).outcome == "rejected"
 
 
-def test_acceptance_names_the_crashes_that_hidden_steps_allow():
-    assert "a crash in a hidden step, put" in verdict("fragile pipe", [act("twice")], hidden=["put"]).reason
-
-
 def test_sends_only_rejects_a_broadcast_of_a_send_to_one_node():
     assert verdict("private poll", [act("open", "Chair"), TO_ALL], sends_only=True).outcome == "rejected"
 
@@ -953,12 +939,6 @@ def test_sends_only_rejects_a_broadcast_of_a_send_to_one_node():
 def test_nodes_that_the_user_assigns_may_share_a_process():
     records = [TOTAL, act("enter", "old"), act("leave", "new")]
     assert verdict("free", records, nodes={"old": "Node[0]", "new": "Node[0]"}).outcome == "accepted"
-
-
-@pytest.mark.parametrize(("node", "nodes"), [("system", {}), ("new", {"new": "Writer", "Writer": "Writer"})])
-def test_acceptance_says_that_a_send_may_follow_a_step_that_another_node_records(node, nodes):
-    records = [TOTAL, TWICE[0], act("crash", node), TWICE[1]]
-    assert "assumed to happen in their steps" in verdict("torn pipe", records, nodes=nodes).reason
 
 
 def test_acceptance_says_what_was_compared_skipped_and_hidden():
@@ -996,41 +976,6 @@ def test_entries_of_a_vector_are_compared_as_integers(recorded, outcome):
 
 
 @pytest.mark.parametrize(
-    ("record", "note"),
-    [
-        (act("put", "system", vars={"last": {"0": 0}}), "assumed that `last` by index is that of Writer, not Reader"),
-        (send("m1", message="Put", v=1), "assumed that the plain field `v` is `args.v`, not `vars.v`"),
-        (send("m1", message="Stop", term=0), "assumed that the plain field `term` is `vars.term`, not `args.term`"),
-        (act("put", "system", vars={"last": 0}), "Not compared: `last`, which is recorded without its process"),
-    ],
-)
-def test_acceptance_says_how_it_read_a_name_that_the_spec_has_twice(record, note):
-    finding = verdict("pipe with namesakes", [TOTAL, record])
-    assert finding.outcome == "accepted"
-    assert note in finding.reason
-
-
-@pytest.mark.parametrize(
-    ("spec", "records", "note"),
-    [
-        ("shifted pipe", [send("m", action="stop", args={"v": 2})], "`v` is a field of the message, not"),
-        ("shifted pipe", [send("m", action="stop", args=[2])], "`0` is a field of the message, not an argument of"),
-        ("choosy pipe", [act("put"), recv(None, args={"v": 1})], "`v` is a field of the message, not"),
-        ("choosy pipe", [act("put"), act("on Put", "Reader", args={"v": 0})], "`v` is an argument of `on Put`, not"),
-        ("private poll", [send("m", "Chair", action="open", args={"v": "Voter[0]"})], ""),
-    ],
-)
-def test_acceptance_says_how_it_read_an_argument_that_is_also_a_field(spec, records, note):
-    finding = verdict(spec, [TOTAL, *records])
-    assert finding.outcome == "accepted"
-    assert note in finding.reason if note else "assumed" not in finding.reason
-
-
-def test_acceptance_says_that_a_native_field_is_not_compared_where_it_is_null():
-    assert "the field `value` where it is null" in verdict("optional pipe", [act("put", value=None)]).reason
-
-
-@pytest.mark.parametrize(
     ("line", "outcome"),
     [
         ("level=info node=Writer action=put vars.owner=<nil>", "rejected"),
@@ -1065,11 +1010,6 @@ def test_delivery_brings_the_causal_past_of_its_own_send(spec, ids, writes):
         assert verdict(spec, [*records, recv(msg)]).outcome == outcome
 
 
-def test_acceptance_by_sends_alone_says_that_equal_messages_may_swap_their_causal_pasts():
-    records = [TOTAL, send("a", action="ping"), act("write"), act("ping"), act("on Ping", "Reader")]
-    assert "causal past of any equal message" in verdict("causal", records, sends_only=True).reason
-
-
 @pytest.mark.parametrize("peer", ["*", "Reader[1]"])
 @pytest.mark.parametrize(
     ("ids", "delivered", "outcome"), [("ab", "a", "rejected"), ("ab", "b", "accepted"), ("b", "b", "accepted")]
@@ -1099,29 +1039,6 @@ def test_acceptance_lists_a_plain_null_beside_a_variable_of_that_name():
     assert "the plain field `owner` of some events" in finding.reason
 
 
-@pytest.mark.parametrize(
-    ("spec", "records", "note"),
-    [
-        ("free", [SKEW | {"nodes": ["b", "a"]}, act("enter", "a")], "assumed that the node `a` is Node[0]"),
-        ("pipe", [SKEW | {"order": "causal"}, recv(None), send(None)], "follow its send event"),
-        ("pipe", [recv(None, vc={"Reader": 1}), send(None, vc={"Writer": 1})], "follow its send event"),
-        ("pipe", [recv(None, lc=1), send(None, lc=5)], "follow its send event"),
-        ("pipe", [recv(None, hlc=[1, 0]), send(None, hlc=[5, 0])], "follow its send event"),
-        ("free", [SKEW | {"nodes": ["Node[0]", "b"]}, act("enter", "Node[0]")], "the node `b` is Node[1]"),
-        ("patient poll", [TOTAL, VOTES[0], act("t", "Chair")], "assumed that a `Vote` that only joins a tally"),
-        (
-            "swapped poll",
-            [TOTAL, VOTES[0], VOTES[2], act("on Vote", "Chair", args={"round": 2})],
-            "`round` is an argument of `on Vote`, not a field of the message",
-        ),
-    ],
-)
-def test_acceptance_names_the_reading_that_it_rests_on(spec, records, note):
-    finding = verdict(spec, records)
-    assert finding.outcome == "accepted"
-    assert note in finding.reason
-
-
 def test_node_without_events_is_not_the_process_of_another():
     records = [TOTAL | {"nodes": ["n1", "n2"]}, act("enter", "n1")]
     assert "both match Node[1]" in verdict("free", records, nodes={"n1": "Node[1]"}).reason
@@ -1129,12 +1046,6 @@ def test_node_without_events_is_not_the_process_of_another():
 
 def test_acceptance_names_an_assignment_that_no_node_has():
     assert "`n_1`" in verdict("free", [act("enter", "n1")], nodes={"n_1": "Node[1]"}).reason
-
-
-def test_acceptance_says_that_the_time_of_a_row_is_not_a_variable(tmp_path):
-    (spec := tmp_path / "pipe.dsc").write_text(PIPE.replace("last", "timestamp"))
-    (table := tmp_path / "run.csv").write_text("node,action,timestamp\nWriter,put,7\n")
-    assert "Not compared: the field `timestamp`" in str(dscheck.verify(table, spec))
 
 
 def test_rejection_does_not_deny_that_a_step_exists():
@@ -1170,42 +1081,9 @@ def test_plain_field_is_compared_with_a_choice_that_is_named_like_a_loop_variabl
     assert [verdict("looping pipe", [act("put", k=k)]).outcome for k in (1, 0)] == ["accepted", "unknown"]
 
 
-@pytest.mark.parametrize(
-    ("spec", "records", "note"),
-    [
-        ("settled pipe", [*TWICE, recv("m1"), recv("m2")], "a copy may remain in its FIFO channel"),
-        ("signed poll", [VOTES[0], recv("v01", "Chair", q="Voter[1]")], "Not compared: the plain field `q`"),
-        ("choosy pipe", [PUTS[0], recv("m1", w=2)], "Not compared: the plain field `w`"),
-        ("lossy poll", BOTH_VOTES, "may be unrecorded: loss"),
-        ("lying poll", [VOTES[0], WON], "Byzantine messages"),
-        ("lying poll", [*VOTES[:2], recv(None, "Chair", peer="Voter[2]")], "assumed that Voter[2] is Byzantine"),
-        ("typed poll", [*BOTH_VOTES, WON | {"args": {"Q": 2}}], "Not compared: `Q`, which `on Vote` does not read"),
-        ("pipe with namesakes", [send("m", args={"v": 1}, v=1)], "`v` is `args.v`, not `vars.v`"),
-    ],
-)
-def test_acceptance_names_what_it_leaves_open(spec, records, note):
-    finding = verdict(spec, records)
-    assert finding.outcome == "accepted"
-    assert note in finding.reason
-
-
 def test_plain_field_stays_listed_if_events_with_nothing_else_are_skipped():
     finding = verdict("pipe", [act("put", last=2), *[{"node": "Reader", "n": 1}] * 3], sends_only=True)
     assert "Not compared: the plain field `last`" in finding.reason
-
-
-@pytest.mark.parametrize(
-    ("spec", "records", "note"),
-    [
-        ("beating pipe", [send("m", action="put")], "`put` on a send is the message, not the step `timeout put`"),
-        ("beating pipe", [send("m", action="STOP")], "`STOP` on a send is the message, not the action `stop`"),
-        ("pipe", [act("put", **{"n2.last": 2})], "Not compared: the plain field `n2.last`"),
-    ],
-)
-def test_acceptance_names_its_reading_of_a_name(spec, records, note):
-    finding = verdict(spec, records)
-    assert finding.outcome == "accepted"
-    assert note in finding.reason
 
 
 def test_plain_field_may_be_qualified_with_a_node():
@@ -1217,37 +1095,39 @@ def test_word_translates_an_action_that_is_qualified_with_a_module():
     assert verdict("pipe", [act("pipe::put")], words={"put": "stop"}).outcome == "rejected"
 
 
-CLOCKED_PUT = act("put", vc={"Writer": 1})
+@pytest.mark.parametrize(
+    ("spec", "records"),
+    [
+        ("pipe with namesakes", [act("put", "system", vars={"last": {"0": 0}})]),
+        ("pipe with namesakes", [send("m1", message="Put", v=1)]),
+        ("pipe with namesakes", [send("m1", message="Stop", term=0)]),
+        ("shifted pipe", [send("m", action="stop", args={"v": 2})]),
+        ("shifted pipe", [send("m", action="stop", args=[2])]),
+        ("choosy pipe", [act("put"), recv(None, args={"v": 1})]),
+        ("choosy pipe", [act("put"), act("on Put", "Reader", args={"v": 0})]),
+        ("private poll", [send("m", "Chair", action="open", args={"v": "Voter[0]"})]),
+        ("swapped poll", [VOTES[0], VOTES[2], act("on Vote", "Chair", args={"round": 2})]),
+        ("beating pipe", [send("m", action="put")]),
+    ],
+)
+def test_name_that_the_spec_has_twice_is_accepted(spec, records):
+    assert verdict(spec, [TOTAL, *records]).outcome == "accepted"
 
 
 @pytest.mark.parametrize(
-    ("spec", "records", "hidden", "note"),
+    ("spec", "records", "subject"),
     [
-        ("vague pipe", [act("put", vars={"term": 1}), act("put", term=None)], (), "`term` where it is null"),
-        ("vague pipe", [act("put", vars={"f": 0}), act("put", f="2")], (), "the field `f` with the spec's `f`"),
-        (
-            "beating pipe",
-            [act("again", vars={"put": False}), act("again", put=True)],
-            (),
-            "the field `put` with the spec's `put`",
-        ),
-        (
-            "pipe",
-            [CLOCKED_PUT, act("on Put", "Reader", vc={"Reader": 1})],
-            (),
-            "as at run.jsonl:2, is assumed",
-        ),
-        (
-            "pipe",
-            [act("put"), send("m"), act("on Put", "Reader")],
-            (),
-            "as at run.jsonl:3, is assumed",
-        ),
-        ("relay", [send("m", "Middle", lc=1)], ("think", "ask"), "as at run.jsonl:1, is assumed"),
-        ("pipe", [CLOCKED_PUT], ("on Put",), "unrecorded delivery is assumed to follow"),
+        ("free", [SKEW | {"nodes": ["b", "a"]}, act("enter", "a")], "`a` is Node[0]"),
+        ("free", [SKEW | {"nodes": ["Node[0]", "b"]}, act("enter", "Node[0]")], "`b` is Node[1]"),
+        ("patient poll", [TOTAL, VOTES[0], act("t", "Chair")], "`Vote`"),
+        ("pipe with namesakes", [act("put", "system", vars={"last": 0})], "`last`"),
+        ("signed poll", [VOTES[0], recv("v01", "Chair", q="Voter[1]")], "`q`"),
+        ("choosy pipe", [PUTS[0], recv("m1", w=2)], "`w`"),
+        ("pipe", [act("put", **{"n2.last": 2})], "`n2.last`"),
+        ("typed poll", [*BOTH_VOTES, WON | {"args": {"Q": 2}}], "`Q`"),
+        ("lying poll", [VOTES[0], WON], "Byzantine"),
+        ("lying poll", [*VOTES[:2], recv(None, "Chair", peer="Voter[2]")], "Voter[2]"),
     ],
 )
-def test_acceptance_names_what_only_some_events_leave_open(spec, records, hidden, note):
-    finding = verdict(spec, records, hidden=hidden)
-    assert finding.outcome == "accepted"
-    assert note in finding.reason
+def test_acceptance_names_what_it_leaves_open(spec, records, subject):
+    assert any(subject in text for text in verdict(spec, records).assumptions)

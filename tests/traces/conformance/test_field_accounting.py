@@ -85,11 +85,6 @@ def test_action_that_is_translated_to_nothing_is_still_compared():
     assert verdict("pipe", [act("explode", vars={"n": 1})], words={"explode": ""}).kind == "no such name"
 
 
-def test_acceptance_says_that_it_read_the_name_of_a_node_as_an_index():
-    found = verdict("private poll", [act("open", "1", args={"v": "1"})], nodes={"1": "Chair"})
-    assert "`1` may denote a process of Voter, and not the node `1`" in found.reason
-
-
 @pytest.mark.parametrize(
     ("records", "outcome"),
     [

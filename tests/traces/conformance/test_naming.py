@@ -2,7 +2,7 @@
 
 import pytest
 
-from dscheck.traces.conformance.footprint import shared_variables
+from dscheck.traces.conformance.independence import shared_variables
 from dscheck.traces.conformance.name_matching import UnknownName, match_nodes
 from tests.support.fixtures.conformance_inputs import system_of
 

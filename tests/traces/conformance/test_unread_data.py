@@ -50,6 +50,8 @@ def test_wrong_field_is_not_accepted_silently(run):
     valid = verdict("pipe", run)
     assert valid.outcome == "accepted"
     for fields in WRONG:
+        if "f" in run[-1] and fields.keys() & {"message", "torn"}:  # These mean nothing in an operation.
+            continue
         found = verdict("pipe", [*run[:-1], run[-1] | fields])
         is_noted = found.data.get("not_compared") != valid.data.get("not_compared")
         assert found.outcome != "accepted" or is_noted, fields
@@ -225,13 +227,13 @@ def call(function, argument, result, **fields):
         (BALLOT, {}, [act("stand", "1", vars={"vote": 0})], "unknown", "numbered from 1"),
         (BALLOT, {}, [act("pick", "1", args={"p": 3})], "accepted", ""),
         (BALLOT, {}, [act("stand", "n2", vars={"vote": 1})], "accepted", "by its index, so 0 is `n1`"),
-        (BALLOT, {}, [act("stand", "system", args={"amount": 1})], "accepted", "`amount` is the index"),
+        (BALLOT, {}, [act("stand", "system", args={"amount": 1})], "accepted", ""),
         (BALLOT, {}, [act("stand", "n1"), act("stand", "n1", vote=None)], "unknown", "`vote` as `vars.vote`"),
-        (BALLOT, {}, [act("pick", "n1", p=None)], "accepted", "`p` where it is null"),
-        (BALLOT, {}, [act("stand", "n1", seq=1)], "accepted", "the spec's `seq`"),
+        (BALLOT, {}, [act("pick", "n1", p=None)], "accepted", "`p`"),
+        (BALLOT, {}, [act("stand", "n1", seq=1)], "accepted", "`seq`"),
         (BALLOT, {}, [act("stand", "n1"), act("explode::", "n1")], "rejected", ""),
         (BALLOT, {"spec": "old.dsc", "processes": {"a": "Node[1]"}}, [act("stand", "a")], "accepted", "`processes`"),
-        (FRAGILE, {}, [act("put", step=1), act("crash"), send("m1", step=1)], "accepted", "follow a later step"),
+        (FRAGILE, {}, [act("put", step=1), act("crash"), send("m1", step=1)], "accepted", ""),
         (FRAGILE, ALONE, [act("put"), act("crash"), send("m1")], "rejected", ""),
         (FRAGILE, ALONE, [act("put"), CRASH, send("m1")], "accepted", ""),
         (FRAGILE, {}, [act("twice"), TORN_PUT], "accepted", ""),
@@ -239,9 +241,9 @@ def call(function, argument, result, **fields):
         (FRAGILE, {}, [act("twice", torn=False), send("m0", torn=False), TORN_PUT], "accepted", ""),
         (FRAGILE, {}, [act("twice"), TORN_PUT, act("stop")], "rejected", ""),
         (FRAGILE, {}, [send("m1", action="put", value=7)], "accepted", "the field `value`"),
-        (FRAGILE, ALONE, [act("put", step=1), send("m1", step=1)], "accepted", "`step` and `step_of`"),
-        (FRAGILE, ALONE, [act("put"), send("m1")], "accepted", "in the order of their steps"),
-        (FRAGILE, ALONE, [*PUTS, recv("m2"), recv("m1")], "accepted", "a skipped message is out of order"),
+        (FRAGILE, ALONE, [act("put", step=1), send("m1", step=1)], "accepted", ""),
+        (FRAGILE, ALONE, [act("put"), send("m1")], "accepted", ""),
+        (FRAGILE, ALONE, [*PUTS, recv("m2"), recv("m1")], "accepted", ""),
         (BOUNDED, {}, [act("put")], "accepted", "not checked along a trace: `silent`"),
         (BALLOT, {}, [act("stand", "n1", vars={"vote": {"tag": "Some", "value": "n1", "x": 7}})], "accepted", "`tag`"),
         (LOOKUP, {}, call("put", 1, None, args={"v": 2}), "accepted", "`args` of an operation"),
