@@ -5,7 +5,7 @@ compared with the spec only the first time.
 """
 
 from collections.abc import Collection, Hashable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import lru_cache
 
 from dscheck.model.layout import State
@@ -28,7 +28,6 @@ Move = tuple["Configuration", tuple[State, ...]]
 _MAX_CACHED_STATES = 50_000  # states whose hidden transitions are cached
 
 
-@dataclass(eq=False, slots=True)
 class Configuration:
     """A state of the spec with the sent messages that no event has matched yet. Equal ones are the same object.
 
@@ -38,11 +37,16 @@ class Configuration:
         ledger: replaces `unrecorded`, `tags` and `votes` when only sends and actions are validated.
     """
 
-    state: State
-    unrecorded: Unrecorded
-    tags: Tags
-    votes: Votes
-    ledger: SendLedger | None
+    __slots__ = ("ledger", "state", "tags", "unrecorded", "votes")
+
+    def __init__(
+        self, state: State, unrecorded: Unrecorded, tags: Tags, votes: Votes, ledger: SendLedger | None
+    ) -> None:
+        self.state = state
+        self.unrecorded = unrecorded
+        self.tags = tags
+        self.votes = votes
+        self.ledger = ledger
 
 
 class Moves:
