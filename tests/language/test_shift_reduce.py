@@ -1,6 +1,7 @@
 """Differential tests of the table-driven parser against Lark."""
 
 from collections.abc import Iterator
+from functools import cache
 from itertools import pairwise
 from pathlib import Path
 from typing import Any
@@ -34,15 +35,17 @@ def _counts(child: object) -> bool:
     return not (isinstance(child, LarkToken) and child.type in {NEWLINE, INDENT, DEDENT})
 
 
-REFERENCE = Lark(
-    GRAMMAR.read_text(encoding="utf-8"),
-    start="declaration",
-    parser="lalr",
-    lexer="contextual",
-    postlex=Indenter(),
-    propagate_positions=_counts,
-    maybe_placeholders=True,
-)
+@cache
+def reference_parser() -> Lark:
+    return Lark(
+        GRAMMAR.read_text(encoding="utf-8"),
+        start="declaration",
+        parser="lalr",
+        lexer="contextual",
+        postlex=Indenter(),
+        propagate_positions=_counts,
+        maybe_placeholders=True,
+    )
 
 
 def by_tables(text: str, start: int, end: int) -> Any:
@@ -69,7 +72,7 @@ def by_lark(text: str, start: int, end: int) -> Any:
         return node and (node.type, str(node), node.start_pos, node.end_pos)
 
     try:
-        return shown(parse_with_lark(REFERENCE, text, start, end))
+        return shown(parse_with_lark(reference_parser(), text, start, end))
     except (UnexpectedInput, ParseError):
         return ParseError.__name__
     except (DedentError, DepthError) as refused:

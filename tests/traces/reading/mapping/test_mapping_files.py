@@ -238,6 +238,7 @@ def _committed_without_an_answer(records: list[dict[str, Any]]) -> None:
 
 
 @needs_corpus
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("name", "spoil", "line", "expected"),
     [
