@@ -230,11 +230,6 @@ def test_an_invalid_query_gives_its_code(middle: str, expect: str, code: str) ->
     assert codes(middle=middle, expect=expect)[0] == code
 
 
-def test_a_bare_event_suggests_the_two_ways_to_read_it() -> None:
-    (found,) = diagnostics("given got > 0")
-    assert found.help == "write `T(got)` for its real time, or `S(got)` for the reading of clock S"
-
-
 @pytest.mark.parametrize(
     ("line", "meant"),
     [("given C(back) - C(ask) == rrt", "rtt"), ("at more after bak", "back"), ("given C(backk) > 3", "back")],

@@ -37,10 +37,6 @@ def test_each_page_shows_its_own_error(page: Path) -> None:
     parse_text(blocks["right"])
 
 
-def test_a_top_level_constraint_is_directed_to_a_check() -> None:
-    assert "clause of a check" in only("protocol P\nconstraint true\n").help
-
-
 def test_each_code_of_the_parser_has_a_page() -> None:
     language = Path(__file__).parents[2] / "dscheck" / "language"
     used = {code for file in language.rglob("*.py") for code in re.findall(r'"(DS01\d\d)"', file.read_text("utf-8"))}

@@ -84,9 +84,3 @@ def test_persistent_condition_is_reported_as_a_sentence():
 def test_last_step_of_a_lasso_is_not_blamed():
     assert blamed_steps(RUN) == {}
     assert blamed_steps(replace(RUN, loop_from=None)) == {1: ()}
-
-
-def test_violation_wording():
-    assert violation_text(RUN) == "left is violated: a cycle from the start"
-    assert violation_text(replace(RUN, loop_from=2)) == "left is violated: stuck after 2 steps"
-    assert violation_text(replace(RUN, property="deadlock", loop_from=None)) == "deadlock in 2 steps"

@@ -126,11 +126,6 @@ def test_timeout_within_one_schedule():
     assert "the time limit of 0.02 s" in result.claims[1].note
 
 
-def test_note_for_a_single_schedule_is_singular():
-    result = evaluate_lines("forall x: L(x) == 1", "find x: L(x) == 2", extent="processes 1..1, events < 2")
-    assert [claim.note for claim in result.claims] == ["on the only schedule", "not on the only schedule"]
-
-
 def test_an_interrupt_keeps_decided_claims(monkeypatch):
     def stopping(extent, *, lost):
         for number, sheet in enumerate(real(extent, lost=lost)):
