@@ -34,7 +34,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import marks_of, packed, times_of
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, Witness, accepted, assuming, rejected, unknown
 from dscheck.traces.formats.time_bases import MIXED_AT, has_plain_times, scale_name, time_bases_of
-from dscheck.traces.rules.columns import MISSING, Log
+from dscheck.traces.rules.columns import MISSING, Log, misordered_versions
 from dscheck.traces.rules.evaluation import UNBOUNDED, Bindings, Evaluation, TooMuchWork, rows_of
 
 _ORDERING = ("->", "||")
@@ -170,7 +170,7 @@ class _ClaimCheck:
             if isinstance(term, Quantified):
                 run.plan(term)
         gaps = [*self._reading_doubts(), *self._field_doubts()]
-        if fatal := [*self._misspelt_fields(), *self._order_doubts()]:
+        if fatal := [*self._misspelt_fields(), *self._ordered_versions(), *self._order_doubts()]:
             return self._unknown([*fatal, *(doubt for doubt, _ in self._reading_doubts())])
         if not possible.any():
             return self._unknown([doubt for doubt, _ in gaps]) if gaps else self._acceptance()
@@ -285,6 +285,16 @@ class _ClaimCheck:
                     else f"Log or capture it. The fields are {listed_values(sorted(names))}."
                 )
                 yield Doubt(Cause.INCOMPLETE, f"No `{over}` has the field `{name}`, as at {place}.", remedy, place)
+
+    def _ordered_versions(self) -> Iterator[Doubt]:
+        for term in self._terms:
+            match term:
+                case Operation("<", (Field() as one, Field() as other)):
+                    texts = {text for at in (one, other) for text in self._log.dotted[at.variable.over, at.name]}
+                    if pair := misordered_versions(texts):
+                        problem = f"`{one.name}` is compared with {' and '.join(pair)}, which may be versions."
+                        remedy = "Capture `{major}.{minor}`, or compare amounts as in `a.x - b.x < 0`."
+                        yield Doubt(Cause.AMBIGUOUS, problem, remedy)
 
     def _order_doubts(self) -> Iterator[Doubt]:
         trace, order = self._trace, self._log.order

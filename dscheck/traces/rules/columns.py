@@ -5,8 +5,8 @@ Events are identified by their position in a linear extension of the known order
 
 import json
 import re
-from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections import Counter, defaultdict
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from decimal import Decimal
 from functools import cache, cached_property
 from typing import Any, NamedTuple
@@ -68,11 +68,20 @@ class Values(dict[str | None, int]):
         return code
 
 
-def _dotted_ids(values: Iterable[Any]) -> set[str]:
+def _dotted_ids(texts: Collection[str]) -> set[str]:
     """Return the texts of a field that differ only in trailing zeros. One format never prints a number both ways."""
-    texts = set(filter(_DOTTED_ID.fullmatch, (value for value in values if value.__class__ is str and "." in value)))
     spellings = Counter(text.rstrip("0") for text in texts)
     return {text for text in texts if spellings[text.rstrip("0")] > 1}
+
+
+def misordered_versions(texts: Collection[str]) -> tuple[str, str] | None:
+    """Return two texts such as `1.9` and `1.10`, which no one format of numbers prints and whose order is in doubt."""
+    greatest = {(text.partition(".")[0], len(text)): text for text in sorted(texts)}
+    for padded in sorted(text for text in texts if text.endswith("0")):
+        for length in range(len(padded)):
+            if (shorter := greatest.get((padded.partition(".")[0], length), "")) > padded:
+                return shorter, padded
+    return None
 
 
 def _number(text: str) -> tuple[float, int]:
@@ -99,6 +108,7 @@ class Log:
 
     Attributes:
         no_order: why only the events of each node are ordered, or an empty string.
+        dotted: for each event and field, the texts that may be decimals or versions.
         dotted_ids: the values that one field spells with and without trailing zeros.
     """
 
@@ -119,6 +129,7 @@ class Log:
         self._attribute = cache(self._events.column)
         self.members, self.codes, self.numbers = cache(self._members), cache(self._codes), cache(self._numbers)
         self._order_column = cache(self._compute_order_column)
+        self.dotted: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
         self.dotted_ids: set[str] = set()
         for field in (term for term in terms if isinstance(term, Field)):
             self.field_codes(field)
@@ -175,7 +186,9 @@ class Log:
                 values = [_at_path(value, rest) for value in values] if rest else values
             else:
                 values = [_at_path(fields, name) for fields in values] if rest else [one.get(name) for one in values]
-            self.dotted_ids |= _dotted_ids(values)
+            dotted = set(filter(_DOTTED_ID.fullmatch, (one for one in values if one.__class__ is str and "." in one)))
+            self.dotted[over, name] |= dotted
+            self.dotted_ids |= _dotted_ids(dotted)
             codes[members] = [self.values[value if value.__class__ is str else as_text(value)] for value in values]
             members = members[codes[members] == MISSING]
         return codes

@@ -51,10 +51,12 @@ from dscheck.traces.formats.timestamps import DATE_PATTERN, UTC, TimestampParser
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import (
     TEXT_KEYS,
+    is_time_key,
     lift_nested_fields,
     native_record,
     normalized,
     prefer_date_to_duration,
+    resembles_time,
 )
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS
 from dscheck.traces.reading.detection.system_logs import recognized_mappings
@@ -74,7 +76,9 @@ from dscheck.traces.reading.word_queries import Word, all_of, any_of
 LOG_FORMATS = (service_log.NAME, service_log.JSON, text_log.NAME, journald.NAME, cloudwatch.NAME)
 _MESSAGE_KEYS = (*(key for key in TEXT_KEYS if key != TEXT), "@m", "short_message", "body", "Body", "Message", "text")
 _RECORD = re.compile(r"""\s*(?:\{\s*["']|[\w.@-]+=)""")
-_LOGFMT = re.compile(r"""(?:\s*+[\w.@/-]++=(?:"(?:[^"\\]++|\\.)*+"|'[^']*+'|\S*+))++\s*+""")
+_KEY = re.compile(r"(?<![\w.@/-])[\w.@/-]++=")
+_PAIR = re.compile(rf"""({_KEY.pattern})("(?:[^"\\]++|\\.)*+"|'[^']*+'|\S*+)""")
+_LOGFMT = re.compile(rf"(?:\s*+{_PAIR.pattern})++\s*+")
 _ORDER_WORDS = ("send", "recv")
 _CLOCKS: tuple[str, ...] = ("ts_err", "vc", "seq")
 # The time of a line whose preamble is unusual: after `[` or `|`, as in an access log; before any word; or beside a
@@ -315,7 +319,7 @@ class RuleReader:
                 continue
             if heading is not text and record.get(TIME) is None:
                 _continue_entry(record, heading)
-            has_own_time = record.get(TIME) is not None
+            time_key = _time_key(record)
             record.update((key, value) for key, value in envelope.items() if key == TIME or record.get(key) is None)
             record.update(matched_groups(match) if layout and (match := layout.search(text)) else ())
             record[FILE] = file_node
@@ -326,8 +330,10 @@ class RuleReader:
                 skipped.add(number)
                 continue
             native = mapping.record(record, place, native_record(record))
-            if has_own_time:  # A `time=` after the timestamp of the line is data.
-                native["timestamp"] = record[TIME]
+            if time_key is not None:  # A `time=` or `ts=` after the timestamp of the line is data.
+                native["timestamp"] = record[time_key]
+                if "ts" not in mapping.fields and not (layout and "ts" in layout.groupindex):
+                    native.pop("ts", None)
             # A rule about these numbers must not be made true by sorting, and in prose they number packets or jobs.
             is_prose = self._templates and TEXT in record and "seq" not in mapping.fields
             if "seq" in native and (self._is_about_seq or (is_prose and not _LOGFMT.fullmatch(text))):
@@ -352,7 +358,8 @@ class RuleReader:
         matched, missed = [], []
         own = messages_of(text, record) if templates else []
         for template in templates:
-            messages = [*own, text] if "=" in template.text and TEXT in record else own  # It spells pairs of logfmt.
+            spells_pairs = "=" in template.text and TEXT in record and text not in own
+            messages = [*own, _own_pairs(text, template)] if spells_pairs else own
             if match := next(filter(None, map(template.exact.search, messages)), None):
                 found.setdefault(template.event, captures_of(match))
                 matched.append(template)
@@ -453,6 +460,24 @@ def _ends_of(
                 yield UTC if unix_unit(end) else "", end * NANOSECONDS[known]
             elif not times.are_whole and len(scales[node]) <= 1:
                 yield next(iter(scales[node]), UTC), end
+
+
+def _time_key(record: LogRecord) -> str | None:
+    """Return the key of the time in the preamble of a line, or else of one that a record has before its `ts`."""
+    if record.get(TIME) is not None:
+        return TIME
+    first = next(filter(is_time_key, record)) if "ts" in record else "ts"
+    return first if first != "ts" and resembles_time(record[first]) else None
+
+
+def _own_pairs(line: str, template: Template) -> str:
+    """Blank the values of a logfmt line in which a pair of the template would match, as in `error="got id=7"`."""
+    keys = _KEY.findall(template.text)
+
+    def hides(own: str, value: str) -> bool:
+        return own not in keys and any(key in value for key in keys)
+
+    return _PAIR.sub(lambda pair: f"{pair[1]}_" if hides(*pair.groups()) else pair[0], line)
 
 
 def _continue_entry(record: LogRecord, heading: str) -> None:

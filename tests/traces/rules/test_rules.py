@@ -72,6 +72,12 @@ CASES = {
     "two events in a line": (DONE + ONCE, "Task 7 succeeded, Task 8 succeeded ; Task 8 succeeded", "unreadable"),
     "lines of two threads": (DONE + ONCE, "Task 7 succeededTask 8 succeeded ; Task 8 succeeded", "unreadable"),
     "pairs of logfmt": (NEVER_SEEN.format("status=500"), "level=info msg=served status=500", "rejected"),
+    "pair inside another field": (
+        'event done = "id={id}"\n' + ONCE,
+        'msg=done id=7 ; msg=failed err="lost id=7" ; msg=done url=/a?id=7 id=8',
+        "accepted",
+    ),
+    "pair only inside another field": (NEVER_SEEN.format("status=500"), 'msg=x err="got status=500"', "setup"),
     "level of a record": (NEVER_SEEN.format("ERROR"), '{"level": "ERROR", "msg": "no disk"}', "setup"),
     "key of a record": (NEVER_SEEN.format("timeout"), '{"timeout": 3, "msg": "up"}', "accepted"),
     "traceback of loguru": (
@@ -103,6 +109,9 @@ CASES = {
         "ask 1.1 ; ask 1.10 ; reply 1.10",
         "rejected",
     ),
+    "rising versions": (GRANT + INCREASE, "granted 1.9 ; granted 1.10", "ambiguous"),
+    "falling versions": (GRANT + INCREASE, "granted 1.10 ; granted 1.9", "ambiguous"),
+    "rising amounts": (GRANT + INCREASE, "granted 1.10 ; granted 1.90 ; granted 2.5 ; granted 2.75", "accepted"),
     "amounts as numbers": ("rule r: forall a, b in p: a.n - b.n == 0", "action=p n=1.5 ; action=p n=1.50", "accepted"),
     "version in a string": ('rule r: forall e in up: e.v == "3.10"', "action=up v=3.1", "rejected"),
     "amount in two formats": (ASK + ANSWERED, "@1 ask 12.50 ; @2 reply 12.5", "accepted"),
@@ -117,6 +126,9 @@ CASES = {
     "date in prose": (IN_TIME, "@1 ask 1 ; @2 reply 1 ; @20 ask 2 ; next run at @59", "accepted"),
     "date in a field": (IN_TIME, "@1 ask 1 ; @2 reply 1 ; @20 ask 2 ; @21 scheduled time=@59", "accepted"),
     "timestamp as data": (IN_TIME, "@1 ask 1 ; @20 reply 1 timestamp=@2", "rejected"),
+    "ts as data": (IN_TIME, "@1 ask 1 ; @20 reply 1 ts=@2", "rejected"),
+    "number called ts": (IN_TIME, "@1 ask 1 ts=1 ; @2 reply 1 ts=900 ; @20 idle", "accepted"),
+    "ts after the time of a record": (IN_TIME, 'time=@1 msg="ask 1" ; time=@20 msg="reply 1" ts=@2', "rejected"),
     "date in brackets": (ASK + ANSWERED, "10.0.0.1 - bob [@1] ask 1 ; 10.0.0.1 - bob [@9] reply 1", "rejected"),
     "date before a level": (ASK + ANSWERED, "eu shop 7 @1 INFO ask 1 ; eu shop 7 @9 INFO reply 1", "rejected"),
     "clock of another container": (
