@@ -4,12 +4,12 @@ K. Marzullo, S. Owicki: Maintaining the time in a distributed system. PODC 1983.
 A. Duda, G. Harrus, Y. Haddad, G. Bernard: Estimating global time in distributed systems. ICDCS 1987.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from enum import Enum
 from fractions import Fraction
+from itertools import chain, pairwise
 from math import lcm
-from operator import itemgetter
 
 from dscheck.base.record import record
 from dscheck.traces.account import Cause
@@ -19,9 +19,9 @@ from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import SendOf
 from dscheck.traces.causality.possible_sends import has_partial_vectors, possible_sends
 from dscheck.traces.causality.time_intervals import truncations
-from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.exclusion.sections import Section
 from dscheck.traces.finding import Omission
 from dscheck.traces.formats.header_fields import header_value
@@ -140,186 +140,142 @@ def time_system(
     with_ticks = model.drift_ppm is not None and bool(truncated.any())
     if with_ticks:  # A simple cycle has at most one strict bound from each tick, and one from the time origin.
         scale *= int(np.count_nonzero(truncated)) + 1
-    clocks = _clocks(trace, model, truncated, int(slower * scale))
+    clocks = _clocks(trace, model, truncated.tolist())
     order = happens_before(trace) if marks_of(trace.events, "vector").any() else None
-    parts = (
+    sources, targets, limits, kinds = [], [], [], []
+    for source, target, limit, kind in chain(
         _skew(clocks, scale),
         _nodes(columns, clocks, model, int(faster * scale), int(slower * scale)),
         _messages(trace, model, scale, copies or {}, or_later=or_later),
-        *([_causes(order, matching_of(trace).edges())] if isinstance(order, HappensBefore) else []),
+        _causes(order, matching_of(trace).edges()) if isinstance(order, HappensBefore) else (),
         _simultaneous(trace),
         _file_order(trace),
         _leases(sections, model, scale),
-    )
-    source, target, most = ([value for part in parts for value in part[at].tolist()] for at in range(3))
-    why = tuple([_BOUND_KINDS[number] for part in parts for number in part[3].tolist()])
+    ):
+        sources.append(source)
+        targets.append(target)
+        limits.append(limit)
+        kinds.append(kind)
     start = _start(columns, clocks, scale, with_ticks=with_ticks)
-    bounds = Bounds(len(start), source, target, most)
     omissions: tuple[Omission, ...] = ()
     if isinstance(order, NoOrder):
         reason = f"The timestamps were not compared with the causal order of the trace: {order.reason}."
         omissions = (Omission("no causal order", reason, "Correct the vector clocks, or omit them.", Cause.ORDER),)
-    from_origin = (2 * np.flatnonzero(truncated[clocks.bounded])).tolist()  # `_skew` comes first, in pairs
-    from_ticks = [at for at, kind in enumerate(why) if kind is BoundKind.PERIOD_END] if with_ticks else []
-    return TimeSystem(columns, bounds, why, scale, clocks.origin, start, omissions, frozenset(from_origin + from_ticks))
+    upper_bounds = (BoundKind.NOT_LATER, BoundKind.PERIOD_END)
+    strict = frozenset(at for at, kind in enumerate(kinds) if kind in upper_bounds and clocks.truncated[targets[at]])
+    bounds = Bounds(len(start), sources, targets, limits)
+    return TimeSystem(columns, bounds, tuple(kinds), scale, clocks.origin, start, omissions, strict)
 
 
 @record
 class _Clocks:
-    """The timestamp columns of a trace. They hold Python integers if 64 bits could overflow."""
+    """The timestamps of a trace, by the indices of its events."""
 
     origin: int
-    timed: Marks
-    shown: Numbers  # the timestamp relative to the origin, or 0 if there is none
-    off: Numbers  # its maximum distance from real time
-    bounded: Marks  # whether that distance is known
-    truncated: Numbers  # how much more than the timestamp the clock may have shown
+    shown: list[int | None]  # the timestamp relative to the origin
+    error: list[int | None]  # its maximum distance from real time, if that is known
+    truncated: list[int]  # how much more than the timestamp the clock may have shown
 
 
-def _clocks(trace: Trace, model: ClockModel, truncated: Numbers, factor: int) -> _Clocks:
-    """Extract the timestamp columns, in a type that can be multiplied by `factor` without overflow."""
-    times, errors = ([getattr(event, name) for event in trace.events] for name in ("time", "time_error"))
-    known = [time for time in times if time is not None]
-    origin = min(known, default=0)
-    skew = model.skew or 0
-    greatest = max(known, default=0) - origin + skew + max([error for error in errors if error is not None], default=0)
-    greatest += int(truncated.max(initial=0))
-    number = np.int64 if 4 * (greatest + 1) * factor < 1 << 63 else np.object_
-    timed = np.array([time is not None for time in times], bool)
-    has_error = np.array([error is not None for error in errors], bool)
-    return _Clocks(
-        origin,
-        timed,
-        np.array([0 if time is None else time - origin for time in times], number),
-        np.array([skew if error is None else skew + error for error in errors], number),
-        timed & (has_error | (model.skew is not None)),
-        truncated.astype(number),
-    )
+def _clocks(trace: Trace, model: ClockModel, truncated: list[int]) -> _Clocks:
+    times = column_of(trace.events, "time")
+    origin = min((time for time in times if time is not None), default=0)
+    errors = [model.skew if own is None else own + (model.skew or 0) for own in column_of(trace.events, "time_error")]
+    return _Clocks(origin, [None if time is None else time - origin for time in times], errors, truncated)
 
 
-_BOUND_KINDS = tuple(BoundKind)
-_Part = tuple[Numbers, Numbers, Numbers, Numbers]  # sources, targets, upper bounds, indices of `BoundKind`
+_Bound = tuple[int, int, int, BoundKind]  # the source, the target, and the upper bound on target minus source
 
 
-def _part(order: Numbers, *groups: tuple[Numbers, Numbers, Numbers, BoundKind]) -> _Part:
-    """Concatenate groups of constraints, and sort them by `order`, which has one key per constraint."""
-    source, target, most = (np.concatenate([group[at] for group in groups]) for at in range(3))
-    why = np.repeat([_BOUND_KINDS.index(group[3]) for group in groups], [len(group[0]) for group in groups])
-    chosen = np.argsort(order, kind="stable")
-    return source[chosen], target[chosen], most[chosen], why[chosen]
+def _skew(clocks: _Clocks, scale: int) -> Iterator[_Bound]:
+    zero = len(clocks.shown)
+    for at, (shown, error, truncated) in enumerate(zip(clocks.shown, clocks.error, clocks.truncated, strict=True)):
+        if shown is not None and error is not None:
+            yield zero, at, (shown + error + truncated) * scale - (truncated > 0), BoundKind.NOT_LATER
+            yield at, zero, (error - shown) * scale, BoundKind.NOT_EARLIER
 
 
-def _skew(clocks: _Clocks, scale: int) -> _Part:
-    at = np.flatnonzero(clocks.bounded)
-    zero = np.full(len(at), len(clocks.timed))
-    shown = clocks.shown[at]
-    off = clocks.off[at]
-    return _part(
-        np.concatenate([at, at]),
-        (zero, at, (shown + off + clocks.truncated[at]) * scale - (clocks.truncated[at] > 0), BoundKind.NOT_LATER),
-        (at, zero, (off - shown) * scale, BoundKind.NOT_EARLIER),
-    )
-
-
-def _nodes(columns: Columns, clocks: _Clocks, model: ClockModel, faster: int, slower: int) -> _Part:
+def _nodes(columns: Columns, clocks: _Clocks, model: ClockModel, faster: int, slower: int) -> Iterator[_Bound]:
     """Constrain consecutive events of each node. The bounds for more distant events follow by summation."""
-    index = columns.index
-    node = columns.node
-    rows = np.flatnonzero(node[1:] == node[:-1]) + 1
-    follows = (index[rows], index[rows - 1], np.zeros(len(rows), np.int64), BoundKind.NODE_ORDER)
-    if model.drift_ppm is None:
-        return _part(rows, follows)
-    timed = np.flatnonzero(clocks.timed[index])
-    pairs = np.flatnonzero(node[timed[1:]] == node[timed[:-1]])
-    later = timed[pairs + 1]
-    one = index[timed[pairs]]
-    two = index[later]
-    shown = clocks.shown[two] - clocks.shown[one]
-    least = np.minimum(shown * faster, shown * slower)
-    most = np.maximum(shown * faster, shown * slower)
-    tick = np.arange(len(index)) + np.where(clocks.truncated > 0, len(index) + 1, 0)
-    coarse = timed[clocks.truncated[index[timed]] > 0]
-    at = index[coarse]
-    return _part(
-        np.concatenate([rows * 3, later * 3 + 1, later * 3 + 2, coarse * 3, coarse * 3]),
-        follows,
-        (tick[one], tick[two], most, BoundKind.CLOCK_SLOW),
-        (tick[two], tick[one], -least, BoundKind.CLOCK_FAST),
-        (at, tick[at], np.zeros(len(at), np.int64), BoundKind.PERIOD_START),
-        (tick[at], at, clocks.truncated[at] * slower - 1, BoundKind.PERIOD_END),
-    )
+    for _, start, end in columns.spans():
+        last_tick, last_shown = -1, 0
+        for before, at in pairwise([-1, *columns.index[start:end].tolist()]):
+            if before >= 0:
+                yield at, before, 0, BoundKind.NODE_ORDER
+            if model.drift_ppm is None or (shown := clocks.shown[at]) is None:
+                continue
+            tick = at
+            if clocks.truncated[at]:
+                tick += len(clocks.shown) + 1
+                yield at, tick, 0, BoundKind.PERIOD_START
+                yield tick, at, clocks.truncated[at] * slower - 1, BoundKind.PERIOD_END
+            if last_tick >= 0:
+                least, most = sorted(((shown - last_shown) * faster, (shown - last_shown) * slower))
+                yield last_tick, tick, most, BoundKind.CLOCK_SLOW
+                yield tick, last_tick, -least, BoundKind.CLOCK_FAST
+            last_tick, last_shown = tick, shown
 
 
-def _messages(trace: Trace, model: ClockModel, scale: int, copies: Mapping[int, int], *, or_later: bool) -> _Part:
+def _messages(
+    trace: Trace, model: ClockModel, scale: int, copies: Mapping[int, int], *, or_later: bool
+) -> Iterator[_Bound]:
     """Bound the delays. A retransmitted message arrives after its first possible copy, and soon after its last."""
     matching = matching_of(trace)
     is_bounded = model.delay_min or model.delay_max is not None or has_partial_vectors(trace)
-    fixed = {} if or_later else copies
-    retransmitted = (got for got, sent in matching.ambiguous.items() if sent is not None and got not in fixed)
-    possible = {got: itemgetter(0, -1)(possible_sends(trace).by_causes(got)) for got in retransmitted if is_bounded}
-    first = {**matching.edges(), **{got: sends[0] for got, sends in possible.items()}, **copies}
-    edges = np.array(list(first.items()), np.int64).reshape(-1, 2)
-    receipts = edges[:, 0]
-    sends = edges[:, 1]
-    least = (receipts, sends, _constant(-model.delay_min * scale, len(edges)), BoundKind.DELAY_MIN)
-    number = np.arange(len(edges)) * 2
-    if model.delay_max is None:
-        return _part(number, least)
-    last_sends = np.array([possible.get(got, (sent,))[-1] for got, sent in first.items()], np.int64)
-    most = (last_sends, receipts, _constant(model.delay_max * scale, len(edges)), BoundKind.DELAY_MAX)
-    return _part(np.concatenate([number, number + 1]), least, most)
+    for got, sent in {**matching.edges(), **copies}.items():
+        first = last = sent
+        if is_bounded and matching.ambiguous.get(got) is not None and (or_later or got not in copies):
+            possible = possible_sends(trace).by_causes(got)
+            first, last = copies.get(got, possible[0]), possible[-1]
+        yield got, first, -model.delay_min * scale, BoundKind.DELAY_MIN
+        if model.delay_max is not None:
+            yield last, got, model.delay_max * scale, BoundKind.DELAY_MAX
 
 
-def _causes(order: HappensBefore, edges: SendOf) -> _Part:
+def _causes(order: HappensBefore, edges: SendOf) -> Iterator[_Bound]:
     """Place each event no earlier than the causes that its vector clock adds, unless its message implies that."""
     columns = order.columns
     effects, causes = (columns.index[rows] for rows in order.edges_between_nodes())
     send_of = np.full(len(columns.index), -1)
     send_of[edges.deliveries] = edges.sends
     sends = send_of[effects]
-    new = np.flatnonzero((sends < 0) | ((causes != sends) & ~order.before_all(causes, sends)))
-    return _part(new, (effects[new], causes[new], np.zeros(len(new), np.int64), BoundKind.CAUSE))
+    is_new = (sends < 0) | ((causes != sends) & ~order.before_all(causes, sends))
+    for effect, cause in zip(effects[is_new].tolist(), causes[is_new].tolist(), strict=True):
+        yield effect, cause, 0, BoundKind.CAUSE
 
 
-def _simultaneous(trace: Trace) -> _Part:
+def _simultaneous(trace: Trace) -> Iterator[_Bound]:
     """Make the deliveries that share a node and an operation id simultaneous."""
     first: dict[tuple[str, str | None], int] = {}
     index = columns_of(trace).index
-    receipts = index[(kinds_of(trace.events, ("recv",)) & marks_of(trace.events, "op"))[index]].tolist()
-    together = [(first.setdefault((trace.events[at].node, trace.events[at].op), at), at) for at in receipts]
-    pairs = np.array([pair for pair in together if pair[0] != pair[1]], np.int64).reshape(-1, 2)
-    number = np.arange(len(pairs))
-    return _part(number, (pairs[:, 0], pairs[:, 1], np.zeros(len(pairs), np.int64), BoundKind.SIMULTANEOUS))
+    for at in index[(kinds_of(trace.events, ("recv",)) & marks_of(trace.events, "op"))[index]].tolist():
+        event = trace.events[at]
+        if first.setdefault((event.node, event.op), at) != at:
+            yield first[event.node, event.op], at, 0, BoundKind.SIMULTANEOUS
 
 
-def _constant(value: int, count: int) -> Numbers:
-    return np.full(count, value, np.int64 if abs(value) < 1 << 62 else np.object_)
+def _file_order(trace: Trace) -> Iterator[_Bound]:
+    for at in range(1, len(trace.events)) if is_declared_total(trace) else ():
+        yield at, at - 1, 0, BoundKind.FILE_ORDER
 
 
-def _file_order(trace: Trace) -> _Part:
-    at = np.arange(len(trace.events) - 1 if is_declared_total(trace) else 0)
-    return _part(at, (at + 1, at, np.zeros(len(at), np.int64), BoundKind.FILE_ORDER))
-
-
-def _leases(sections: Sequence[Section], model: ClockModel, scale: int) -> _Part:
-    ends = [
-        (section.start, section.end) for section in sections if section.start is not None and section.end is not None
-    ]
-    pairs = np.array(ends if model.lease is not None else [], np.int64).reshape(-1, 2)
-    lasts = _constant((model.lease or 0) * scale, len(pairs))
-    return _part(np.arange(len(pairs)), (pairs[:, 0], pairs[:, 1], lasts, BoundKind.LEASE))
+def _leases(sections: Sequence[Section], model: ClockModel, scale: int) -> Iterator[_Bound]:
+    for section in sections:
+        if model.lease is not None and section.start is not None and section.end is not None:
+            yield section.start, section.end, model.lease * scale, BoundKind.LEASE
 
 
 def _start(columns: Columns, clocks: _Clocks, scale: int, *, with_ticks: bool) -> tuple[int, ...]:
     """Return the solver's initial values, from the latest timestamp of each event's node."""
-    index = columns.index
-    rows = np.arange(len(columns.index))
-    last = np.maximum.accumulate(np.where(clocks.timed[index], rows, -1))
-    shown = np.where(last >= columns.starts[columns.node], clocks.shown[index[last]], 0)
-    values = np.zeros(len(rows) + 1, clocks.shown.dtype)
-    values[index] = (shown + clocks.off[index] + clocks.truncated[index]) * scale + clocks.bounded[index]
-    ticks = (values[:-1] - clocks.truncated * scale).tolist() if with_ticks else []
-    return (*values.tolist(), *ticks)
+    values = [0] * len(clocks.shown)
+    for _, start, end in columns.spans():
+        latest = 0
+        for at in columns.index[start:end].tolist():
+            shown, error = clocks.shown[at], clocks.error[at]
+            latest = latest if shown is None else shown
+            values[at] = (latest + (error or 0) + clocks.truncated[at]) * scale + (None not in (shown, error))
+    ticks = [value - lost * scale for value, lost in zip(values, clocks.truncated, strict=True)] if with_ticks else []
+    return (*values, 0, *ticks)
 
 
 class RealTime:

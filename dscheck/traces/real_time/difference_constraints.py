@@ -12,10 +12,9 @@ networks. Quarterly of Applied Mathematics 27, 1970.
 
 from collections.abc import Sequence
 from heapq import heappop, heappush
-from itertools import pairwise
 
 from dscheck.base.record import record
-from dscheck.traces.events.arrays import Numbers, np
+from dscheck.host.interpreter import gc_paused
 
 
 @record
@@ -54,6 +53,7 @@ class NegativeCycle:
     length: int
 
 
+@gc_paused()
 def solve(bounds: Bounds, start: Sequence[int]) -> Times | NegativeCycle:
     """Return the greatest solution that does not exceed the start values, or a negative cycle.
 
@@ -62,97 +62,40 @@ def solve(bounds: Bounds, start: Sequence[int]) -> Times | NegativeCycle:
         start: one initial value per variable. These also order the sweeps, so values near a solution are faster.
     """
     values = list(start)
-    predecessor: list[int] = [-1] * bounds.variables
-    forwards, backwards = _sweeps(bounds, start)
-    onwards = _Sweep(forwards, bounds.variables)
-    back = _Sweep(backwards, bounds.variables)
+    predecessor = [-1] * bounds.variables
+    sweeps = _sweeps(bounds, start)
+    # A sweep visits only the variables that have decreased since its last visit.
+    due = due_forwards, due_backwards = [True] * bounds.variables, [True] * bounds.variables
     rounds = 0
     while True:
         rounds += 1
-        changed = onwards.run(values, predecessor, back)
-        changed = back.run(values, predecessor, onwards) or changed
+        changed = False
+        for sweep, is_due in zip(sweeps, due, strict=True):
+            for source, edges in sweep.items():
+                if not is_due[source]:
+                    continue
+                is_due[source] = False
+                for at in edges:
+                    target, value = bounds.target[at], values[source] + bounds.most[at]
+                    if value < values[target]:
+                        values[target], predecessor[target] = value, at
+                        changed = due_forwards[target] = due_backwards[target] = True
         if not changed:
             return Times(tuple(values), rounds)
-        if rounds & (rounds - 1) == 0 or rounds > bounds.variables:  # Cycle detection costs about one round.
-            cycle = _cycle(bounds, predecessor)
-            if cycle:
-                return NegativeCycle(cycle, sum(bounds.most[at] for at in cycle))
+        is_time_to_look = rounds & (rounds - 1) == 0 or rounds > bounds.variables  # It costs about one round.
+        if is_time_to_look and (cycle := _cycle(bounds, predecessor)):
+            return NegativeCycle(cycle, sum(bounds.most[at] for at in cycle))
 
 
-_Listed = tuple[list[int], list[int], list[int], list[int]]  # sources, targets, weights, indices
-
-
-def _sweeps(bounds: Bounds, start: Sequence[int]) -> tuple[_Listed, _Listed]:
-    """Split the edges into those that go forwards and backwards in the order of `start`, and sort both."""
-    try:
-        keys = np.array(start, np.int64)
-    except OverflowError:
-        keys = np.array(start, object)
-    rank = np.empty(bounds.variables, np.int64)
-    rank[np.argsort(keys, kind="stable")] = np.arange(bounds.variables)
-    source = np.array(bounds.source, np.int64)
-    target = np.array(bounds.target, np.int64)
-    onwards = rank[source] < rank[target]
-    forwards = np.flatnonzero(onwards)
-    backwards = np.flatnonzero(~onwards)
-    forwards = forwards[np.argsort(rank[source[forwards]], kind="stable")]
-    backwards = backwards[np.argsort(-rank[source[backwards]], kind="stable")]
-    most = bounds.most
-
-    def listed(chosen: Numbers) -> _Listed:
-        indices = chosen.tolist()
-        return source[chosen].tolist(), target[chosen].tolist(), [most[at] for at in indices], indices
-
-    return listed(forwards), listed(backwards)
-
-
-class _Sweep:
-    """Relaxes the edges of one direction. Later runs only visit edges whose source has decreased since."""
-
-    def __init__(self, listed: _Listed, variables: int) -> None:
-        self._listed = listed
-        self._due = bytearray(b"\1") * variables
-        self._whole = True
-        self._groups: list[tuple[int, int, int]] = []
-
-    def run(self, values: list[int], predecessor: list[int], other: "_Sweep") -> bool:
-        """Relax the edges in order, and return whether any value decreased."""
-        if not self._whole:
-            return self._run_due(values, predecessor, other)
-        self._whole = False
-        due = bytearray(len(self._due))
-        due_there = other._due
-        changed = False
-        for source, target, most, at in zip(*self._listed, strict=True):
-            value = values[source] + most
-            if value < values[target]:
-                values[target] = value
-                predecessor[target] = at
-                changed = due_there[target] = True
-                if target == source:
-                    due[target] = True
-        self._due = due
-        return changed
-
-    def _run_due(self, values: list[int], predecessor: list[int], other: "_Sweep") -> bool:
-        sources, targets, most, indices = self._listed
-        if not self._groups:
-            begins = [at for at, source in enumerate(sources) if not at or sources[at - 1] != source]
-            self._groups = [(sources[one], one, two) for one, two in pairwise([*begins, len(sources)])]
-        due = self._due
-        due_there = other._due
-        changed = False
-        for source, begin, end in self._groups:
-            if due[source]:
-                due[source] = False
-                for at in range(begin, end):
-                    target = targets[at]
-                    value = values[source] + most[at]
-                    if value < values[target]:
-                        values[target] = value
-                        predecessor[target] = indices[at]
-                        changed = due[target] = due_there[target] = True
-        return changed
+def _sweeps(bounds: Bounds, start: Sequence[int]) -> tuple[dict[int, list[int]], dict[int, list[int]]]:
+    """Split the edges into those that go forwards and backwards in the order of `start`. Group both by source."""
+    order = sorted(range(bounds.variables), key=start.__getitem__)
+    rank = {variable: at for at, variable in enumerate(order)}
+    forwards: dict[int, list[int]] = {variable: [] for variable in order}
+    backwards: dict[int, list[int]] = {variable: [] for variable in reversed(order)}
+    for at, (source, target) in enumerate(zip(bounds.source, bounds.target, strict=True)):
+        (forwards if rank[source] < rank[target] else backwards)[source].append(at)
+    return forwards, backwards
 
 
 def _cycle(bounds: Bounds, predecessor: Sequence[int]) -> tuple[int, ...]:

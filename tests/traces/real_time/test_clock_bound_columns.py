@@ -1,4 +1,4 @@
-"""The vectorized construction and solution of time constraints agree with a simple reference implementation."""
+"""The construction and solution of time constraints agree with a simple reference implementation."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
