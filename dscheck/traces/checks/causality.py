@@ -232,7 +232,7 @@ def _clock_fault(
             return fault
     if "versions" in counts and isinstance(order := happens_before(trace), NoOrder) and not order.cycle:
         raise TableTooLarge(order.reason)
-    if "versions" in counts and (names := unknown_functions(trace.events, paired_operations(trace).invocations)):
+    if "versions" in counts and (names := unknown_functions(trace.events, paired_operations(trace))):
         unchecked.append(f"these operations are assumed to write no version: {listed_values(names)}")
         data["taken_for_reads"] = names
     if "versions" in counts and (keyless := _versions_without_key(trace)):
@@ -255,7 +255,7 @@ def _versions_without_key(trace: Trace) -> int:
     has_key = marks_of(trace.events, "key")
     if not (versioned & has_key).any() or not (versioned & ~has_key).any():
         return 0
-    for one, other in (*paired_operations(trace).invocations.items(), *matching_of(trace).edges().items()):
+    for one, other in (*paired_operations(trace).items(), *matching_of(trace).edges().items()):
         has_key[one] |= has_key[other]
         has_key[other] |= has_key[one] and trace.events[other].kind == "invoke"
     return int((versioned & ~has_key).sum())
@@ -304,21 +304,19 @@ def _versions(trace: Trace, arrived: Mapping[int, int]) -> VersionResult:
     copies, alike = {}, {}
     differ: dict[int, bool] = {}  # by the identity of the candidates, which many deliveries may share
     for got, sends in matching.candidates.items():
+        if matching.ambiguous[got] is not None:
+            copies[got] = arrived[got] if got in arrived else possible_sends(trace).by_times(got, assumed=False)[0]
+            continue
         if id(sends) not in differ:
             first = _payload(trace.events[sends[0]])
             differ[id(sends)] = any(_payload(trace.events[send]) != first for send in sends[1:])
-        if matching.ambiguous[got] is not None:
-            copies[got] = arrived[got] if got in arrived else possible_sends(trace).by_times(got, assumed=False)[0]
-        elif not differ[id(sends)]:
+        if not differ[id(sends)]:
             alike[got] = sends[0]  # It does not matter whose arrived.
     edges = matching.send_of.followed_by(SendOf.of(copies | alike))
-    certain = certain_order(trace)
-    invocations, doubts = paired_operations(trace)
+    invocations = paired_operations(trace)
     before = partial(_before, trace, SendOf.of(copies), invocations)
     checked = partial(check_versions, columns, edges, invocations=invocations, gaps=trace.header.gaps)
-    result = checked(before(certain))
-    guessed = (trace.events[got] for got in copies if differ[id(matching.candidates[got])])
-    result = result._replace(unconfirmed=(*result.unconfirmed, *guessed, *doubts))
+    result = checked(before(certain_order(trace)))
     fault = result.fault
     if fault is not None and fault.kind == UNKNOWN_SIBLING and None in matching.ambiguous.values():
         store = next(event for event in trace.events if event.place == fault.core[0].place)

@@ -211,7 +211,7 @@ def test_a_dot_has_the_context_of_its_write(events, outcome):
 @pytest.mark.parametrize(
     ("events", "key"),
     [
-        ([put("a", A2, vv={"a": 5})], "unconfirmed_versions"),
+        (operation({"dot": C1}, {"dot": ("c", 2)}), "unconfirmed_versions"),
         ([put("a", A1, kind="invoke"), {"node": "a", "kind": "fail"}, stores(A1)], "unconfirmed_versions"),
         (operation({"f": "incr"}, {"f": None, "vv": {"c": 1}}), "taken_for_reads"),
         ([put("b", vv=BOTH)], "unconfirmed_versions"),
@@ -220,8 +220,3 @@ def test_a_dot_has_the_context_of_its_write(events, outcome):
 def test_an_acceptance_names_what_it_assumes(events, key):
     finding = result_of(events, gaps=True).findings[0]
     assert (finding.outcome, key in finding.data, bool(finding.assumptions)) == ("accepted", True, True)
-
-
-@pytest.mark.parametrize("events", [[put("c", siblings=[A1, B1])], [SEND, DELIVERY | {"siblings": [A1]}]])
-def test_an_acceptance_counts_siblings_that_no_version_explains(events):
-    assert result_of([*CONCURRENT, *events], gaps=False).findings[0].data["unconfirmed_versions"] == 1

@@ -1,4 +1,4 @@
-"""However the version fields are laid out, a broken rule is rejected, and a field that no rule covers is named."""
+"""However the version fields are laid out, a broken rule is rejected, or the acceptance is qualified."""
 
 import json
 import random
@@ -98,120 +98,11 @@ RULED = {
         "rejected",
     ),
 }
-UNCONFIRMED = [
-    [
-        SEND | {"dot": A1},
-        put("a", ("a", 2)),
-        SEND | {"dot": ("a", 2)},
-        *[DELIVERY] * 2,
-        stores(A1),
-    ],
-    [
-        put("p", kind="invoke", op="1"),
-        put("c", C1, op="1"),
-        stores(C1),
-        put("p", kind="fail", op="1"),
-    ],
-    [put("a", A1, kind="fail")],
-    [
-        put("p", C1, kind="invoke"),
-        *operation({"dot": C1}, {}),
-        stores(C1),
-        put("p", kind="fail"),
-    ],
-    [put("c", C1), put("p", kind="fail", vv={"c": 1})],
-    operation({"f": "get", "siblings": [A1, B1]}, {"f": "get", "vv_context": {"a": 1}}),
-    [stores(A1, B1) | {"f": "fetch", "vv": BOTH, "vv_context": {"a": 1}}],
-    [
-        put("c", C1),
-        {"node": "c", "vv": {}, "vv_context": {}},
-    ],
-    [
-        put("c", kind="invoke", op="1"),
-        put("c", C1, op="1"),
-        put("c", kind="fail", op="1"),
-    ],
-    [
-        *(put("c", ("c", number), kind="invoke", op=str(number)) for number in (1, 2)),
-        *[put("c", kind="fail")] * 2,
-    ],
-    [
-        stores(B1),
-        SEND | {"dot": A1},
-        DELIVERY | {"vv": BOTH, "siblings": [BOTH]},
-    ],
-    [
-        put("c", C1),
-        SEND | {"dot": A1},
-        DELIVERY,
-        {"node": "c", "vv": {"c": 1}},
-    ],
-    [put(node, (node, 1), vv={"p": 1, "q": 1}) for node in "pq"],
-    operation({"dot": C1}, {"dot": ("c", 2)}),
-    operation({"vv": {}}, {"dot": C1}),
-    operation({"dot": C1, "vv_context": {}}, {"vv_context": {"c": 1}}),
-    operation({"key": "x", "dot": C1}, {"key": "y"}),
-    operation({}, {"f": "get", "dot": A1}),
-    [put("c", siblings=[])],
-    [put("c", C1, op="1"), put("c", C1, op="1")],
-    [put("c", vv=BOTH)],
-    [put("p", vv=BOTH, vv_context={"b": 1})],
-    [SEND, DELIVERY | {"vv": {"a": 1}}],
-    [
-        SEND | {"dot": A1},
-        DELIVERY | {"dot": B1},
-        put("c", C1, siblings=[A1, B1, C1]),
-    ],
-    [put("c", C1, vv={"a": 1, "c": 1}, vv_context={}, siblings=[C1])],
-    [MERGED | {"vv_context": {}}],
-    operation(NO_F | {"siblings": [A1]}, NO_F | {"dot": C1}),
-    [stores(C1) | {"op": 1}, put("c", C1, op=1)],
-    [
-        put("a", A1, key="x", kind="send", msg=SEND["msg"]),
-        DELIVERY | {"key": "y", "siblings": []},
-    ],
-    [
-        put("p", ("p", 1)),
-        SEND | {"dot": A1},
-        SEND | {"node": "b", "dot": B1},
-        DELIVERY | {"dot": ("p", 1)},
-    ],
-    [
-        stores(A1, B1) | {"node": "a"},
-        SEND | {"dot": A1, "vv": BOTH},
-        DELIVERY | {"siblings": [A1]},
-    ],
-    [MERGED | {"dot": A1, "siblings": [A1]}],
-    [{"node": "p", "vv": BOTH}, {"node": "p", "vv": {"a": 1}}],
-    [
-        put("c", C1, vv_context={"p": 2}),
-        put("p", ("p", 1), vv_context={"c": 2}),
-        put("c", ("c", 2)),
-        put("p", ("p", 2)),
-    ],
-    [put("c", vv={"c": 1}), {"node": "p", "vv": {"c": 2}}, put("c", vv={"c": 3})],
-    [
-        *(put("a", A1, key=key) for key in (1, True)),
-        *(SEND | {"dot": A1, "key": key} for key in (1, True)),
-        DELIVERY,
-    ],
-    [{"node": "a", "f": "", "dot": A1}],
-    [stores(A1) | {"f": "incr"}],
-    [SEND | {"f": "push", "dot": A1}],
-]
 
 
 @pytest.mark.parametrize(("events", "outcome"), RULED.values(), ids=RULED)
 def test_a_rule_holds_in_every_layout(events, outcome):
     assert result_of(events, gaps=False).outcome == outcome
-
-
-@pytest.mark.parametrize("events", UNCONFIRMED)
-def test_an_acceptance_counts_the_events_that_no_rule_confirms(events):
-    result = result_of([*CONCURRENT, *events], gaps=False)
-    assert result.outcome == "accepted"
-    assert result.findings[0].data.keys() & {"unconfirmed_versions", "taken_for_reads"}
-    assert result.findings[0].assumptions
 
 
 @pytest.mark.parametrize(
@@ -261,6 +152,15 @@ def test_an_unknown_operation_may_return_a_context_that_includes_its_dot(events,
     (finding,) = result_of([*CONCURRENT, *events], gaps=False).findings
     assert finding.outcome == outcome
     assert outcome == "rejected" or finding.data == {"taken_for_reads": ["fetch"]}
+
+
+@pytest.mark.parametrize(
+    ("ends", "outcome"),
+    [([{"kind": "fail"}], "accepted"), ([{"kind": "fail"}, {"kind": "ok", "op": "1"}], "rejected")],
+)
+def test_only_its_own_failure_excuses_an_invalid_write(ends, outcome):
+    invalid = put("a", ("a", 2), kind="invoke", op="1", vv_context={"a": 2})
+    assert result_of([*CONCURRENT, invalid, *({"node": "a"} | end for end in ends)], gaps=False).outcome == outcome
 
 
 def test_a_node_that_only_siblings_name_is_a_replica():

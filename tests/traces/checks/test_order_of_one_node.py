@@ -582,18 +582,6 @@ def test_rotations_pair_their_writes_as_one_file(tmp_path: Path, failed: int, fi
     assert dscheck.verify(str(tmp_path), checks="causality", merge=True).exit_code() == 1
 
 
-def put(seq: int, kind: str, op: str | None = None) -> dict[str, object]:
-    return {"node": "a", "seq": seq, "f": "put", "kind": kind, "dot": ["a", seq] if seq < 3 else None, "op": op}
-
-
-@pytest.mark.parametrize("op", [None, "x"])
-def test_an_acceptance_names_a_choice_among_open_operations(op: str | None) -> None:
-    files = native_files(x=[put(1, "invoke", op=op), put(3, "fail", op=op)], y=[put(2, "invoke"), put(4, "ok")])
-    [finding] = dscheck.verify(files, checks="causality", merge=True).traces[0].findings
-    assert finding.outcome.value == "accepted"
-    assert ("unconfirmed_versions" in finding.data) == (op is None)
-
-
 def after_a_write(steps: str) -> dict[str, list[dict[str, object]]]:
     """Return logs in which b reads the dot of the step `put`. A step is `LOG:KIND:OP`."""
     files: dict[str, list[dict[str, object]]] = {
@@ -607,35 +595,33 @@ def after_a_write(steps: str) -> dict[str, list[dict[str, object]]]:
 
 
 @pytest.mark.parametrize(
-    ("steps", "exit_code", "is_assumed"),
+    ("steps", "exit_code"),
     [
-        ("x:get:1 y:put:1 x:ok:1 y:fail:1", 1, False),
-        ("y:put:1 x:get:1 y:fail:1 x:ok:1", 1, False),
-        ("x:get:1 y:put:1 x:fail:1 y:ok:1", 0, True),
-        ("x:get:1 x:put:1 x:ok:1 x:fail:1", 0, True),
-        ("x:put:1 x:ok: x:fail:1", 1, False),
-        ("x:put:1 x:ok: x:get: x:fail:1", 1, False),
-        ("x:put: x:ok:1 x:fail:", 1, False),
-        ("x:put: y:ok: x:fail:", 1, False),
-        ("x:put:1 y:ok:1 y:get:1 x:fail:1", 0, True),
-        ("y:put:1 y:get: x:info:1 y:fail:1", 1, False),
-        ("x:put: x:fail:1 x:ok:", 1, False),
-        ("x:put: x:ok:1 x:get:2 x:fail: x:ok:2", 0, True),
-        ("x:put:1 y:get:1 x:fail:", 0, True),
-        ("x:put: x:ok:1 x:get:2 x:fail:", 0, False),
-        ("x:put:1 x:ok: x:get:1 x:fail:1", 0, False),
-        ("x:get:1 x:get:1 x:ok:1 x:put:2 x:fail:", 1, False),
-        ("x:put:1 x:ok:1 x:fail:1", 0, True),
-        ("x:put:1 x:info:1 x:fail:1", 0, True),
-        ("x:put: x:info: x:fail:", 0, True),
-        ("x:put: x:ok:1 x:fail:1", 0, True),
+        ("x:get:1 y:put:1 x:ok:1 y:fail:1", 1),
+        ("y:put:1 x:get:1 y:fail:1 x:ok:1", 1),
+        ("x:get:1 y:put:1 x:fail:1 y:ok:1", 0),
+        ("x:get:1 x:put:1 x:ok:1 x:fail:1", 0),
+        ("x:put:1 x:ok: x:fail:1", 1),
+        ("x:put:1 x:ok: x:get: x:fail:1", 1),
+        ("x:put: x:ok:1 x:fail:", 1),
+        ("x:put: y:ok: x:fail:", 1),
+        ("x:put:1 y:ok:1 y:get:1 x:fail:1", 0),
+        ("y:put:1 y:get: x:info:1 y:fail:1", 1),
+        ("x:put: x:fail:1 x:ok:", 1),
+        ("x:put: x:ok:1 x:get:2 x:fail: x:ok:2", 0),
+        ("x:put:1 y:get:1 x:fail:", 0),
+        ("x:put: x:ok:1 x:get:2 x:fail:", 0),
+        ("x:put:1 x:ok: x:get:1 x:fail:1", 0),
+        ("x:get:1 x:get:1 x:ok:1 x:put:2 x:fail:", 1),
+        ("x:put:1 x:ok:1 x:fail:1", 0),
+        ("x:put:1 x:info:1 x:fail:1", 0),
+        ("x:put: x:info: x:fail:", 0),
+        ("x:put: x:ok:1 x:fail:1", 0),
     ],
 )
-def test_a_write_keeps_its_own_completion(steps: str, exit_code: int, is_assumed: bool) -> None:
+def test_a_write_keeps_its_own_completion(steps: str, exit_code: int) -> None:
     result = dscheck.verify(native_files(**after_a_write(steps)), checks="causality", merge=True)
-    [finding] = result.traces[0].findings
     assert result.exit_code() == exit_code
-    assert ("unconfirmed_versions" in finding.data) == is_assumed
 
 
 @pytest.mark.parametrize("cut", [1, 2, 3])

@@ -18,7 +18,6 @@ from dscheck.traces.causality.columns import Columns
 from dscheck.traces.causality.versions.events import VersionedEvents
 from dscheck.traces.causality.versions.inclusion import Before, IncludedWrites
 from dscheck.traces.causality.versions.stores import Stores
-from dscheck.traces.causality.versions.unconfirmed import UncoveredFields
 from dscheck.traces.causality.versions.write_rules import WriteRules
 from dscheck.traces.causality.versions.writes import Writes
 from dscheck.traces.events.event import Event
@@ -58,7 +57,6 @@ def check_versions(
     write_rules = WriteRules(trace, writes)
     included = IncludedWrites(trace, writes, before, gaps=gaps)
     stores = Stores(trace, writes, included, gaps=gaps)
-    uncovered = UncoveredFields(trace, writes)
     checked = 0
     for index, node, send in trace.steps:
         sent = None if send is None else stores.receive(node, send)
@@ -70,8 +68,6 @@ def check_versions(
         store = stores.at(index)
         if fault := write_rules.fault(index, chain(store.seen, store.contexts)) or stores.fault(index, store, sent):
             return VersionResult(fault, checked)
-        if uncovered.says_more(index, store):
-            trace.unconfirmed.append(trace.events[index])
         if fault := included.fault(index):
             return VersionResult(fault, checked)
-    return VersionResult(included.unrecorded, checked, (*trace.unconfirmed, *uncovered.writes_sharing_an_operation()))
+    return VersionResult(included.unrecorded, checked, tuple(trace.unconfirmed))

@@ -32,7 +32,8 @@ class VersionedEvents:
         row: the position of each event in program order.
         has_context: marks the events that record a context themselves, and not at the other end of their operation.
         incomplete: the keys that have a write without a version.
-        unconfirmed: the events with a field that the rules neither confirm nor refute.
+        unconfirmed: the events whose versions are taken as recorded. They include or make an unidentified write, or
+            contradict the other end of their operation.
     """
 
     def __init__(self, columns: Columns, send_of: Mapping[int, int], invocations: Mapping[int, int]) -> None:

@@ -157,8 +157,6 @@ class IncludedWrites:
             is_before_call = trace.row[index] < trace.row[trace.invocations.get(written, index)]
             if is_before_call or names_a_read(event.function) or not trace.one_operation(event, write):
                 return number, write
-            if index not in self._writes.indices:
-                trace.unconfirmed.append(event)  # The event and the write are taken for one step.
         return None
 
     def _last_of_each_writer(self, writes: Iterable[NumberedWrite]) -> Iterator[tuple[NumberedWrite, ...]]:

@@ -1,31 +1,20 @@
 """Pairs the ends of operations for the rules on versions, which ignore a failed write.
 
-Unlike a history, such a trace may lack events and may reuse ids, so nothing is refused. An acceptance counts the
-completions that another pairing would treat differently.
+Unlike a history, such a trace may lack events and may reuse ids, so nothing is refused.
 """
 
-from collections import Counter
-from collections.abc import Collection, Mapping
-from typing import NamedTuple
-
-from dscheck.traces.causality.columns import columns_of
-from dscheck.traces.causality.versions.records import differ_in_key_or_dot, names_a_read
-from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.causality.columns import columns_of, once_per_trace
+from dscheck.traces.causality.versions.records import names_a_read
+from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import kinds_of
 from dscheck.traces.formats.header_fields import is_from_merged_logs
 from dscheck.traces.input_files import group_rotations
 
 
-class PairedOperations(NamedTuple):
-    """The invocation of each completion that has one, by their indices, and the doubtful completions."""
-
-    invocations: dict[int, int]
-    doubts: list[Event]
-
-
-def paired_operations(trace: Trace) -> PairedOperations:
-    """Pair the completions of each node with its invocations.
+@once_per_trace
+def paired_operations(trace: Trace) -> dict[int, int]:
+    """Return the invocation of each completion that has one, by their indices.
 
     A completion ends the last invocation of its node with the same id, or likewise without one; in merged logs, that of
     its own log if it is open. Generated ids are not compared, because they follow the lines of one file. As in a
@@ -37,9 +26,6 @@ def paired_operations(trace: Trace) -> PairedOperations:
     by_node: dict[str, dict[int | str, int]] = {}  # the open invocations, by their id or else by their index
     latest: dict[object, int] = {}  # the last invocation with an id or None, of each node and of each node in a log
     settled = {-1}  # failed writes, and the invocations that have a completion with their id in their log
-    overlapped: set[int] = set()  # the invocations that ended while another was open
-    sharing: Counter[object] = Counter()  # the number of invocations without any completion, by node and id
-    chosen: list[Event] = []
     events = {at: trace.events[at] for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist()}
     files = list(dict.fromkeys((*trace.files, *(event.place.file for event in events.values()))))
     is_merged = trace.edges.merges_histories or is_from_merged_logs(trace.header)
@@ -49,19 +35,15 @@ def paired_operations(trace: Trace) -> PairedOperations:
         at_node, in_log = (event.node, name), (event.node, name, log_of.get(event.place.file))
         if event.kind == "invoke":
             latest[at_node] = latest[in_log] = pending[at if name is None else name] = at
-            sharing[at_node] += 1
             continue
         own, last = latest.get(in_log, -1), latest.get(at_node, -1)
-        has_choice = name is None and len(pending) > 1
         has_other = bool(pending) if name is None else name in pending
         if own not in settled and not (own in completions and has_other):
             call = own
         elif last >= 0 and last not in completions:
             call = last
-            has_choice |= own not in settled
         elif len(pending) == 1 and None in (name, recorded_id(events[min(pending.values())])):
             [call] = pending.values()
-            has_choice = last in overlapped
         else:
             continue
         call_name = recorded_id(events[call])
@@ -70,32 +52,5 @@ def paired_operations(trace: Trace) -> PairedOperations:
             settled.add(call)
         if pending.get(identity := call if call_name is None else call_name) == call:
             del pending[identity]
-        if pending:
-            overlapped.add(call)
-        if has_choice or sharing[event.node, call_name] > 1:
-            chosen.append(event)
-        sharing[event.node, call_name] -= call not in completions
         completions[call] = at
-    invocations = {end: call for call, end in completions.items()}
-    failed = [(events[call], events[end]) for end, call in invocations.items() if events[end].kind == "fail"]
-    unpaired = _unpaired(events, invocations, {end.node for _, end in failed})
-    return PairedOperations(
-        invocations, [*chosen, *unpaired, *(end for call, end in failed if _names_another(call, end))]
-    )
-
-
-def _unpaired(events: Mapping[int, Event], invocations: Mapping[int, int], nodes: Collection[str]) -> list[Event]:
-    """Return the completions without an invocation at some nodes, except those before the node's first invocation."""
-    started, found = set(), []
-    for at, event in events.items():
-        if event.kind == "invoke":
-            started.add(event.node)
-        elif at not in invocations and event.node in started and event.node in nodes:
-            found.append(event)
-    return found
-
-
-def _names_another(call: Event, end: Event) -> bool:
-    """Whether a completion describes another operation than its invocation does."""
-    functions = {event.function.lstrip(":").casefold() for event in (call, end) if event.function}
-    return len(functions) > 1 or differ_in_key_or_dot(call, end)
+    return {end: call for call, end in completions.items()}

@@ -1,18 +1,16 @@
 """What the version fields of an event, or of the two ends of an operation, record.
 
-A write is one dot, one vector and one context, each at either end. A delivery is what its send records. A field
-that says anything else is not confirmed by the rules, and an acceptance counts the events that have one.
+A write is one dot, one vector and one context, each at either end. A delivery is what its send records.
 """
 
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import lru_cache
-from itertools import compress, product
+from itertools import compress
 
 from dscheck.traces.causality.versions.comparison import Version, at_most
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Dot, Event
-from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.events.recorded_values import frozen
 
@@ -25,7 +23,7 @@ _READS = frozenset({"read", "get", "r", "load"})
 
 def ends_disagree(call: Event, end: Event, joined: tuple[Event, Event]) -> bool:
     """Whether the ends of an operation, as recorded, do not describe one read or write. `joined` are `joined_ends`."""
-    if differ_in_key_or_dot(call, end):
+    if call.key is not None and end.key is not None and frozen(call.key) != frozen(end.key):
         return True
     if call.function and end.function and names_a_write(call.function) != names_a_write(end.function):
         return True
@@ -33,63 +31,12 @@ def ends_disagree(call: Event, end: Event, joined: tuple[Event, Event]) -> bool:
         stored = (Version(one) if isinstance(one, Mapping) else Version({}, one) for one in call.siblings or ())
         return end.context is not None and not all(at_most(one, Version(end.context)) for one in stored)
     vectors = [Version(one.version) for one in (call, end) if one.version is not None]
+    if call.dot and end.dot and call.dot != end.dot:
+        return True
     dot = call.dot or end.dot
     if len({nonzero(one.vector) for one in vectors}) > 1 or (dot and not all(one.knows(dot) for one in vectors)):
         return True
     return call.context is not None and end.context is not None and nonzero(call.context) != nonzero(end.context)
-
-
-def differ_in_key_or_dot(call: Event, end: Event) -> bool:
-    """Whether the ends of an operation have different keys, or those of a write have different dots."""
-    if call.key is not None and end.key is not None and frozen(call.key) != frozen(end.key):
-        return True
-    return bool(call.dot and end.dot and call.dot != end.dot) and (is_write(call, {}) or is_write(end, {}))
-
-
-def doubtful_failures(
-    events: Sequence[Event], failures: Sequence[int], invocations: Mapping[int, int], writes: Sequence[int]
-) -> Iterator[Event]:
-    """Yield the failures that may belong to one of some writes, although they are not its completion.
-
-    At the node of the failure, such a write has no completion, and has the same id or is open while the failure has no
-    invocation. Elsewhere it has the same key, and either the same version or no completion. A failure without an
-    invocation may also belong to a write at its own node that has its version, its id or any invocation.
-    """
-    if not failures:
-        return
-    other_end = {**invocations, **{call: end for end, call in invocations.items()}}
-    ids, all_ids, waiting = set(), set(), set()
-    writers: dict[tuple[Hashable, Hashable], set[str]] = {}  # by key and version; None stands for any
-    for at in writes:
-        write = events[at]
-        is_loose = at not in other_end and write.kind != "ok"
-        if is_loose and write.op is not None:
-            ids.add((write.node, write.op))
-        if recorded_id(write) is not None:
-            all_ids.add((write.node, write.op))
-        if at in other_end or write.kind == "invoke":
-            waiting.add(write.node)
-        for name in product((frozen(write.key), None), (*_version_names(write), *[None] * is_loose)):
-            writers.setdefault(name, set()).add(write.node)
-    for at in failures:
-        failure = events[at]
-        call, end = joined_ends(events[invocations.get(at, at)], failure)
-        names = [] if names_a_read(end.function) else [*_version_names(call), *_version_names(end)] or [None]
-        is_lone = at not in invocations
-        is_recorded = any(
-            node != failure.node or (is_lone and name is not None)
-            for name in names
-            for node in writers.get((frozen(end.key), name), ())
-        )
-        own_id = (failure.node, failure.op)
-        if is_recorded or own_id in ids or (is_lone and (failure.node in waiting or own_id in all_ids)):
-            yield failure
-
-
-def _version_names(event: Event) -> list[Hashable]:
-    """Return the dot of an event and the vectors that stand for its version."""
-    whole = {**read_before(event, event.dot), event.dot[0]: event.dot[1]} if event.dot else {}
-    return [name for name in (event.dot, nonzero(whole), nonzero(event.version or {})) if name]
 
 
 def joined_ends(call: Event, end: Event) -> tuple[Event, Event]:

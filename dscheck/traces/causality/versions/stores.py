@@ -104,7 +104,7 @@ class Stores:
         """
         event, key = self._trace.events[index], self._trace.keys[index]
         version = self._writes.version_of(key, event)
-        if version is not None and (fault := self._delivery_fault(index, version, sent)):
+        if version is not None and (fault := _delivery_fault(event, version, sent)):
             return fault
         if event.context is not None and index not in self._writes.indices:
             _include(store.contexts, Version(event.context), event)
@@ -123,26 +123,6 @@ class Stores:
         is_echo = sent is not None and sent.event.version == event.version
         if event.version and (event.dot is not None or event.siblings is not None) and not is_echo:
             store.report((Version(event.version),), event)
-        return None
-
-    def _delivery_fault(self, index: int, version: Version, sent: HeldVersions | None) -> Fault | None:
-        """Check that the lone vector of a delivery includes what was sent, and note a version that exceeds it."""
-        event = self._trace.events[index]
-        if sent is None:
-            if event.kind == "recv" and index in self._trace.send_of:
-                self._trace.unconfirmed.append(event)
-            return None
-        if event.siblings is not None:
-            return None
-        sent_vector = Version(sent.event.version or {})
-        for entry in (*sent.versions, sent_vector) if event.dot is None else ():
-            if not is_kept(entry, version):
-                return not_above(NOT_CLOSED, event, version, sent.event, entry)
-        if event.kind == "recv" and not self._gaps:
-            store = self.at(index)
-            known = [*(entry for entry, _ in (*store.seen, *store.contexts)), sent_vector]
-            if not self._writes.is_known(self._trace.keys[index], version, known):
-                self._trace.unconfirmed.append(event)
         return None
 
     def _siblings_fault(
@@ -173,11 +153,6 @@ class Stores:
         )
         if fault is not None:
             return fault
-        if complete and not is_write and arriving and _adds_version(stored, had):
-            trace.unconfirmed.append(event)  # No write made this merge.
-        is_unchecked = not (complete or self._gaps) and (event.kind == "recv" or is_part_of_write)
-        if is_unchecked and _adds_version(stored, [*had, *arriving]):
-            trace.unconfirmed.append(event)  # The write or the send records no version.
         if unrecorded and key in writes.plainly_written:
             for entry, cause in store.seen:  # No sibling stands for it.
                 _include(store.contexts, entry, cause)
@@ -210,31 +185,17 @@ class Stores:
         """Check the version of an event without siblings, and add it to what its node has seen."""
         event, key = self._trace.events[index], self._trace.keys[index]
         is_read = names_a_read(event.function)
-        if event.dot is None and index not in self._writes.indices:
-            fault = self._lone_vector_fault(event, version, store)
-            if fault is not None and not self._trace.has_context[index]:
-                return fault
-            if fault is not None and not is_read:
-                self._trace.unconfirmed.append(event)  # With a context, it may be a stale read.
+        # A client may read a stale version, and so may an event with a context.
+        is_held = event.node in self._writes.replicas and not self._trace.has_context[index]
+        if is_held and event.dot is None and index not in self._writes.indices:
+            for node, (number, entry, cause) in store.greatest_reported().items():
+                if number > version.vector.get(node, 0):
+                    return not_above(BACKWARDS, event, version, cause, entry)
         as_written = partial(self._writes.as_written, key)
         if is_read and self._writes.summarises(key, version, [as_written(entry) for entry, _ in store.seen]):
             store.merges[nonzero(version.vector)] = HeldVersions(event, (version,))
         else:
             _include(store.seen, version, event, as_written)
-        return None
-
-    def _lone_vector_fault(self, event: Event, version: Version, store: Store) -> Fault | None:
-        """Check that the vector of a replica includes all that it has held."""
-        is_replica, is_read = event.node in self._writes.replicas, names_a_read(event.function)
-        for node, (number, entry, cause) in store.greatest_reported().items():
-            if number > version.vector.get(node, 0):
-                if is_replica:
-                    return not_above(BACKWARDS, event, version, cause, entry)
-                if not is_read:
-                    self._trace.unconfirmed.append(event)  # A client may read a stale version.
-        is_stored = is_replica and event.kind != "recv" and not is_read
-        if is_stored and not all(is_kept(entry, version) for entry, _ in store.seen):
-            self._trace.unconfirmed.append(event)  # What it received may not have been stored.
         return None
 
     def _learn_contexts(self, store: Store, key: Key, versions: Iterable[Version], cause: Event) -> None:
@@ -247,10 +208,14 @@ class Stores:
                 _include(store.contexts, Version(cause.version), cause)
 
 
-def _adds_version(stored: Iterable[Version], got: Iterable[HeldVersions]) -> bool:
-    """Return whether there is a sibling that none of some versions includes."""
-    known = [version for held in got for version in held.versions]
-    return not all(any(at_most(one, other) for other in known) for one in stored)
+def _delivery_fault(event: Event, version: Version, sent: HeldVersions | None) -> Fault | None:
+    """Check that the lone vector of a delivery includes what was sent."""
+    if sent is None or event.siblings is not None or event.dot is not None:
+        return None
+    for entry in (*sent.versions, Version(sent.event.version or {})):
+        if not is_kept(entry, version):
+            return not_above(NOT_CLOSED, event, version, sent.event, entry)
+    return None
 
 
 def _include(

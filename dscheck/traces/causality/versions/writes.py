@@ -7,7 +7,6 @@ before any rule is checked, because a version may include a write that is record
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from itertools import pairwise
 
 from dscheck.traces.causality.versions.comparison import (
     Version,
@@ -20,16 +19,13 @@ from dscheck.traces.causality.versions.comparison import (
 from dscheck.traces.causality.versions.events import Key, VersionedEvents
 from dscheck.traces.causality.versions.records import (
     context_of_dot,
-    doubtful_failures,
     is_write,
     nonzero,
     read_before,
     version_entries,
     version_of,
 )
-from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Dot, Event
-from dscheck.traces.events.packed_events import kinds_of
 
 NumberedWrite = tuple[int, int]  # the number of a write at its replica, and the index of its event
 
@@ -62,14 +58,10 @@ class Writes:
         self._new: dict[int, dict[str, int]] = {}  # the new entries of each write without a dot
         self._versions: dict[tuple[Key, Dot], Version] = {}  # the results of `written_as`
         self._find_writes()
-        self._note_doubtful_failures()
         self._assign_entries()
-        self._sort_writes()
+        for writes in self.numbered.values():
+            writes.sort()
         self._numbers = {replica: [number for number, _ in writes] for replica, writes in self.numbered.items()}
-        self._contexts = {  # before messages stand for writes
-            (key, node): [self._written_as(key, (node, number)).vector for number in numbers]
-            for (key, node), numbers in self._numbers.items()
-        }
         if gaps:
             for index, event in trace.events.items():
                 if event.kind in ("send", "recv") and event.dot is not None and context_of_dot(event) is not None:
@@ -79,10 +71,6 @@ class Writes:
         """Return how many of the writes in `numbered` an entry of a vector includes."""
         return bisect_right(self._numbers.get((key, entry[0]), ()), entry[1])
 
-    def contexts(self, key: Key, replica: str) -> Sequence[Mapping[str, int]]:
-        """Return the contexts of the writes of a replica, in the order of `numbered`."""
-        return self._contexts[key, replica]
-
     def defining_event(self, key: Key, dot: Dot) -> int | None:
         """Return the index of the event that defines the context of a dot."""
         index = self.by_dot.get((key, dot))
@@ -90,9 +78,13 @@ class Writes:
 
     def written_as(self, key: Key, dot: Dot) -> Version:
         """Return a dot with the context of its write, which is empty if that is missing."""
-        version = self._versions.get((key, dot))
-        if version is None:
-            version = self._versions[key, dot] = self._written_as(key, dot)
+        if (version := self._versions.get((key, dot))) is None:
+            node, number = dot
+            write = self.defining_event(key, dot)
+            context = {} if write is None else read_before(self._trace.events[write], dot)
+            if write is not None and context.get(node, 0) >= number:
+                context = {**context, node: number - 1}
+            version = self._versions[key, dot] = Version(context, dot)
         return version
 
     def as_written(self, key: Key, version: Version) -> Version:
@@ -134,14 +126,6 @@ class Writes:
         written = (self.written_as(key, entry) for entry in nonzero(version.vector))
         return not any(at_most(version, one) for one in (*parts, *written))
 
-    def _written_as(self, key: Key, dot: Dot) -> Version:
-        write = self.defining_event(key, dot)
-        if write is None:
-            return Version({}, dot)
-        context = read_before(self._trace.events[write], dot)
-        node, number = dot
-        return Version(context if context.get(node, 0) < number else {**context, node: number - 1}, dot)
-
     def _find_writes(self) -> None:
         """Index the writes. An entry that a node has seen or received does not count as its own later."""
         trace = self._trace
@@ -182,11 +166,6 @@ class Writes:
         self.dots[key].add(dot)
         self.numbered.setdefault((key, dot[0]), []).append((dot[1], index))
 
-    def _note_doubtful_failures(self) -> None:
-        trace = self._trace
-        failures = np.flatnonzero(kinds_of(trace.recorded, ("fail",))).tolist()
-        trace.unconfirmed += doubtful_failures(trace.recorded, failures, trace.invocations, sorted(self.indices))
-
     def _assign_entries(self) -> None:
         """Let each write without a dot account for one new entry, by preference that of its node.
 
@@ -215,15 +194,6 @@ class Writes:
         is_called = call in self.indices and (trace.events[call].version or {}).get(replica) == number
         self._number(key, entry, call if is_called else index)
         self.by_entry[key, entry] = max(index, self.by_entry.get((key, entry), index))
-
-    def _sort_writes(self) -> None:
-        """Sort the writes of each replica, and note those that share a number."""
-        trace = self._trace
-        for writes in self.numbered.values():
-            writes.sort()
-            for (number, one), (following, other) in pairwise(writes):
-                if number == following and one != other and trace.other_end(one) != other:
-                    trace.unconfirmed.append(trace.events[one if trace.events[other].dot else other])
 
 
 def _adds_context(later: Event, earlier: Event) -> bool:
