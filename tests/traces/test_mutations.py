@@ -120,7 +120,7 @@ def test_message_mutations_are_detected_exactly(
     lost = lossless and any(not any(to_receipt(send, delivery) for delivery in receipts) for send in sends)
     wrong |= lost and not gaps
     unknown = lost or any(to_receipt(s, r) and not {s.peer, r.peer} <= {None, *nodes} for s in sends for r in receipts)
-    finding = delivery.check(trace_of(events, order, gaps=gaps), once=once, lossless=lossless)
+    finding = delivery.check(trace_of(events, order, gaps=gaps), *["duplicates"] * (not once), *["lossless"] * lossless)
     expected = "rejected" if wrong else "unknown" if unknown else "accepted"
     assert finding.outcome == (expected if ends else NOT_ASKED), finding.reason
 

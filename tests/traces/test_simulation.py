@@ -93,7 +93,7 @@ def test_every_fault_is_an_event_of_its_victim_or_of_the_network() -> None:
         assert found.outcome is TraceOutcome.ACCEPTED, found.reason
         assert causality.check(trace).outcome is TraceOutcome.ACCEPTED
         twice = any(event.action == "duplicate" for event in trace.events)
-        assert twice or delivery.check(trace, fifo=True).outcome is not TraceOutcome.REJECTED
+        assert twice or delivery.check(trace, "fifo").outcome is not TraceOutcome.REJECTED
     assert seen == {"loss", "duplicate", "cut", "heal", "crash", "recover", "discard"}
 
 

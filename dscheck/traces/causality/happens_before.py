@@ -122,7 +122,7 @@ class NoOrder:
     """The reason why a trace has no happens-before relation.
 
     Attributes:
-        cycle: the indices of the events on a causal cycle; empty if the reason is not a cycle.
+        cycle: the sends and deliveries on a causal cycle, alternating; empty if the reason is not a cycle.
     """
 
     reason: str
@@ -164,7 +164,7 @@ def happens_before(trace: Trace) -> HappensBefore | NoOrder:
     edges = matching_of(trace).edges()
     stamped = marks_of(trace.events, "vector")[columns.index]
     if not stamped.any():
-        return rebuilt(columns, edges)
+        return with_messages(program_order(columns), edges)
     try:
         require_memory(2 * len(columns.index), len(columns.nodes))
     except TableTooLarge as error:
@@ -202,53 +202,45 @@ def may_receive(trace: Trace) -> Marks:
     return ~kinds_of(trace.events, ("internal", "send"))
 
 
-def rebuilt(columns: Columns, edges: SendOf) -> HappensBefore | NoOrder:
-    """Compute the transitive closure of program order and `edges`, which maps deliveries to sends by index."""
-    if not edges:
-        return HappensBefore(columns, None, "program order")
-    graph = _message_graph(columns, edges)
-    if isinstance(graph, NoOrder):
+def program_order(columns: Columns) -> HappensBefore:
+    """Return the order that relates only the events of one node."""
+    return HappensBefore(columns, None, "program order")
+
+
+def with_messages(order: HappensBefore, edges: SendOf) -> HappensBefore | NoOrder:
+    """Return the transitive closure of an order and `edges`, which maps deliveries to sends by index."""
+    graph = _graph_with(order, edges)
+    if not isinstance(graph, _DeliveryGraph):
+        return graph or order
+    known = _propagate_clocks(order.columns, graph)
+    basis: Basis = "vector clocks" if order.basis == "vector clocks" else "messages"
+    return known if isinstance(known, NoOrder) else HappensBefore(order.columns, known, basis)
+
+
+def message_cycle(columns: Columns, edges: SendOf) -> NoOrder | None:
+    """Find a causal cycle among the messages, without allocating a clock matrix."""
+    graph = _graph_with(program_order(columns), edges)
+    return graph if isinstance(graph, NoOrder) else None
+
+
+def _graph_with(order: HappensBefore, edges: SendOf) -> "_DeliveryGraph | NoOrder | None":
+    """Build the graph of an order and some messages, unless it is cyclic. Return None if the order implies them all."""
+    columns = order.columns
+    is_new = ~order.before_all(edges.sends, edges.deliveries)
+    if not is_new.any():
+        return None
+    receipts, sends = columns.row[edges.deliveries[is_new]], columns.row[edges.sends[is_new]]
+    effects, causes = order.edges_between_nodes()
+    graph = _delivery_graph(columns, np.concatenate([effects, receipts]), np.concatenate([causes, sends]))
+    if len(graph.order) == len(graph.receipts):
         return graph
-    known = _propagate_clocks(columns, graph)
-    if isinstance(known, NoOrder):
-        return known
-    return HappensBefore(columns, known, "messages")
-
-
-def with_messages(by_clocks: HappensBefore, edges: SendOf) -> HappensBefore | NoOrder:
-    """Add the message edges that an order lacks."""
-    columns = by_clocks.columns
-    messages = np.column_stack([edges.deliveries, edges.sends])
-    messages = messages[~by_clocks.before_all(messages[:, 1], messages[:, 0])]
-    if not len(messages):
-        return by_clocks
-    receipts = columns.row[messages[:, 0]]
-    sends = columns.row[messages[:, 1]]
-    rows, learned = by_clocks.edges_between_nodes()
-    graph = _delivery_graph(columns, np.concatenate([rows, receipts]), np.concatenate([learned, sends]))
-    if (stuck := graph.stuck()) is not None:
-        cyclic = messages[stuck[stuck >= len(rows)] - len(rows)]
-        return NoOrder("its vector clocks and its messages contradict each other", _contradiction(by_clocks, cyclic))
-    together = _propagate_clocks(columns, graph)
-    return together if isinstance(together, NoOrder) else HappensBefore(columns, together, by_clocks.basis)
-
-
-def _contradiction(order: HappensBefore, messages: Numbers) -> tuple[int, ...]:
-    """Return a cycle of alternating sends and deliveries, connected by the order of the clocks.
-
-    Args:
-        messages: pairs of a delivery and its send. Each pair must have an end that follows another such delivery.
-    """
-    receipts = messages[:, 0]
-    sends = messages[:, 1]
-    walked: dict[int, bool] = {}  # visited messages, and whether their send is blocked
-    at = 0
-    while at not in walked:
-        needed = (receipts == sends[at]) | order.before_all(receipts, np.full(len(sends), sends[at]))
-        walked[at] = bool(needed.any())
-        at = int((needed if walked[at] else order.before_all(receipts, np.full(len(sends), receipts[at]))).argmax())
-    cycle = list(walked)[list(walked).index(at) :]
-    return tuple(int(end) for one in reversed(cycle) if walked[one] for end in (sends[one], receipts[one]))
+    rows = _shortest_cycle(columns, graph)
+    messages = set(zip(sends.tolist(), receipts.tolist(), strict=True))
+    on_cycle = [pair for pair in zip(rows[::2], rows[1::2], strict=True) if pair in messages]
+    cycle = tuple(int(columns.index[row]) for pair in on_cycle for row in pair)
+    if order.basis == "vector clocks":
+        return NoOrder("its vector clocks and its messages contradict each other", cycle)
+    return NoOrder("its messages form a cycle: some event would have to happen before itself", cycle)
 
 
 def _propagate_clocks(columns: Columns, graph: "_DeliveryGraph") -> Numbers | NoOrder:
@@ -279,12 +271,6 @@ def _propagate_clocks(columns: Columns, graph: "_DeliveryGraph") -> Numbers | No
     return known
 
 
-def message_cycle(columns: Columns, edges: SendOf) -> NoOrder | None:
-    """Find a causal cycle among the messages, without allocating a clock matrix."""
-    graph = _message_graph(columns, edges)
-    return graph if isinstance(graph, NoOrder) else None
-
-
 @record
 class _DeliveryGraph:
     """The dependency graph of the deliveries, which are numbered by row. The number -1 means none.
@@ -296,7 +282,6 @@ class _DeliveryGraph:
         earlier: for each delivery, the previous one at the same node.
         through: for each delivery, the sender's last delivery before the send.
         order: a topological order, without the deliveries on or after a cycle.
-        sorting: for each delivery, its position in the unsorted input.
     """
 
     receipts: Numbers
@@ -305,23 +290,6 @@ class _DeliveryGraph:
     earlier: list[int]
     through: list[int]
     order: list[int]
-    sorting: Numbers
-
-    def stuck(self) -> Numbers | None:
-        """Return the input positions of the deliveries on or after a cycle, or None if the graph is acyclic."""
-        if len(self.order) == len(self.sorting):
-            return None
-        waiting = np.ones(len(self.sorting), bool)
-        waiting[self.order] = False
-        return self.sorting[waiting]
-
-
-def _message_graph(columns: Columns, edges: SendOf) -> _DeliveryGraph | NoOrder:
-    graph = _delivery_graph(columns, columns.row[edges.deliveries], columns.row[edges.sends])
-    if graph.stuck() is not None:
-        cycle = tuple(int(columns.index[row]) for row in _shortest_cycle(columns, graph))
-        return NoOrder("its messages form a cycle: some event would have to happen before itself", cycle)
-    return graph
 
 
 def _shortest_cycle(columns: Columns, graph: _DeliveryGraph) -> tuple[int, ...]:
@@ -388,7 +356,7 @@ def _delivery_graph(columns: Columns, effects: Numbers, causes: Numbers) -> _Del
         order = np.argsort(position[:-1], kind="stable").tolist()  # The file is in causal order.
     else:
         order = _topological(earlier.tolist(), through.tolist())
-    return _DeliveryGraph(receipts, sends, last, earlier.tolist(), through.tolist(), order, sorting)
+    return _DeliveryGraph(receipts, sends, last, earlier.tolist(), through.tolist(), order)
 
 
 def _last_at_or_before(columns: Columns, chosen: Numbers) -> Numbers:

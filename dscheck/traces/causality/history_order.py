@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of, once_per_trace
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, program_order
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order, known_order
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, recorded_intervals
 from dscheck.traces.events.arrays import Marks, np
@@ -124,12 +124,13 @@ def _sorted_by_time(trace: Trace) -> Trace:
     if in_order.all() or _first_fall(trace, of_history) is not None:
         return trace
     columns = columns_of(trace)
-    program_order = HappensBefore(columns, None, "program order")
-    time = program_order.greatest_in_past(np.where(of_history, times_of(trace.events), -FOREVER)[columns.index])
+    time = program_order(columns).greatest_in_past(
+        np.where(of_history, times_of(trace.events), -FOREVER)[columns.index]
+    )
     # At equal timestamps, invocations go first where program order allows, so that the operations are concurrent.
     is_first = np.concatenate([[True], (time[1:] != time[:-1]) | (np.diff(columns.node) != 0)])
     goes_first = is_first & kinds_of(trace.events, ("invoke",))[columns.index]
-    line = program_order.greatest_in_past(columns.index)
+    line = program_order(columns).greatest_in_past(columns.index)
     events = packed(trace.events).reordered(columns.index[np.lexsort((line, ~goes_first, time))])
     return with_facts(replace(trace, events=events), Fact.OPERATIONS_SORTED)
 

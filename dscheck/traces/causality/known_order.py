@@ -16,9 +16,9 @@ from dataclasses import replace
 from functools import cached_property
 
 from dscheck.base.record import record
-from dscheck.traces.account import Assumption, AssumptionKind
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import Columns, columns_of, once_per_trace, require_memory
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before
+from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, happens_before, program_order
 from dscheck.traces.causality.time_intervals import (
     FOREVER,
     Intervals,
@@ -227,7 +227,7 @@ def ordinary_skew(trace: Trace) -> int:
     order = next(timestamp_orders(trace, assumed=True), None)
     if order is None or not has_known_unit(trace) or isinstance(causal := happens_before(trace), NoOrder):
         return 0
-    times, node = order.times.narrowed(HappensBefore(order.columns, None, "program order")), order.columns.node
+    times, node = order.times.narrowed(program_order(order.columns)), order.columns.node
     effects, causes = causal.edges_between_nodes()
     if not len(late := effects[times.latest[effects] < causal.greatest_in_past(times.earliest)[causes]]):
         return 0
@@ -248,12 +248,22 @@ def skew_assumptions(trace: Trace) -> Iterator[Assumption]:
         yield Assumption(AssumptionKind.CLOCKS, text)
 
 
+def too_close(trace: Trace) -> Doubt:
+    """Return the doubt about events whose timestamps are equal, or differ by less than the errors of their clocks."""
+    or_total = "or pass --order total if the lines are in real-time order."
+    if trace.header.skew:
+        problem = "Given the skew, the timestamps are too close to determine the order."
+        return Doubt(Cause.ORDER, problem, f"Lower --skew if the clocks are better than that, {or_total}")
+    problem = "The timestamps are too close to determine the order."
+    return Doubt(Cause.ORDER, problem, f"Record finer ones, {or_total}")
+
+
 def in_causal_order(trace: Trace) -> Trace:
     """Sort a per-node trace into the linear extension of its known order. One that declares an order is unchanged."""
     if trace.header.order != "per-node" or not len(trace.events):
         return trace
     order = known_order(trace)
     if isinstance(order, NoOrder):
-        order = KnownOrder(HappensBefore(columns_of(trace), None, "program order"))
+        order = KnownOrder(program_order(columns_of(trace)))
     events = order.columns.events.reordered(order.linear_extension)
     return replace(trace, events=events, header=replace(trace.header, nodes=tuple(sorted(order.columns.nodes))))

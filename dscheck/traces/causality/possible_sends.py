@@ -14,6 +14,7 @@ from dscheck.traces.causality.happens_before import (
     happens_before,
     matching_of,
     may_receive,
+    program_order,
     with_messages,
 )
 from dscheck.traces.causality.known_order import declares_causes_first, timestamp_orders
@@ -38,7 +39,7 @@ class PossibleSends:
         self._max_delay = trace.header.delay_max
         self._has_version = columns.events.marks("version")
         order = happens_before(trace)
-        self._order = HappensBefore(columns, None, "program order") if isinstance(order, NoOrder) else order
+        self._order = program_order(columns) if isinstance(order, NoOrder) else order
         self._merges = np.append(0, may_receive(trace)[columns.index].cumsum())  # in the rows before each row
         self._counters = list(self._bounded_counters(trace))
         has_vector = columns.events.marks("vector")[columns.index]

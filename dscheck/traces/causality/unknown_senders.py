@@ -22,6 +22,7 @@ from dscheck.traces.causality.happens_before import (
 )
 from dscheck.traces.causality.messages import Ends
 from dscheck.traces.causality.possible_sends import possible_sends
+from dscheck.traces.causality.versions.comparison import dominates
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Trace
@@ -143,7 +144,7 @@ def _fitting_sends(
         is_last = row + 1 == columns.starts[columns.node[row] + 1]
         version = events[got].version or (None if is_last else events[columns.index[row + 1]].version)
         sends = possible_sends(trace).by_times(got, assumed=True)
-        fitting[got] = [sent for sent in sends if _includes(version, events[sent].version)] or sends
+        fitting[got] = [at for at in sends if version is None or dominates(version, events[at].version or {})] or sends
     return fitting
 
 
@@ -223,10 +224,6 @@ def _clock_offsets(
         if offsets == before:
             break
     return offsets
-
-
-def _includes(upper: Mapping[str, int] | None, lower: Mapping[str, int] | None) -> bool:
-    return upper is None or lower is None or all(count <= upper.get(node, 0) for node, count in lower.items())
 
 
 def _replay(

@@ -4,7 +4,13 @@ from dataclasses import replace
 
 from dscheck.base.record import record
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, require_memory
-from dscheck.traces.causality.happens_before import NoOrder, check_recorded_vectors, may_receive, rebuilt
+from dscheck.traces.causality.happens_before import (
+    NoOrder,
+    check_recorded_vectors,
+    may_receive,
+    program_order,
+    with_messages,
+)
 from dscheck.traces.causality.messages import Matching
 from dscheck.traces.causality.vector_merges import Merges
 from dscheck.traces.causality.vector_rules import (
@@ -38,6 +44,11 @@ class _Clocks:
     def entry(self, row: int, column: int) -> int | None:
         vector = self.event(row).vector
         return None if vector is None else vector.get(self.columns.nodes[column], 0)
+
+    def witness(self, row: int, column: int) -> Witness:
+        """Present an event with one entry of its clock, if it has one."""
+        entry = self.entry(row, column)
+        return witness(self.event(row), "" if entry is None else f"{self.columns.nodes[column]}: {entry}")
 
     def numbered(self, column: int, number: int) -> Event | None:
         """Return the event of a node whose own entry is `number`."""
@@ -95,7 +106,7 @@ def _disagreement(trace: Trace, clocks: _Clocks, matching: Matching) -> Fault | 
     columns = clocks.columns
     if trace.header.gaps or marks_of(trace.events, "vector")[matching.send_of.sends].all():
         return None
-    order = rebuilt(columns, matching.send_of)
+    order = with_messages(program_order(columns), matching.send_of)
     if isinstance(order, NoOrder):
         if order.cycle:  # It is reported later.
             return None
@@ -139,42 +150,35 @@ def _explained(clocks: _Clocks, fault: VectorFault) -> Fault:
 _Explanation = tuple[str, tuple[Witness, ...]]
 
 
-def _numbered(event: Event, number: int | None) -> str:
+def _numbered(event: Event) -> str:
     """Describe an event together with the number by which clocks refer to it."""
-    numbered = number is None or described(event) == f"{event.node} event {number}"
-    return placed(event) + ("" if numbered else f", event {number} of {event.node}")
+    number = None if event.vector is None else event.vector.get(event.node, 0)
+    is_named = number is None or described(event) == f"{event.node} event {number}"
+    return placed(event) + ("" if is_named else f", event {number} of {event.node}")
 
 
 def _gap(clocks: _Clocks, fault: VectorFault, offender: Event, _: str) -> _Explanation:
-    first = f"{placed(offender)}: its own entry is {fault.found}"
+    reason = f"{placed(offender)}: its own entry is {fault.found}, but "
     if fault.other < 0:
-        why = f", but it is the first event of {offender.node} in the trace and must be 1"
-        return first + why, (witness(offender, f"{offender.node}: {fault.found}, expected 1"),)
-    before = clocks.event(fault.other)
-    own = clocks.entry(fault.other, fault.column)
-    if own is None:
-        reason = f"{first}, but it can be at most {fault.expected}; events of {offender.node} before it are missing"
-        return reason, (witness(offender, f"{offender.node}: {fault.found}"), witness(before))
-    lost = "; events between them are missing" if fault.kind == GAP else ""
-    return (
-        f"{first}, but the event of {offender.node} before it has {own}, so it must be {fault.expected}{lost}",
-        (witness(offender, f"{offender.node}: {fault.found}"), witness(before, f"{offender.node}: {own}")),
-    )
+        reason += f"it is the first event of {offender.node} in the trace and must be 1"
+        return reason, (witness(offender, f"{offender.node}: {fault.found}, expected 1"),)
+    if (own := clocks.entry(fault.other, fault.column)) is None:
+        reason += f"it can be at most {fault.expected}"
+    else:
+        reason += f"the event of {offender.node} before it has {own}, so it must be {fault.expected}"
+    reason += "; events between them are missing" if fault.kind == GAP else ""
+    return reason, (clocks.witness(fault.row, fault.column), clocks.witness(fault.other, fault.column))
 
 
 def _backwards(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
     if fault.other < 0:
         return f"{placed(offender)}: entry {entry} is {fault.found}, which is negative", (witness(offender),)
-    before = clocks.event(fault.other)
     had = clocks.entry(fault.other, fault.column)
     reason = (
         f"{placed(offender)}: entry {entry} is {fault.found}, but the event of {offender.node} before it has {had} "
         "already; clock entries never decrease"
     )
-    return (
-        reason,
-        (witness(offender, f"{entry}: {fault.found}"), witness(before, f"{entry}: {had}")),
-    )
+    return reason, (clocks.witness(fault.row, fault.column), clocks.witness(fault.other, fault.column))
 
 
 def _dangling(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
@@ -191,26 +195,16 @@ def _dangling(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) 
 
 def _cycle(clocks: _Clocks, fault: VectorFault, offender: Event, _: str) -> _Explanation:
     other = clocks.event(fault.other)
-    column = clocks.columns.nodes.index(other.node)
-    number = clocks.entry(fault.other, column)
     reason = (
-        f"{placed(offender)} comes after {_numbered(other, number)}; but that one knows {offender.node} "
+        f"{placed(offender)} comes after {_numbered(other)}; but that one knows {offender.node} "
         f"up to its event {fault.found}, and this is event {fault.expected + 1}: each would come before the other"
     )
-    return (
-        reason,
-        (
-            witness(offender, f"is event {fault.expected + 1} of {offender.node}"),
-            witness(other, f"knows event {fault.found} of {offender.node}"),
-        ),
-    )
+    own = witness(offender, f"is event {fault.expected + 1} of {offender.node}")
+    return reason, (own, witness(other, f"knows event {fault.found} of {offender.node}"))
 
 
 def _not_closed(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
-    source = fault.other
-    through = clocks.event(source)
-    column = clocks.columns.nodes.index(through.node)
-    number = clocks.entry(source, column)
+    through = clocks.event(fault.other)
     missing = clocks.numbered(fault.column, fault.expected)
     core = [
         witness(offender, f"{entry}: {fault.found}, expected at least {fault.expected}"),
@@ -221,7 +215,7 @@ def _not_closed(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str
         core.append(witness(missing, "missing from its past"))
         what += f" ({missing.place})"
     reason = (
-        f"{placed(offender)} comes after {_numbered(through, number)}, which knows {what}; but its "
+        f"{placed(offender)} comes after {_numbered(through)}, which knows {what}; but its "
         f"own clock knows {entry} only up to {fault.found}: {what} is missing from its past"
     )
     return reason, tuple(core)
@@ -229,20 +223,11 @@ def _not_closed(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str
 
 def _too_much(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
     core = [witness(offender, f"{entry}: {fault.found}, expected {fault.expected}")]
-    had: int | None = 0
-    if fault.row > int(clocks.columns.starts[clocks.columns.nodes.index(offender.node)]):
-        had = clocks.entry(fault.row - 1, fault.column)
-        core.append(witness(clocks.event(fault.row - 1), "" if had is None else f"{entry}: {had}"))
-    bound = f"at most {fault.expected}"
-    knew = f"knew {bound if had is None else had} before"
-    sent: int | None = 0
+    if fault.row not in clocks.columns.starts:
+        core.append(clocks.witness(fault.row - 1, fault.column))
+    sources = "it received nothing, and its earlier events explain"
     if fault.other >= 0:
-        sending = clocks.event(fault.other)
-        sent = clocks.entry(fault.other, fault.column)
-        core.append(witness(sending, "" if sent is None else f"{entry}: {sent}"))
-        why = f"it {knew}, and the message sent at {sending.place} carries {bound if sent is None else sent}"
-    else:
-        why = f"it received nothing, and {knew}"
-    expected = bound if None in (had, sent) else fault.expected
-    reason = f"{placed(offender)} knows too much: entry {entry} is {fault.found}, but {why}, so it must be {expected}"
+        core.append(clocks.witness(fault.other, fault.column))
+        sources = f"its earlier events and the message sent at {core[-1].place} explain"
+    reason = f"{placed(offender)} knows too much: entry {entry} is {fault.found}, but {sources} only {fault.expected}"
     return reason, tuple(core)

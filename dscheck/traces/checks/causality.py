@@ -18,13 +18,13 @@ from dscheck.base.limits import LimitReached
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
-from dscheck.traces.causality.file_order import effect_before_cause
 from dscheck.traces.causality.happens_before import (
     HappensBefore,
     NoOrder,
     happens_before,
     matching_of,
     message_cycle,
+    program_order,
     with_messages,
 )
 from dscheck.traces.causality.history_order import order_by_lines
@@ -347,7 +347,7 @@ def _before(
     A write that is recorded by its completion may have happened at any time since its invocation.
     """
     if isinstance(order, NoOrder):
-        order = KnownOrder(HappensBefore(columns_of(trace), None, "program order"))
+        order = KnownOrder(program_order(columns_of(trace)))
     elif isinstance(causal := with_messages(order.causal, copies), HappensBefore) and causal is not order.causal:
         order = replace(order, causal=causal, times=order.times and order.times.narrowed(causal))
     is_total = is_declared_total(trace)
@@ -401,15 +401,24 @@ def _order_fault(trace: Trace, columns: Columns, matching: Matching, counts: dic
             return Fault(CYCLE, _describe_cycle(trace, cyclic.cycle), core)
     if trace.header.order == "per-node":
         return None
-    pair = effect_before_cause(trace, columns, edges)
-    if pair is not None:
-        event, cause = (trace.events[at] for at in pair)
-        reason = (
-            f"the trace declares {trace.header.order} order, but {placed(event)} happens "
-            f"after {placed(cause)}, which appears later in the file"
-        )
-        return Fault(EFFECT_FIRST, reason, (witness(event, "effect"), witness(cause, "cause")))
-    return None
+    # By transitivity, it suffices to compare immediate causes.
+    follows = np.flatnonzero(np.diff(columns.node) == 0)
+    pairs = [(columns.index[follows + 1], columns.index[follows]), (edges.deliveries, edges.sends)]
+    if "vector clocks" in counts:
+        if isinstance(order := happens_before(trace), NoOrder):
+            raise TableTooLarge(order.reason)
+        effect_rows, cause_rows = order.edges_between_nodes()
+        pairs.append((columns.index[effect_rows], columns.index[cause_rows]))
+    effects, causes = np.hstack(pairs)
+    if not (is_early := effects < causes).any():
+        return None
+    first = int(effects[is_early].min())
+    event, cause = trace.events[first], trace.events[int(causes[effects == first].max())]
+    reason = (
+        f"the trace declares {trace.header.order} order, but {placed(event)} happens "
+        f"after {placed(cause)}, which appears later in the file"
+    )
+    return Fault(EFFECT_FIRST, reason, (witness(event, "effect"), witness(cause, "cause")))
 
 
 def _describe_cycle(trace: Trace, cycle: tuple[int, ...]) -> str:

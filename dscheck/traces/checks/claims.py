@@ -1,4 +1,4 @@
-"""Finds what a trace says about roles, terms and holders, wherever it is written, and what the checks do not cover.
+"""Finds what a trace says about leaders and holders, wherever it is written, and what the checks do not cover.
 
 The checks compare leaderships and critical sections, which they build from the fields of events. Any other claim of a
 leader or a holder is checked only if it lies within one of those.
@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import KnownOrder, certain_order, known_order
 from dscheck.traces.checks.elections import (
@@ -18,20 +18,16 @@ from dscheck.traces.checks.elections import (
     elections_in,
     group_of,
     has_several_groups,
-    is_common_role,
     may_lead,
     roles_in,
-    statuses_in,
     statuses_of_elections,
 )
-from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import (
     EVERYWHERE,
     GROUP_NAMES,
     NETWORK,
     NOTHING,
-    REPORTED_LEADER,
     Event,
     Place,
     Trace,
@@ -45,12 +41,11 @@ from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.reading.detection.log_fields import is_role
 from dscheck.traces.real_time.lease_overlap import events_beyond_lease, released_sections
 
-CLAIMED_NAMES = ("role", "hold", "term", "lock", REPORTED_LEADER)
-_Unchecked = tuple[str, Doubt | Assumption]  # the name of a claim, and what follows from it
+_CLAIMED_NAMES = ("role", "hold")
 
 
 class Claim(NamedTuple):
-    """A recorded value of one of `CLAIMED_NAMES`.
+    """A recorded value of `role` or `hold`.
 
     Attributes:
         owner: the name that qualifies it; None for the node of its event, or for all nodes in a global state.
@@ -66,7 +61,7 @@ class Claim(NamedTuple):
 
 
 def claims_of(event: Event, *, reads_variables: bool = True) -> Iterator[Claim]:
-    """Yield the claims of an event, other than an acquire or a release, and the term and report in its fields."""
+    """Yield the claims of an event, other than an acquire or a release."""
     yield from _claims_in({"role": event.role, "hold": event.holds if is_observation(event) else None})
     if reads_variables:
         yield from _claims_in(event.before, is_before=True)
@@ -74,13 +69,13 @@ def claims_of(event: Event, *, reads_variables: bool = True) -> Iterator[Claim]:
 
 
 def _claims_in(state: Mapping[str, Any], *, is_before: bool = False) -> Iterator[Claim]:
-    own = ((None, name, state.get(name)) for name in CLAIMED_NAMES)
+    own = ((None, name, state.get(name)) for name in _CLAIMED_NAMES)
     for owner, name, recorded in (*of_other_nodes(state), *own):
         value = plain(recorded)
         if name == "role" and isinstance(value, str):
             *earlier, _ = ARROW.split(value)
             yield from (Claim(owner, name, role, True, NOTHING) for role in earlier)
-        if value is not None:
+        if name in _CLAIMED_NAMES and value is not None:
             yield Claim(owner, name, value, is_before, state)
 
 
@@ -95,8 +90,6 @@ def group_in(state: Mapping[str, Any], event: Event) -> str | None:
 
 def may_conflict(name: str, value: Any, words: Mapping[str, str]) -> bool:
     """Return whether a value can be part of a violation. That of a follower or a free lock cannot."""
-    if name not in ("role", "hold"):
-        return field_value(name, value) != ""
     if isinstance(value, Mapping):  # by node, or a variant such as `{"Leader": …}` or `{"tag": "Leader"}`
         variant = [key for key, one in value.items() if name == "role" and len(value) == 1 and not is_role(one)]
         value = variant + [one if isinstance(one, str) or name == "hold" else key for key, one in value.items()]
@@ -122,27 +115,26 @@ def field_value(name: str, value: Any) -> str | int | None:
 
 
 def with_unchecked_claims(trace: Trace, words: Mapping[str, str], *, reads_variables: bool) -> Trace:
-    """Keep a trace from being accepted if the checks miss a leader or a holder. Other missed claims get a note.
+    """Keep a trace from being accepted if the checks miss a leader or a holder.
 
     Args:
         words: replacement names for roles, by their recorded names in lower case.
         reads_variables: false if the variables mean what a spec says.
     """
-    first: dict[tuple[type, str], str] = {}
-    for name, text in _Coverage(trace, words, reads_variables).unchecked():
-        first.setdefault((type(text), name), text)
-    if not first:
-        return trace
-    notes = [text for text in first.values() if isinstance(text, Assumption)]
-    doubts = [text for text in first.values() if isinstance(text, Doubt)]
-    return replace(trace, notes=(*trace.notes, *notes), unparsed=(*trace.unparsed, *doubts))
+    first: dict[str, Doubt] = {}
+    for name, doubt in _Coverage(trace, words, reads_variables).unchecked():
+        first.setdefault(name, doubt)
+    return replace(trace, unparsed=(*trace.unparsed, *first.values())) if first else trace
 
 
-def _unchecked(name: str, problem: str, remedy: str = "", place: Place | None = None) -> _Unchecked:
-    """Return a doubt about a claim if there is a remedy for it, and otherwise an assumption."""
-    if remedy:
-        return name, Doubt(Cause.INCOMPLETE, problem, remedy, place)
-    return name, Assumption(AssumptionKind.SCOPE, problem, EVERY_SUBJECT)
+def _unread(claim: Claim, where: str, place: Place | None = None) -> Doubt:
+    problem = f"The variable `{claim.name}` of {claim.owner or 'the nodes'} {where} is not checked."
+    return Doubt(Cause.INCOMPLETE, problem, "Record it in the fields of an event of that node.", place)
+
+
+def _beyond_lease(event: Event) -> Doubt:
+    problem = f"{event.node} is observed with a lock beyond its lease ({event.place})."
+    return Doubt(Cause.INCOMPLETE, problem, "Record each renewal.", event.place)
 
 
 class _Coverage:
@@ -156,20 +148,16 @@ class _Coverage:
         self._terms: dict[tuple[str, str | None], int] = {}  # the last term so far, by node and group
         self._leased: list[Section] = []  # from an acquire to each later claim that needs its lease
 
-    def unchecked(self) -> Iterator[_Unchecked]:
-        """Yield the claims that they do not account for."""
+    def unchecked(self) -> Iterator[tuple[str, Doubt]]:
+        """Yield the name of each claim that they do not account for, with the doubt that it causes."""
         trace = self._trace
         events = trace.events
         chosen = packed(events).with_other_fields(("observes",)) & marks_of(events, "holds")
         if self._reads_variables:
             chosen |= marks_of(events, "variables") | marks_of(events, "before")
             for claim in _claims_in(trace.header.initial):
-                if claim.name != "lock" and may_conflict(claim.name, claim.value, self._words):
-                    # In a history without locks or roles, `init` describes the object.
-                    is_of_node = not kinds_of(events, ("invoke",)).any() or self._has_locks_or_roles()
-                    yield self._unread(claim, "the nodes", "in the header's `init`", is_of_node=is_of_node)
-                elif self._is_unlisted_role(claim):
-                    yield self._unlisted_role(claim, "in the header's `init`")
+                if may_conflict(claim.name, claim.value, self._words) and not self._describes_an_object():
+                    yield claim.name, _unread(claim, "in the header's `init`")
         roles = marks_of(events, "role")
         if roles.any() and any(role and ARROW.search(role) for role in set(column_of(events, "role"))):
             chosen |= roles
@@ -183,62 +171,38 @@ class _Coverage:
             held = self._held.setdefault(event.node, {})
             if at in uses and not event.holds:  # A release itself shows that its lock was held before it.
                 held.setdefault(event.lock, at)
-            yield from filter(None, [self._judge(at, event, claim) for claim in claims if claim.is_before])
+            yield from self._judge(at, event, [claim for claim in claims if claim.is_before])
             if at in uses and event.holds:
                 held[event.lock] = at
             elif at in uses:
                 del held[event.lock]
-            yield from filter(None, [self._judge(at, event, claim) for claim in claims if not claim.is_before])
+            yield from self._judge(at, event, [claim for claim in claims if not claim.is_before])
             if event.term is not None:
                 self._terms[self._member(event, NOTHING)] = event.term
         if self._leased:  # The releases are tried last, since a late one would hide a late claim.
             claimed = {section.end for section in self._leased}
             for released in ([], released_sections(trace, leases_by_lock(trace))):
                 late = events_beyond_lease(trace, [*self._leased, *released])
-                yield from (self._beyond_lease(events[at]) for at in late if at in claimed)
+                yield from (("hold", _beyond_lease(events[at])) for at in late if at in claimed)
 
-    def _has_locks_or_roles(self) -> bool:
-        return bool((marks_of(self._trace.events, "holds") | marks_of(self._trace.events, "role")).any())
+    def _describes_an_object(self) -> bool:
+        """Whether `init` is the initial value of a history, which it is if that has neither locks nor roles."""
+        events = self._trace.events
+        has_locks_or_roles = (marks_of(events, "holds") | marks_of(events, "role")).any()
+        return bool(kinds_of(events, ("invoke",)).any() and not has_locks_or_roles)
 
-    def _judge(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
-        name = claim.name
-        if not may_conflict(name, claim.value, self._words):
-            return self._unlisted_role(claim, f"at {event.place}") if self._is_unlisted_role(claim) else None
-        where = f"{'in `vars_before` ' if claim.is_before and claim.state else ''}at {event.place}"
-        if claim.owner is not None or (event.node == EVERYWHERE and name != "lock" and name in event.variables):
-            # Other owners may be part of the node's own state, such as the sender of a request.
-            is_of_node = claim.owner in self._nodes or event.node in (EVERYWHERE, NETWORK)
-            is_relevant = is_of_node or name in ("role", "hold")
-            return self._unread(claim, "the nodes", where, is_of_node=is_of_node) if is_relevant else None
-        if name in ("role", "hold"):
-            unchecked = (self._judge_leader if name == "role" else self._judge_holder)(at, event, claim)
-            # Any other value, such as a list, may also speak of other nodes or locks. An object names its owners.
-            is_read = isinstance(claim.value, Mapping) or field_value(name, claim.value) is not None
-            return unchecked or (None if is_read else self._unread(claim, event.node, where, is_of_node=False))
-        own = event.other.get(name) if name == REPORTED_LEADER else getattr(event, name)
-        if name == "lock" and (claim.is_before or own is None):  # It only tells what a `hold` refers to.
-            is_read = event.holds is not None or "hold" in event.before or "hold" in event.variables
-        else:
-            is_read = not claim.is_before and (own is None or field_value(name, own) == field_value(name, claim.value))
-        return None if is_read else self._unread(claim, event.node, where, is_of_node=True)
+    def _judge(self, at: int, event: Event, claims: list[Claim]) -> Iterator[tuple[str, Doubt]]:
+        for claim in claims:
+            if not may_conflict(claim.name, claim.value, self._words):
+                continue
+            if claim.owner is not None or (event.node == EVERYWHERE and claim.name in event.variables):
+                # Other owners may be part of the node's own state, such as the sender of a request.
+                if claim.owner in self._nodes or event.node in (EVERYWHERE, NETWORK):
+                    yield claim.name, _unread(claim, f"at {event.place}", event.place)
+            elif doubt := (self._judge_leader if claim.name == "role" else self._judge_holder)(at, event, claim):
+                yield claim.name, doubt
 
-    @staticmethod
-    def _unread(claim: Claim, default_owner: str, where: str, *, is_of_node: bool) -> _Unchecked:
-        text = f"The variable `{claim.name}` of {claim.owner or default_owner} {where} is not checked."
-        is_doubt = is_of_node and claim.name in ("role", "hold")
-        return _unchecked(claim.name, text, "Record it in the fields of an event of that node." if is_doubt else "")
-
-    def _is_unlisted_role(self, claim: Claim) -> bool:
-        """Whether a claim has an unknown role that the single-leader check does not see, and so does not list."""
-        role = claim.value
-        is_unseen = claim.name == "role" and isinstance(role, str) and bool(self._roles) and role not in self._roles
-        return is_unseen and bool(role.strip()) and not is_common_role(role, self._words)
-
-    @staticmethod
-    def _unlisted_role(claim: Claim, where: str) -> _Unchecked:
-        return _unchecked("other role", f"The role `{shortened(claim.value)}` {where} is assumed not to be a leader's.")
-
-    def _judge_holder(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
+    def _judge_holder(self, at: int, event: Event, claim: Claim) -> Doubt | None:
         states = (event.variables, event.before) if self._reads_variables else ()
         names = (claim.state.get("lock"), event.lock, *(state.get("lock") for state in states))
         lock = next((field_value("lock", one) or str(one) for one in map(plain, names) if one not in (None, "")), None)
@@ -246,28 +210,20 @@ class _Coverage:
         lease = header_value(self._trace.header, "lease")
         subject = f"{event.node} is observed with a lock ({event.place})"
         if not since:
-            is_doubt = field_value("hold", claim.value) is not None or marks_of(self._trace.events, "holds").any()
-            return _unchecked(
-                "hold", f"{subject} without an acquire.", "Record the acquire." if is_doubt else "", event.place
-            )
+            if field_value("hold", claim.value) is None and not marks_of(self._trace.events, "holds").any():
+                return None  # The variable is not about a lock.
+            return Doubt(Cause.INCOMPLETE, f"{subject} without an acquire.", "Record the acquire.", event.place)
         if not (since := [one for one in since if one == at or one not in self._unreleased]):
-            return _unchecked("hold", f"{subject} in a section whose release is missing.", "Record it.", event.place)
+            problem = f"{subject} in a section whose release is missing."
+            return Doubt(Cause.INCOMPLETE, problem, "Record it.", event.place)
         if lease is None or at in since:
             return None
         if not (since := [one for one in since if not self._has_expired(one, at, lease)]):
-            return self._beyond_lease(event)
-        start = max(since, key=columns_of(self._trace).row.__getitem__)
-        self._leased.append(Section(event.node, start, at))
-        if None in (self._trace.events[start].time, event.time):
-            return _unchecked("lease", f"{subject}, and assumed to be within its lease: a `ts` is missing.")
+            return _beyond_lease(event)
+        self._leased.append(Section(event.node, max(since, key=columns_of(self._trace).row.__getitem__), at))
         return None
 
-    @staticmethod
-    def _beyond_lease(event: Event) -> _Unchecked:
-        text = f"{event.node} is observed with a lock beyond its lease ({event.place})."
-        return _unchecked("hold", text, "Record each renewal.", event.place)
-
-    def _judge_leader(self, at: int, event: Event, claim: Claim) -> _Unchecked | None:
+    def _judge_leader(self, at: int, event: Event, claim: Claim) -> Doubt | None:
         member = self._member(event, claim.state)
         term = field_value("term", plain(claim.state.get("term")))
         last_term = self._terms.get(member, self._terms.get((event.node, None)))
@@ -282,10 +238,11 @@ class _Coverage:
             if is_within and (term is None or one.term in (None, term)):
                 return None
         if claim.state is NOTHING and last_term is None and event.term is not None:
-            return _unchecked("role", f"{event.node} has led before {event.place}, in a term that is not checked.")
-        text = f"{event.node} is a leader at {event.place} outside its recorded leaderships."
-        is_doubt = field_value("role", claim.value) is not None or self._leaderships
-        return _unchecked("role", text, "Record when it became one." if is_doubt else "", event.place)
+            return None  # A first transition speaks of a term before the trace.
+        if field_value("role", claim.value) is None and not self._leaderships:
+            return None  # The variable is not about an election.
+        problem = f"{event.node} is a leader at {event.place} outside its recorded leaderships."
+        return Doubt(Cause.INCOMPLETE, problem, "Record when it became one.", event.place)
 
     def _member(self, event: Event, state: Mapping[str, Any]) -> tuple[str, str | None]:
         """Return the node of an event, and the election that a state of it belongs to."""
@@ -294,10 +251,6 @@ class _Coverage:
     @cached_property
     def _nodes(self) -> set[str]:
         return {*self._trace.header.nodes, *nodes_in(self._trace.events)}
-
-    @cached_property
-    def _roles(self) -> set[str]:
-        return {status.role for status in statuses_in(self._trace) if status.role is not None}
 
     @cached_property
     def _by_group(self) -> bool:

@@ -24,7 +24,7 @@ from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds, words_of
-from dscheck.traces.checks.mutual_exclusion import unrecorded_holders, with_operations_noted
+from dscheck.traces.checks.mutual_exclusion import unrecorded_holders
 from dscheck.traces.durations import in_unit
 from dscheck.traces.event_descriptions import counted_with, placed
 from dscheck.traces.events.event import Trace
@@ -126,10 +126,7 @@ def _unchecked(trace: Trace, model: ClockModel) -> Iterator[str]:
         checked += sum(
             bool(bounded[got] and bounded[possible_sends(trace).of(got)].all()) for got in matching.candidates
         )
-        deliveries = int(kinds_of(trace.events, ("recv",)).sum())
-        if not deliveries:
-            yield "No delay is checked, because no delivery is recorded."
-        elif checked < deliveries:
+        if checked < (deliveries := int(kinds_of(trace.events, ("recv",)).sum())):
             lacking = counted(deliveries - checked, "message")
             yield f"The delay of {lacking} is not checked: an id, a send or a timestamp is missing."
 
@@ -217,10 +214,8 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
         return finding
     if not (used := [trace.events[at] for at in acquires_and_releases(trace)]):
         return finding
-    words = words_of(trace, options)
-    omissions = (*finding.evidence.omissions, *unrecorded_holders(trace, used, words))
-    finding = replace(finding, evidence=replace(finding.evidence, omissions=omissions))
-    return with_operations_noted(finding, trace, words)
+    omissions = (*finding.evidence.omissions, *unrecorded_holders(trace, used, words_of(trace, options)))
+    return replace(finding, evidence=replace(finding.evidence, omissions=omissions))
 
 
 def _validate(options: VerifyOptions) -> None:

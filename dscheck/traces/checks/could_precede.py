@@ -6,12 +6,12 @@ The maximum time between two events is a shortest path, whose edges are the proo
 
 import re
 from dataclasses import replace
-from fractions import Fraction
 from functools import partial
 from typing import Any
 
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
-from dscheck.traces.causality.happens_before import NoOrder, matching_of
+from dscheck.base.wording import listed
+from dscheck.traces.account import Cause, Doubt, Subject
+from dscheck.traces.causality.happens_before import NoOrder
 from dscheck.traces.causality.history_order import order_by_lines
 from dscheck.traces.causality.known_order import (
     DECLARE_ORDER,
@@ -35,7 +35,6 @@ from dscheck.traces.finding import (
     TraceOutcome,
     Witness,
     accepted,
-    assuming,
     rejected,
     unknown,
 )
@@ -49,7 +48,7 @@ CHECK = "could-precede"
 IMPOSSIBLE = "impossible"
 POSSIBLE = "possible"
 CERTAIN = "certain"
-_BETWEEN_COPIES = Assumption(AssumptionKind.IDENTITY, "A message with several sends can arrive between its copies.")
+_MAX_SHOWN = 4
 
 
 def check(trace: Trace, first: str, second: str) -> TraceFinding:
@@ -87,14 +86,13 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
         verdict = f"yes, certainly: {placed(earlier)} precedes {placed(later)}, although no time passed between them"
     elif most is not None and most <= 0:
         kind = IMPOSSIBLE
-        verdict = f"no: {placed(later)} was certainly {_by(-most, unit)}before {placed(earlier)}"
-        if not most:
-            verdict = f"no: {placed(later)} was certainly not after {placed(earlier)}"
+        relation = f"at least {format_duration(-most, unit)} before" if most else "not after"
+        verdict = f"no: {placed(later)} was certainly {relation} {placed(earlier)}"
     elif least is not None and least < 0:
-        kind = CERTAIN
-        verdict = f"yes, certainly: {placed(earlier)} was {_by(-least, unit)}before"
-        way = (two, one)
-        verdict += f" {placed(later)}"
+        kind, way = CERTAIN, (two, one)
+        verdict = (
+            f"yes, certainly: {placed(earlier)} was at least {format_duration(-least, unit)} before {placed(later)}"
+        )
     else:
         kind = POSSIBLE
         by = f"by up to {format_duration(most, unit)}" if most is not None else "by an unbounded amount"
@@ -125,9 +123,7 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
     if kind == IMPOSSIBLE:
         return replace(rejected(CHECK, Fault(kind, verdict, core), counts, data), evidence=evidence)
     # The answer and its proof are what the user asked for, so they are not shortened.
-    finding = accepted(CHECK, verdict, events=core, core=core, kind=kind, counts=counts, data=data, evidence=evidence)
-    has_copies = kind == POSSIBLE and trace.header.delay_max is not None and matching_of(trace).ambiguous
-    return assuming(finding, _BETWEEN_COPIES) if has_copies else finding
+    return accepted(CHECK, verdict, events=core, core=core, kind=kind, counts=counts, data=data, evidence=evidence)
 
 
 def _is_impossible_if_clocks_agree(trace: Trace, one: int, two: int) -> bool:
@@ -144,10 +140,6 @@ def _is_impossible_if_clocks_agree(trace: Trace, one: int, two: int) -> bool:
     return model.drift_ppm is None and isinstance(order, KnownOrder) and order.before(two, one)
 
 
-def _by(least: Fraction, unit: str) -> str:
-    return f"at least {format_duration(least, unit)} "
-
-
 def _core(trace: Trace, one: int, two: int, proof: tuple[Witness, ...]) -> tuple[Witness, ...]:
     """Return the two events, followed by the other events of the proof."""
     queried = tuple(
@@ -155,9 +147,6 @@ def _core(trace: Trace, one: int, two: int, proof: tuple[Witness, ...]) -> tuple
     )
     places = {member.place for member in queried}
     return (*queried, *(member for member in proof if member.place not in places))
-
-
-_MAX_SHOWN = 4
 
 
 def event_named(trace: Trace, name: str) -> int | str:
@@ -190,11 +179,8 @@ def event_named(trace: Trace, name: str) -> int | str:
         places = [trace.events[at].place.line for at in (0, -1)] if len(trace.events) else []
         where = f"; its events are on lines {min(places)} to {max(places)}" if places else ""
         return f"no event of the trace is called `{name}`{where}"
-    shown = ", ".join(
-        f"{trace.events[at].place} ({trace.events[at].node}#{trace.events[at].seq})" for at in matches[:_MAX_SHOWN]
-    )
-    more = ", …" if len(matches) > _MAX_SHOWN else ""
-    return f"{len(matches):,} events are called `{name}`: {shown}{more}"
+    shown = (f"{event.place} ({event.node}#{event.seq})" for event in map(trace.events.__getitem__, matches))
+    return f"{len(matches):,} events are called `{name}`: {listed(shown, _MAX_SHOWN)}"
 
 
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:

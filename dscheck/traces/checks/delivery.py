@@ -10,7 +10,7 @@ from itertools import chain
 from dscheck.base.record import record
 from dscheck.base.wording import counted, hint
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
-from dscheck.traces.causality.columns import Columns, columns_of
+from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.delivery_order import (
     NOT_CAUSAL,
     NOT_FIFO,
@@ -62,7 +62,7 @@ from dscheck.traces.finding import (
     with_omissions,
 )
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
+from dscheck.traces.options import DELIVERY_WORDS, DeliveryWord, VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
 
@@ -121,36 +121,16 @@ class _Orders:
     undecided: Doubt | None = None
 
 
-def check(
-    trace: Trace,
-    *,
-    once: bool = True,
-    lossless: bool = False,
-    fifo: bool = False,
-    causal: bool = False,
-    single_consumer: bool = False,
-) -> TraceFinding:
-    """Check the `send` and `recv` events.
-
-    Args:
-        trace: the trace to check.
-        once: require that no message is sent or received twice.
-        lossless: require that every message is received.
-        fifo: require FIFO order. The result always reports whether it holds.
-        causal: require causal order. The result always reports whether it holds.
-        single_consumer: require that a send without a peer reaches at most one node.
-    """
+def check(trace: Trace, *guarantees: DeliveryWord) -> TraceFinding:
+    """Check the `send` and `recv` events. The result reports FIFO and causal order even if they are not required."""
 
     def confirmed(given: Trace) -> TraceFinding:
         def run(chosen: Trace) -> TraceFinding:
-            finding = _check(
-                chosen, once=once, lossless=lossless, fifo=fifo, causal=causal, single_consumer=single_consumer
-            )
+            finding = _check(chosen, guarantees)
             if chosen is given or _fits_bounds(chosen, {}, assumed=True) or not _fits_bounds(given, {}, assumed=True):
                 return finding
-            return doubted(
-                finding, "clocks", Doubt(Cause.ORDER, "The timestamps contradict their bounds.", DECLARE_SKEW)
-            )
+            doubt = Doubt(Cause.ORDER, "The timestamps contradict their bounds.", DECLARE_SKEW)
+            return doubted(finding, "clocks", doubt)
 
         return confirmed_for_some_senders(given, run, cycle_kind=EARLY)
 
@@ -159,9 +139,9 @@ def check(
     return unless_a_copy_is_unrecorded(trace, confirmed) if finding.kind in (EARLY, NOT_FIFO, NOT_CAUSAL) else finding
 
 
-def _check(
-    trace: Trace, *, once: bool, lossless: bool, fifo: bool, causal: bool, single_consumer: bool
-) -> TraceFinding:
+def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
+    fifo, causal, lossless = "fifo" in guarantees, "causal" in guarantees, "lossless" in guarantees
+    once, single_consumer = "duplicates" not in guarantees, "single-consumer" in guarantees
     matching = matching_of(trace)
     identified = marks_of(trace.events, "msg")
     is_send = kinds_of(trace.events, ("send",))
@@ -179,15 +159,13 @@ def _check(
         reason = "the trace identifies no messages: no event that sends or receives has a `msg`"
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, reason, counts=counts)
     messages = _Messages(trace, matching, *(np.flatnonzero(kind & ~identified) for kind in (is_send, is_delivery)))
-    order = happens_before(trace)
-    columns = order.columns if isinstance(order, HappensBefore) else columns_of(trace)
     orders = _orders(trace, once=once, assumed=False)
     unsent = () if trace.header.gaps or not is_send.any() else matching.unsent
     multicast = _second_consumer(trace, matching)
     lost = (matching.unreceived or (_surplus_sends(trace) if once else ())) if lossless else ()
     too_early = _early_by_timestamps(trace, matching, assumed=False)
     fault = (
-        _early(trace, columns, order, matching)
+        _early(trace, matching)
         or too_early
         or _unsent(trace, _without_partner(trace, unsent, messages.anonymous_sends))
         or (_repeated(trace, matching) if once else None)
@@ -473,14 +451,14 @@ def _second_consumer(trace: Trace, matching: Matching) -> Fault | None:
     return None
 
 
-def _early(trace: Trace, columns: Columns, order: HappensBefore | NoOrder, matching: Matching) -> Fault | None:
+def _early(trace: Trace, matching: Matching) -> Fault | None:
     """Find a delivery that precedes its send by the file or by happens-before."""
-    events = trace.events
+    events, order = trace.events, happens_before(trace)
     if declares_causes_first(trace) and (fault := _early_by(trace, matching, "the order of the file", np.less)):
         return fault
     if isinstance(order, HappensBefore):
         return _early_by(trace, matching, "happens-before", order.before_all)
-    cyclic = order if order.cycle else message_cycle(columns, matching.edges())
+    cyclic = order if order.cycle else message_cycle(columns_of(trace), matching.edges())
     if cyclic is None:
         return None
     sent, got = (events[index] for index in cyclic.cycle[:2])
@@ -517,15 +495,7 @@ def _early_by(
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
     """Run the delivery check with the guarantees of both the header and the options."""
     declared = header_value(trace.header, "delivery") or ()
-    words = {word for word in DELIVERY_WORDS if word in options.delivery or word in declared}
-    return check(
-        trace,
-        once="duplicates" not in words,
-        lossless="lossless" in words,
-        fifo="fifo" in words,
-        causal="causal" in words,
-        single_consumer="single-consumer" in words,
-    )
+    return check(trace, *(word for word in DELIVERY_WORDS if word in options.delivery or word in declared))
 
 
 def _validate(options: VerifyOptions) -> None:

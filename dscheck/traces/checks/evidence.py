@@ -11,12 +11,13 @@ from itertools import compress, repeat
 from typing import Literal
 
 from dscheck.base.record import record
-from dscheck.base.wording import counted, listed
+from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
 from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
 from dscheck.traces.causality.history_order import repeated_number, rests_on_timestamps, why_files_overlap
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total, ordinary_skew
 from dscheck.traces.causality.time_intervals import has_declared_error
+from dscheck.traces.causality.versions.records import VERSION_FIELDS
 from dscheck.traces.checks import (
     CHECKS,
     CONFORMANCE,
@@ -28,12 +29,11 @@ from dscheck.traces.checks import (
     single_leader,
     subjects_of,
 )
-from dscheck.traces.checks.claims import CLAIMED_NAMES
 from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lossy_value
-from dscheck.traces.event_descriptions import counted_with, listed_values, shortened
+from dscheck.traces.event_descriptions import counted_with, listed_values
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.confused_values import RECORD_PLAIN_VALUES, ConfusedValues
-from dscheck.traces.events.event import ALIKE, CONFUSED, GROUP_NAMES, LOSSY, REPORTED_LEADER, Event, Fact, Place, Trace
+from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY, REPORTED_LEADER, Event, Fact, Place, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.lossy_values import (
     equals_no_copy,
@@ -75,18 +75,20 @@ INPUT = "input"  # the name of findings about the input as a whole
 MISSING_FIELD = "missing field"
 UNPARSED = "unparsed lines"
 
-_MAX_VARIABLES = 6
 _ONE_NODE = "one node"
 _NOTHING_CHECKED = "nothing checked"
 _HISTORY_CHECKS = tuple(check.name for check in CHECKS if check.of_history)
 _REAL_TIME_CHECKS = tuple(check.name for check in CHECKS if check.in_real_time)
 MESSAGE_CHECKS = (causality.CHECK, delivery.CHECK, clock_bounds.CHECK, could_precede.CHECK)
-_VERSION_FIELDS = ("version", "dot", "context", "siblings")
 _Selector = Callable[[Sequence[Event]], Marks]
 
 
-def _having(attribute: str) -> _Selector:
-    return lambda events: marks_of(events, attribute)
+def _having(*attributes: str) -> _Selector:
+    return lambda events: np.logical_or.reduce([marks_of(events, name) for name in attributes])
+
+
+def _of_kinds(*kinds: str) -> _Selector:
+    return lambda events: kinds_of(events, kinds)
 
 
 def _in_trace_with_roles(events: Sequence[Event]) -> Marks:
@@ -120,8 +122,7 @@ def _events_naming_operations(events: Sequence[Event]) -> Marks:
     """Select the events with `f`, except those that carry versions, which the causality check examines."""
     selected = marks_of(events, "function")
     if (selected & ~kinds_of(events, OPERATION_KINDS)).any():
-        for name in _VERSION_FIELDS:
-            selected &= ~marks_of(events, name)
+        selected &= ~_having(*VERSION_FIELDS)(events)
     return selected & _by_clients(events)
 
 
@@ -153,7 +154,7 @@ class _FieldPair:
 
     Attributes:
         checks: the checks that read the field.
-        if_partial: what follows if only some events lack the companion. If all do, the checks are unknown.
+        is_optional: the checks are unknown only if all events with the field lack the companion.
     """
 
     checks: tuple[str, ...]
@@ -161,7 +162,7 @@ class _FieldPair:
     with_field: _Selector
     companion: str
     with_companion: _Selector
-    if_partial: Literal["unknown", "note", "nothing"]
+    is_optional: bool = False
 
 
 _FIELD_PAIRS = (
@@ -170,30 +171,24 @@ _FIELD_PAIRS = (
         "`f`",
         _events_naming_operations,
         "`kind` that is invoke, ok, fail or info",
-        lambda events: kinds_of(events, OPERATION_KINDS),
-        "unknown",
+        _of_kinds(*OPERATION_KINDS),
     ),
-    _FieldPair(_HISTORY_CHECKS, "`args`", _invocations_with_arguments, "`value`", _having("value"), "unknown"),
+    _FieldPair(_HISTORY_CHECKS, "`args`", _invocations_with_arguments, "`value`", _having("value")),
     _FieldPair(
         (delivery.CHECK,),
         "`msg`",
         _having("msg"),
         "`kind` that is send or recv",
-        lambda events: kinds_of(events, ("send", "recv")),
-        "note",
+        _of_kinds("send", "recv"),
+        is_optional=True,
     ),
-    _FieldPair((mutual_exclusion.CHECK,), "`lock`", _having("lock"), "`hold`", _having("holds"), "note"),
-    _FieldPair((mutual_exclusion.CHECK,), "`hold`", _having("holds"), "`lock`", _having("lock"), "unknown"),
-    _FieldPair((single_leader.CHECK,), "`term`", _having("term"), "`role`", _in_trace_with_roles, "nothing"),
+    _FieldPair((mutual_exclusion.CHECK,), "`lock`", _having("lock"), "`hold`", _having("holds"), is_optional=True),
+    _FieldPair((mutual_exclusion.CHECK,), "`hold`", _having("holds"), "`lock`", _having("lock")),
+    _FieldPair((single_leader.CHECK,), "`term`", _having("term"), "`role`", _in_trace_with_roles),
     _FieldPair(
-        (single_leader.CHECK,),
-        f"`{REPORTED_LEADER}`",
-        _naming_a_leader,
-        "`role` or `term`",
-        lambda events: marks_of(events, "role") | marks_of(events, "term"),
-        "unknown",
+        (single_leader.CHECK,), f"`{REPORTED_LEADER}`", _naming_a_leader, "`role` or `term`", _having("role", "term")
     ),
-    _FieldPair((clock_bounds.CHECK,), "`ts_err`", _having("time_error"), "`ts`", _having("time"), "note"),
+    _FieldPair((clock_bounds.CHECK,), "`ts_err`", _having("time_error"), "`ts`", _having("time"), is_optional=True),
 )
 
 
@@ -305,47 +300,20 @@ def _confusion_marks(trace: Trace, initial: object) -> Iterator[Mapping[str, obj
                 yield confused.examine(event.function, event.key, event.value)
 
 
-def incomplete_event_notes(trace: Trace) -> tuple[str, ...]:
-    """Return a note for each field or operation that was skipped, where that does not affect the verdict."""
-    notes = [
-        Assumption(AssumptionKind.SCOPE, f"{text} They are not checked.", subjects_of(pair.checks[0]) - {Subject.TIMES})
-        for pair in _FIELD_PAIRS
-        if pair.if_partial == "note"
-        for text, _, affects_all in _incomplete_events(trace.events, pair)
-        if not affects_all
-    ]
-    if (kinds_of(trace.events, ("ok",)) & ~_by_clients(trace.events)).any():
-        text = f"`{FAULT_INJECTOR}` is taken for a fault injector, so its operations are not checked."
-        notes.append(Assumption(AssumptionKind.SCOPE, text, [Subject.OPERATIONS]))
-    return tuple(notes)
-
-
-def unread_state_notes(trace: Trace, findings: Sequence[TraceFinding], *, promotes: bool) -> Iterator[str]:
-    """Yield notes on the variables and fencing tokens that an acceptance of leaders or locks has not compared.
-
-    Args:
-        promotes: variables with the names of fields were read as those fields.
-    """
-    accepted = {finding.check for finding in findings if finding.outcome is TraceOutcome.ACCEPTED}
+def skipped_field_notes(trace: Trace) -> Iterator[Assumption]:
+    """Yield a note for each field or operation that was skipped, where that does not affect the verdict."""
     events = packed(trace.events)
-    has_lease = clock_bounds.CHECK in accepted and header_value(trace.header, "lease") is not None
-    of_locks = (has_lease or mutual_exclusion.CHECK in accepted) and marks_of(events, "holds").any()
-    if not of_locks and single_leader.CHECK not in accepted:
-        return
-    if of_locks and (with_token := events.with_other_fields(REVISION_FIELDS) & marks_of(events, "holds")).any():
+    for pair in _FIELD_PAIRS:
+        for text, _, affects_all in _incomplete_events(events, pair) if pair.is_optional else ():
+            if not affects_all:
+                subjects = subjects_of(pair.checks[0]) - {Subject.TIMES}
+                yield Assumption(AssumptionKind.SCOPE, f"{text} They are not checked.", subjects)
+    if (kinds_of(events, ("ok",)) & ~_by_clients(events)).any():
+        text = f"`{FAULT_INJECTOR}` is taken for a fault injector, so its operations are not checked."
+        yield Assumption(AssumptionKind.SCOPE, text, [Subject.OPERATIONS])
+    if (with_token := events.with_other_fields(REVISION_FIELDS) & marks_of(events, "holds")).any():
         name = next(name for name in REVISION_FIELDS if name in events[int(with_token.argmax())].other)
         yield Assumption(AssumptionKind.SCOPE, f"Fencing is not checked: no check compares `{name}`.", [Subject.LOCKS])
-    if any(finding.check == CONFORMANCE and finding.outcome is not TraceOutcome.NOT_ASKED for finding in findings):
-        return
-    # A history reads `init`, and reports on it.
-    names = events.variable_names.union(trace.header.initial if accepted.isdisjoint(_HISTORY_CHECKS) else ())
-    if promotes:
-        groups = [name for name in GROUP_NAMES if name in names and events.with_other_fields((name,)).any()]
-        names -= {*CLAIMED_NAMES, *groups}
-    if names:
-        shown = listed((f"`{shortened(name)}`" for name in sorted(map(str, names))), _MAX_VARIABLES)
-        text = f"No check compares the variable{'s' if len(names) > 1 else ''} {shown}."
-        yield Assumption(AssumptionKind.SCOPE, text, [Subject.LOCKS, Subject.ROLES])
 
 
 def tied_operation_notes(trace: Trace) -> tuple[str, ...]:
@@ -500,7 +468,7 @@ def _missing_fields(trace: Trace, check: str) -> Iterator[Omission]:
     for pair in _FIELD_PAIRS:
         if check in pair.checks or (checks_leases and mutual_exclusion.CHECK in pair.checks):
             for text, place, affects_all in _incomplete_events(trace.events, pair):
-                if affects_all or pair.if_partial == "unknown":
+                if affects_all or not pair.is_optional:
                     remedy = "Record the missing field, supply it with --mapping, or select other checks with --checks."
                     yield Omission(MISSING_FIELD, text, remedy, place=place)
 

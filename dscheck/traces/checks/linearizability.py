@@ -17,6 +17,7 @@ from dscheck.base.wording import counted, listed
 from dscheck.host.interpreter import gc_paused
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import order_is_uncertain
+from dscheck.traces.causality.known_order import too_close
 from dscheck.traces.checks import dependency_graph, sequential
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.checks.histories import (
@@ -34,7 +35,6 @@ from dscheck.traces.checks.histories import (
     with_result_classes,
 )
 from dscheck.traces.checks.operation_order import (
-    MAY_BE_REORDERED,
     in_possible_orders,
     unless_unordered,
     violation_in_known_order,
@@ -133,7 +133,7 @@ def by_search(trace: Trace, options: VerifyOptions) -> TraceFinding:
         return confirmed
     # Sequential consistency is weaker and needs no real time, so its violation confirms the rejection.
     if unclear and sequential.run(trace, options).outcome is not TraceOutcome.REJECTED:
-        return unconfirmed(finding, "clocks", MAY_BE_REORDERED)
+        return unconfirmed(finding, "clocks", too_close(trace))
     finding = unless_unordered(trace, finding)
     is_lock = finding.data.get("object") in (LOCK.name, OWNED_LOCK.name)
     if finding.outcome is TraceOutcome.REJECTED and is_lock and header_value(trace.header, "lease") is not None:

@@ -8,7 +8,6 @@ or unknown with `gaps`.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.base.wording import counted
@@ -21,7 +20,7 @@ from dscheck.traces.checks.claims import field_value
 from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds, words_of
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import NOTHING, Event, Trace
-from dscheck.traces.events.history import HistoryError, Operation, history_of, operation_names
+from dscheck.traces.events.history import HistoryError, history_of, operation_names
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.sections import (
@@ -31,7 +30,7 @@ from dscheck.traces.exclusion.sections import (
     lock_uses,
     section_assumptions,
 )
-from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import Evidence, Omission, TraceFinding, TraceOutcome
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.models.locks import ACQUIRE, RELEASE, was_refused
 from dscheck.traces.real_time.bounds_on_time import clock_model, time_system
@@ -61,38 +60,8 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     examined = int((marks_of(trace.events, "lock") & marks_of(trace.events, "holds")).sum())
     evidence = Evidence(examined, locks, tuple(unrecorded_holders(trace, used, words)))
     if lease is not None and (any(event.time is not None for event in used) or _outlasts_lease(trace)):
-        return with_operations_noted(_by_lease(trace, lease, evidence), trace, words)
-    return with_operations_noted(replace(_by_order(trace, lease), evidence=evidence), trace, words)
-
-
-def with_operations_noted(finding: TraceFinding, trace: Trace, words: Mapping[str, str]) -> TraceFinding:
-    """Add a note to an acceptance if an operation without `hold` acquires or releases a lock."""
-    if finding.outcome is not TraceOutcome.ACCEPTED or not _invokes(trace, ACQUIRE | RELEASE, words):
-        return finding
-    with suppress(HistoryError):  # Operations that cannot be paired get the note too.
-        has_hold = marks_of(trace.events, "holds")
-        if all(has_hold[one.call] or has_hold[returned] for one, returned in _lock_operations(trace, words)):
-            return finding
-    return assuming(
-        finding, Assumption(AssumptionKind.READING, "Operations without `hold` neither acquire nor release.")
-    )
-
-
-def _invokes(trace: Trace, names: frozenset[str], words: Mapping[str, str]) -> bool:
-    return not names.isdisjoint(map(str.lower, operation_names(trace.events, words)))
-
-
-def _lock_operations(trace: Trace, words: Mapping[str, str]) -> list[tuple[Operation, int]]:
-    """Return the successful acquires and releases, each with the index of its return.
-
-    Raises:
-        HistoryError: the operations cannot be paired.
-    """
-    return [
-        (one, one.returned)
-        for one in history_of(trace.events, words)
-        if one.function.lower() in ACQUIRE | RELEASE and one.returned is not None and not was_refused(one)
-    ]
+        return _by_lease(trace, lease, evidence)
+    return replace(_by_order(trace, lease), evidence=evidence)
 
 
 def _outlasts_lease(trace: Trace) -> bool:
@@ -126,19 +95,20 @@ def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, 
 
 def _acquires_without_hold(trace: Trace, locks: set[str | None], words: Mapping[str, str]) -> Iterator[Omission]:
     """Find an operation that acquires one of the locks, and that no `hold: true` belongs to."""
-    if not _invokes(trace, ACQUIRE, words):
+    if ACQUIRE.isdisjoint(map(str.lower, operation_names(trace.events, words))):
         return
     remedy = "Record `lock` and `hold` for every acquire and release."
     try:
-        operations = _lock_operations(trace, words)
+        history = history_of(trace.events, words)
     except HistoryError as error:
         yield Omission("missing field", f"Operations that acquire a lock cannot be paired: {error}.", remedy)
         return
     events = trace.events
     steps: dict[int, tuple[str | None, int | None]] = {}
     uses = [
-        (one, returned, _key_name(one.key), events[returned].lock or events[one.call].lock)
-        for one, returned in operations
+        (one, one.returned, _key_name(one.key), events[one.returned].lock or events[one.call].lock)
+        for one in history
+        if one.function.lower() in ACQUIRE | RELEASE and one.returned is not None and not was_refused(one)
     ]
     by_key = {key: lock for _, _, key, lock in uses if lock in locks and key is not None and key not in locks}
     for operation, returned, key, named in uses:

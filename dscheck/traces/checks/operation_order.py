@@ -25,11 +25,6 @@ _COARSE_TIMESTAMPS = Doubt(
     "The timestamps are too coarse to order the operations, and one order that they allow is not accepted.",
     "Record finer ones, or pass --skew to treat close operations as concurrent.",
 )
-MAY_BE_REORDERED = Doubt(
-    Cause.ORDER,
-    "Clock skew or equal timestamps may have reordered the operations.",
-    "Record finer timestamps from one clock, or pass --order total if the lines are in real-time order.",
-)
 _TIES = Assumption(AssumptionKind.ORDER, "Operations too close to order are valid in the combinations not tried.")
 _TOUCHING = Assumption(AssumptionKind.ORDER, "An operation that starts when another ends is taken to overlap it.")
 

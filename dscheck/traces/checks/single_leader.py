@@ -138,6 +138,9 @@ class _Checker:
             (election for election in self.elections if self.by_group and election.group is None), None
         )
         self._checked = [election for election in self.elections if election is not self._ungrouped]
+        self._leaderships = [leadership for election in self._checked for leadership in election.leaderships]
+        self._leaders = {leadership.node for leadership in self._leaderships}
+        self._leaders_without_term = {leadership.node for leadership in self._leaderships if leadership.term is None}
 
     @cached_property
     def _last_events(self) -> dict[str, int]:
@@ -177,7 +180,6 @@ class _Checker:
 
     def assumed(self, roles: Iterable[str]) -> dict[str, list[Assumption]]:
         """Return what an acceptance rests on, by its flag in `TraceFinding.data`."""
-        leaders = {leadership.node for election in self._checked for leadership in election.leaderships}
         rare = [
             role.strip() or "(empty)"
             for role in roles
@@ -191,7 +193,7 @@ class _Checker:
             and "A leader without a term leads the last term of its node.",
             "by_heard_terms": any(election.hears_earlier_terms for election in self.elections)
             and "An earlier term beside another node or a log index is not the node's own.",
-            "by_idle_resignations": any(leaders - {node} for one in self.elections for node in one.resigning)
+            "by_idle_resignations": any(self._leaders - {node} for one in self.elections for node in one.resigning)
             and "A node that resigns without a recorded leadership has not led.",
             "by_early_step_downs": any(self._unclear_term(one, trusts_step_downs=False) for one in self._checked)
             and "A leader that enters a new term and later steps down has not led it.",
@@ -205,8 +207,7 @@ class _Checker:
         scope = f" in {counted(len(self.groups), 'group')}" if self.by_group else ""
         if terms:
             return f"{counted(terms, 'term')} with one leader{' each' if terms > 1 else ''}{scope}"
-        leaders = [leadership.node for election in self._checked for leadership in election.leaderships]
-        return f"{counted(len(leaders), 'leadership')} of {counted(len(set(leaders)), 'node')}{scope}"
+        return f"{counted(len(self._leaderships), 'leadership')} of {counted(len(self._leaders), 'node')}{scope}"
 
     def result(self) -> Exclusion:
         """Return the worst result of all elections."""
@@ -371,7 +372,7 @@ class _Checker:
         """Find a leader without a term whose roles may belong to several elections, and so not end each other."""
         if not self._needs_order:
             return None
-        leaders = {one.node for election in self._checked for one in election.leaderships if one.term is None}
+        leaders = self._leaders_without_term
         seen: dict[tuple[str, str | None, str], str] = {}
         events = self._trace.events
         may_have_label = marks_of(events, "group") | marks_of(events, "other") | marks_of(events, "variables")
@@ -388,11 +389,10 @@ class _Checker:
         """Yield the events without a group that may violate a rule in some group."""
         if self._ungrouped is None:
             return
-        leaders = {leadership.node for election in self._checked for leadership in election.leaderships}
         yield from (leadership.start for leadership in self._ungrouped.leaderships)
         yield from (after.at for _, after in self._ungrouped.falls)
         for (node, term), status in self._ungrouped.reports.items():
-            if term is not None or node not in leaders:
+            if term is not None or node not in self._leaders:
                 yield status.at
 
     def _missing_term(self, election: Election) -> Omission | None:
@@ -418,17 +418,11 @@ class _Checker:
 
     def _leadership_before_trace(self) -> Omission | None:
         """Find a node whose first role, at all or in a group, is a resignation, while others lead without a term."""
-        others = {
-            leadership.node
-            for election in self._checked
-            for leadership in election.leaderships
-            if leadership.term is None
-        }
         roles = [status for status in reversed(self._statuses) if status.role is not None]
         first_roles = {(status.node, status.group if self.by_group else None): status for status in roles}
         first_roles |= {(status.node, None): status for status in roles}  # A resignation without a group ends any.
         for status in first_roles.values():
-            if status.role in self.roles.resigning and not others <= {status.node}:
+            if status.role in self.roles.resigning and self._leaders_without_term - {status.node}:
                 event = self._trace.events[status.at]
                 reason = f"{placed(event)}, but the trace does not show since when it had led."
                 return Omission("unknown start", reason, "Include the earlier part of its log.", place=event.place)

@@ -16,7 +16,7 @@ from dscheck.base.wording import counted, hint, listed
 from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import invocations_may_be_swapped, order_is_uncertain, order_of_operations
-from dscheck.traces.causality.known_order import KnownOrder
+from dscheck.traces.causality.known_order import KnownOrder, too_close
 from dscheck.traces.checks import linearizability
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, words_of
 from dscheck.traces.checks.histories import (
@@ -31,7 +31,7 @@ from dscheck.traces.checks.histories import (
     unpaired,
     without_result,
 )
-from dscheck.traces.checks.operation_order import MAY_BE_REORDERED, in_possible_orders, unless_unordered
+from dscheck.traces.checks.operation_order import in_possible_orders, unless_unordered
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import (
@@ -139,7 +139,7 @@ def _in_real_time(trace: Trace, options: VerifyOptions, *, last_read_is_known: b
     """Check the history. A verdict that rests on a doubtful order becomes unknown."""
     finding = unless_unordered(trace, _check(trace, options, last_read_is_known=last_read_is_known))
     is_unclear = finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace)
-    return unconfirmed(finding, "order", MAY_BE_REORDERED) if is_unclear else finding
+    return unconfirmed(finding, "order", too_close(trace)) if is_unclear else finding
 
 
 def _check(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool = True) -> TraceFinding:

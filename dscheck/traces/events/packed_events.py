@@ -12,7 +12,7 @@ from copy import copy, deepcopy
 from dataclasses import MISSING, fields
 from functools import cache
 from itertools import chain, count, filterfalse
-from operator import attrgetter, itemgetter
+from operator import attrgetter
 from typing import Any, NamedTuple, overload
 
 from dscheck.base.record import record
@@ -91,7 +91,6 @@ _REST = tuple(
 )  # fmt: skip
 _shared = attrgetter(*_SHARED)
 _rest = attrgetter(*_REST)
-_states = itemgetter(_REST.index("variables"), _REST.index("before"))
 _BLANK: tuple[Any, ...] = tuple(
     field.default if field.default is not MISSING else {} for field in fields(Event) if field.name in _REST
 )
@@ -265,9 +264,6 @@ class PackedEvents(Sequence[Event]):
         events: the first events. `extend` may add more until the first event is accessed.
         unread: fields that no check will read. The events lack them at every length, so that no verdict can depend on
             whether `restored` still has them.
-
-    Attributes:
-        variable_names: the top-level names in `variables` and `before` of all events, even if those are unread.
     """
 
     def __init__(self, events: Sequence[Event] = (), unread: frozenset[str] = frozenset()) -> None:
@@ -283,7 +279,6 @@ class PackedEvents(Sequence[Event]):
         self._more: dict[int, dict[str, Any]] = {}
         self._named: tuple[object, int, _Names] | None = None  # the cache of `_names_in_more`
         self._unread = unread
-        self.variable_names: set[str] = set()
         self._set_aside: dict[int, dict[str, Any]] | None = {}  # the unread fields; None once any was dropped
         self.extend(events)
 
@@ -328,8 +323,7 @@ class PackedEvents(Sequence[Event]):
         return {name: value for name in self._unread if (value := getattr(event, name))}
 
     def _kept_fields(self, rest: tuple[Any, ...], term: int | None) -> dict[str, Any]:
-        """Return the fields that have no column, are set, and may be read. Remember the names of variables."""
-        self.variable_names.update(*_states(rest))
+        """Return the fields that have no column, are set, and may be read."""
         more = {}
         for name, value, blank in zip(_REST, rest, _BLANK, strict=True):
             if value == blank:
@@ -401,7 +395,6 @@ class PackedEvents(Sequence[Event]):
         self._line.extend(other._line)
         self._more.update({start + at: more for at, more in other._more.items()})
         self._unread |= other._unread
-        self.variable_names |= other.variable_names
         if self._set_aside is not None and other._set_aside is not None:
             self._set_aside.update({start + at: unread for at, unread in other._set_aside.items()})
         else:
@@ -459,7 +452,6 @@ class PackedEvents(Sequence[Event]):
         for start in range(0, len(self), _BATCH_SIZE):
             other.extend(list(map(change, self[start : start + _BATCH_SIZE])))
         other._unread = self._unread
-        other.variable_names |= self.variable_names
         other._set_aside = self._set_aside
         return other
 

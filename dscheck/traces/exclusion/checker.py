@@ -15,7 +15,7 @@ from typing import Any, Literal
 from dscheck.base.record import record
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, as_doubt
 from dscheck.traces.causality.columns import once_per_trace
-from dscheck.traces.causality.happens_before import HappensBefore, NoOrder, has_unrecorded_causes
+from dscheck.traces.causality.happens_before import NoOrder, has_unrecorded_causes, program_order
 from dscheck.traces.causality.known_order import (
     CLOCKS_AGREE,
     DECLARE_ORDER,
@@ -25,6 +25,7 @@ from dscheck.traces.causality.known_order import (
     certain_order,
     is_declared_total,
     known_order,
+    too_close,
 )
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_known_unit, unclear_at_ties
 from dscheck.traces.durations import NANOSECONDS
@@ -36,7 +37,7 @@ from dscheck.traces.exclusion.sections import (
     Period,
     Section,
     crossing,
-    describe_acquisition,
+    describe_start,
     overlap_in_file,
     overlap_witnesses,
     overlaps_by_causes,
@@ -48,11 +49,6 @@ EXCLUDED = "excluded"
 NOT_ORDERED = "not ordered"
 UNFINISHED = "unfinished section"
 RECORD_CAUSES = "Record the id of every message, or the vector clock of every event."
-TOO_CLOSE = Doubt(
-    Cause.ORDER,
-    "The timestamps are too close to determine which came first.",
-    "Record finer ones, or pass --order total if the lines are in real-time order.",
-)
 HAS_GAPS = Doubt(
     Cause.INCOMPLETE, "The trace has gaps, which may hide an event that separates them.", "Verify a complete one."
 )
@@ -187,7 +183,7 @@ class _Checker:
         """The intervals as they would be without messages and vector clocks."""
         recorded = self._order.recorded
         assert recorded is not None
-        by_node = HappensBefore(self._order.columns, None, "program order")
+        by_node = program_order(self._order.columns)
         return recorded.reconciled(recorded.narrowed(by_node)).narrowed(by_node)
 
     def by_causes(self, trace: Trace, sections: Sequence[Section]) -> Exclusion:
@@ -235,7 +231,7 @@ class _Checker:
         elif trace.header.drift_ppm is not None and trace.header.skew is None:
             doubt = Doubt(Cause.ORDER, "Only timestamps order them, and the clocks may have any offset.", DECLARE_SKEW)
         else:
-            doubt = TOO_CLOSE
+            doubt = too_close(trace)
             if unsteady := next((section.node for section in pair if section.node in self._steps_back), None):
                 problem = f"The timestamps of {unsteady} run backwards, so they do not determine which came first."
                 doubt = Doubt(Cause.ORDER, problem, "Record `ts` from a monotonic clock.")
@@ -367,10 +363,8 @@ def _excluded(trace: Trace, basis: Basis, *assumptions: Assumption) -> Exclusion
 
 def _describe_overlap(trace: Trace, overlap: Overlap, basis: Basis, doubt: Doubt | None = None) -> Exclusion:
     """Describe an overlap as a rejection, or as unknown if there is a reason to doubt it."""
-    first = overlap.first
-    second = overlap.second
-    held = _since(trace, first)
-    other = _since(trace, second)
+    first, second = overlap.first, overlap.second
+    held, other = describe_start(trace, first), describe_start(trace, second)
     core = overlap_witnesses(trace, overlap)
     lock = next((trace.events[at].lock for at in (first.start, first.end) if at is not None), None) is not None
     if first.end is None and trace.header.gaps:
@@ -407,10 +401,3 @@ def _timeline(trace: Trace, overlap: Overlap) -> str:
 
 def _ends(overlap: Overlap) -> tuple[int | None, ...]:
     return overlap.first.start, overlap.first.end, overlap.second.start, overlap.second.end
-
-
-def _since(trace: Trace, section: Section) -> str:
-    if section.start is None:
-        return f"{section.node} has held it since before the trace"
-    event = trace.events[section.start]
-    return describe_acquisition(event)

@@ -22,7 +22,7 @@ from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers
-from dscheck.traces.events.event import Event, Trace, is_observation
+from dscheck.traces.events.event import Trace, is_observation
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of, packed
 from dscheck.traces.finding import Witness
 from dscheck.traces.formats.header_fields import header_value
@@ -116,8 +116,11 @@ def overlap_witnesses(trace: Trace, overlap: Overlap) -> tuple[Witness, ...]:
     return tuple(witness(trace.events[index], role) for index, role in shown if index is not None)
 
 
-def describe_acquisition(event: Event) -> str:
+def describe_start(trace: Trace, section: Section) -> str:
     """Describe the start of a section. An event that is both a delivery and an acquire is described as an acquire."""
+    if section.start is None:
+        return f"{section.node} has held it since before the trace"
+    event = trace.events[section.start]
     by_lock = event.lock is not None and event.holds
     return f"{event.node} acquires {event.lock} ({event.place})" if by_lock else placed(event)
 
@@ -178,37 +181,16 @@ def acquires_and_releases(trace: Trace) -> list[int]:
 
 
 def leases_by_lock(trace: Trace) -> dict[str, tuple[Section, ...]]:
-    """Return the sections of each lock, for locks that expire.
-
-    A section ends with the node's next release, or with its next acquire, which renews the lease. If there is
-    neither, its end is None and only expiry ends it. In a trace with gaps, an unmatched release only shows that the
-    lock was held at that event.
-    """
-    by_lock: dict[str, list[Section]] = {}
-    since: dict[tuple[str, str], int] = {}
-    used: set[tuple[str, str]] = set()
-    for index in acquires_and_releases(trace):
-        event = trace.events[index]
-        name = event.lock or ""
-        holder = (name, event.node)
-        start = since.pop(holder, None)
-        if start is None and not event.holds and trace.header.gaps:
-            start = index
-        if start is not None or (holder not in used and not event.holds):
-            by_lock.setdefault(name, []).append(Section(event.node, start, index))
-        if event.holds:
-            since[holder] = index
-        used.add(holder)
-    for (name, node), start in since.items():
-        by_lock.setdefault(name, []).append(Section(node, start, None))
-    return {name: tuple(sections) for name, sections in by_lock.items()}
+    """Return the sections of each lock, for locks that expire. A renewal ends a section and begins the next."""
+    return {name: tuple(use.sections) for name, use in lock_uses(trace, splits_at_renewals=True).items()}
 
 
-def lock_uses(trace: Trace) -> dict[str, LockUse]:
+def lock_uses(trace: Trace, *, splits_at_renewals: bool = False) -> dict[str, LockUse]:
     """Return the uses of each lock.
 
     In a trace with gaps, an unmatched acquire or release means that its partner is missing. The lock is then only
-    known to be held at that one event. Otherwise a second acquire of a lease continues its section.
+    known to be held at that one event. Otherwise a second acquire of a lease continues its section, unless
+    `splits_at_renewals` lets it begin a new one.
     """
     renews = header_value(trace.header, "lease") is not None and not trace.header.gaps
     uses: dict[str, LockUse] = {}
@@ -220,16 +202,18 @@ def lock_uses(trace: Trace) -> dict[str, LockUse]:
         holder = (lock, node)
         used = holder in since
         start = since.get(holder)
-        if renews and holds and start is not None:
+        is_second_acquire = holds and start is not None and not splits_at_renewals
+        if is_second_acquire and renews:
             continue
         since[holder] = index if holds else None
-        if holds:
-            if start is not None:
-                use.sections.append(Section(node, start, start))
-                if not trace.header.gaps:
-                    use.again.append((start, index))
+        if is_second_acquire and start is not None:
+            use.sections.append(Section(node, start, start))
+            if not trace.header.gaps:
+                use.again.append((start, index))
         elif start is not None:
             use.sections.append(Section(node, start, index))
+        elif holds:
+            continue
         elif trace.header.gaps:
             use.sections.append(Section(node, index, index))
         elif used:

@@ -13,16 +13,15 @@ from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import has_unrecorded_causes
-from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order
+from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order, too_close
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, unclear_at_ties
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.exclusion.checker import (
     BY_LINES,
     HAS_GAPS,
     NOT_ORDERED,
     RECORD_CAUSES,
-    TOO_CLOSE,
     UNFINISHED,
     Exclusion,
     hands_over,
@@ -30,7 +29,7 @@ from dscheck.traces.exclusion.checker import (
     undecided,
     unusable_order,
 )
-from dscheck.traces.exclusion.sections import Section, acquires_and_releases, describe_acquisition, section_assumptions
+from dscheck.traces.exclusion.sections import Section, describe_start, section_assumptions
 from dscheck.traces.finding import TraceOutcome, Witness, limitations
 from dscheck.traces.real_time.bounds_on_time import (
     BoundKind,
@@ -96,13 +95,6 @@ def lease_assumptions(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> I
     released = released_sections(trace, locks)
     if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
         yield from limitations(f"The length of {counted(untimed, 'section')} is not checked in full, for lack of `ts`.")
-    starts, ends = {one.start for one in sections}, {one.end for one in sections}
-    if not (starts | ends).issuperset(acquires_and_releases(trace)):
-        yield from limitations("A repeated release is not checked.")
-    renewals = [one.end for one in sections if one.end is not None and one.end != one.start and one.end in starts]
-    for kind in ("fail", "info", "invoke"):
-        if kinds_of(trace.events, (kind,))[renewals].any():
-            yield Assumption(AssumptionKind.READING, f"An event with `kind: {kind}` and `hold: true` renews a lease.")
     if any(_has_handover(trace, of_lock) for of_lock in locks.values()):
         yield BY_LINES
     if trace.header.gaps:
@@ -301,7 +293,7 @@ class _Leases:
         pair = self._seen_from(second, first), self._seen_from(first, second)
         is_timed = all(one.end is None or trace.events[one.end].time is not None for one in pair)
         if real is None or not real.could_both_hold(*(pair if is_timed else (first, second)), model.lease):
-            return "overlap possible", TOO_CLOSE
+            return "overlap possible", too_close(trace)
         return "", None
 
 
@@ -320,10 +312,7 @@ def _describe_overlap(trace: Trace, model: ClockModel, real: RealTime, first: Se
     """Describe two sections, their largest possible overlap, and the constraints that limit it."""
     unit = trace.header.unit
     lease = format_duration(model.lease or 0, unit)
-    if first.start is None:
-        held = f"{first.node} has held it since before the trace"
-    else:
-        held = describe_acquisition(trace.events[first.start])
+    held, other = describe_start(trace, first), describe_start(trace, second)
     timed_out = first.end is None or bool(trace.events[first.end].holds)  # Without a release, only expiry ends it.
     if first.end is None:
         held += f" and does not release it, so it may hold it for {lease}"
@@ -331,12 +320,7 @@ def _describe_overlap(trace: Trace, model: ClockModel, real: RealTime, first: Se
         held += f" and again at {trace.events[first.end].place}, so it may hold it until then, for at most {lease}"
     elif first.end != first.start:
         held += f" and releases it at {trace.events[first.end].place}"
-    if second.start is None:
-        other = f"{second.node} has held it since before the trace"
-        end = None
-    else:
-        other = describe_acquisition(trace.events[second.start])
-        end = first.start if timed_out else first.end
+    end = first.start if timed_out else first.end
     if second.start is None or end is None:
         return f"{held}; {other}: both could hold it simultaneously"
     most = real.most_between(second.start, end)

@@ -6,6 +6,7 @@ from itertools import islice
 from typing import TypeAlias
 
 from dscheck.results.spacetime import Arrow, Diagram, DiagramEvent, EventKind
+from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.known_order import in_causal_order
 from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.arrays import np
@@ -181,48 +182,17 @@ def _inferred_messages(chosen: _Events) -> Iterator[tuple[int, int]]:
 
 def _chosen(trace: Trace, core: list[int]) -> _Events:
     """Select the core, then the other ends of its messages, then its neighbours, up to the size limit."""
-    chosen = set(core)
-    ends: dict[str, list[int]] = {}
-    of_node: dict[str, list[int]] = {}
-    candidates = _unpacked(trace, _candidates(trace, core))
-    for at, event in candidates.items():
-        if event.msg is not None:
-            ends.setdefault(event.msg, []).append(at)
-        of_node.setdefault(event.node, []).append(at)
-    for events in of_node.values():
-        events.sort(key=lambda at: candidates[at].seq)
-
-    def more() -> Iterator[int]:
-        for at in core:
-            message = candidates[at].msg
-            yield from () if message is None else ends[message]
-        for distance in range(1, _AROUND + 1):
-            for at in core:
-                its = of_node[candidates[at].node]
-                here = its.index(at)
-                yield from its[max(0, here - distance) : here] + its[here + 1 : here + 1 + distance]
-
-    for at in more():
-        if len(chosen) >= MAX_EVENTS:
-            break
-        chosen.add(at)
-    return {at: candidates[at] for at in sorted(chosen)}
-
-
-def _candidates(trace: Trace, core: list[int]) -> set[int]:
-    """Return a superset of the core's neighbours and message ends. Unpacking all events of a long trace is slow."""
-    events = packed(trace.events)
-    _, nodes = events.nodes()
-    sequence_numbers = events.numbers("seq")
-    positions = set(np.flatnonzero(events.messages_among({events[at].msg for at in core} - {None})).tolist())
-    is_core = np.zeros(len(events), bool)
-    is_core[core] = True
-    for node in {int(nodes[at]) for at in core}:
-        own = np.flatnonzero(nodes == node)
-        own = own[np.argsort(sequence_numbers[own], kind="stable")]
-        for here in np.flatnonzero(is_core[own]).tolist():
-            positions.update(own[max(0, here - _AROUND) : here + _AROUND + 1].tolist())
-    return positions
+    columns = columns_of(trace)
+    ids = {trace.events[at].msg for at in core} - {None}
+    ends = np.flatnonzero(columns.events.messages_among(ids))[: 2 * MAX_EVENTS].tolist()
+    neighbours = [
+        int(columns.index[other])
+        for distance in range(1, _AROUND + 1)
+        for row in columns.row[core].tolist()
+        for other in (row - distance, row + distance)
+        if 0 <= other < len(columns.index) and columns.node[other] == columns.node[row]
+    ]
+    return _unpacked(trace, list(dict.fromkeys((*core, *ends, *neighbours)))[:MAX_EVENTS])
 
 
 def _messages(chosen: _Events) -> Iterator[tuple[int, int]]:

@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from dscheck.traces.account import Cause, Doubt, detail
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.time_intervals import truncated_clocks
 from dscheck.traces.checks.claims import field_value, with_unchecked_claims
 from dscheck.traces.checks.elections import group_of, has_falling_term
@@ -123,11 +123,7 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
         promoted = _map_events(trace, _promoted)
         # Terms without roles would make the result unknown, so they are read only if they show a violation.
         if names - {"term", *GROUP_NAMES} or marks_of(trace.events, "role").any() or has_falling_term(promoted):
-            listed = ", ".join(
-                f"`{name}`" for name in (*CHECKED_VARIABLES, REPORTED_LEADER, *GROUP_NAMES) if name in names
-            )
-            note = detail(f"These variables are read as event fields: {listed}.")
-            trace = replace(promoted, notes=(*trace.notes, note))
+            trace = promoted
     for name, event in unreadable.items():
         text = f"The variable `{name}` at {event.place} is not a valid `{name}`, so it is not checked."
         if marks_of(trace.events, CHECKED_VARIABLES[name]).any():

@@ -32,7 +32,7 @@ from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import FAULT_INJECTOR
-from dscheck.traces.events.packed_events import column_of, kinds_of, packed
+from dscheck.traces.events.packed_events import column_of, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.histories.models.object_type import ObjectType
@@ -297,63 +297,30 @@ class TraceSpecs:
         return objects.object({**kept, **self._options.words}, trace.header.initial)  # The last spelling counts.
 
     def setting_notes(self, path: str, trace: Trace, file: str, *, as_model: bool = False) -> tuple[str, ...]:
-        """Return notes on the choice of settings for a trace. The check reports the errors of the spec."""
+        """Say which settings and properties a trace is not checked with. The check reports the errors of the spec."""
         try:
             settings = self._settings(path, trace, file, as_model=as_model)
             plan = _plan_or_declared(*settings)
             of_time = _time_notes(plan.configuration, keeps_order=False)
-            notes = [*instance_notes(*settings), *of_time, *_search_notes(plan)]
+            of_model = self._model_notes(path, trace, file) if as_model else ()
+            return (*of_model, *instance_notes(*settings), *of_time, *_search_notes(plan))
         except (OSError, SpecError):
             return ()
-        checked, check, _ = settings
-        from_init = trace.header.initial.keys() & checked.constants
-        from_init -= {*(header_value(trace.header, "set") or ()), *self._options.constants}
-        from_init -= set(overridden_keys(checked, from_init, [plan]) if check else ())
-        if names := [f"`{name}`" for name in sorted(from_init)]:
-            owner = "model" if as_model else "spec"
-            notes.append(f"The header's `init` is taken for constants of the {owner}: {listed(names, _MAX_LISTED)}.")
-        return tuple(notes)
 
-    def model_notes(self, path: str, trace: Trace, file: str) -> tuple[str, ...]:
-        """Return notes on what is not checked if a spec is the model of a history. The check reports its errors."""
-        try:
-            objects = self._objects_of(path, *self._settings(path, trace, file, as_model=True))
-        except (OSError, SpecError):
-            return ()
-        system = objects.system
+    def _model_notes(self, path: str, trace: Trace, file: str) -> Iterator[str]:
+        objects = self._objects_of(path, *self._settings(path, trace, file, as_model=True))
+        system, initial = objects.system, trace.header.initial
         unused = list(self._unapplied_settings(path, trace, file, system, as_model=True))
-        variables = () if objects.is_whole_state(trace.header.initial) else objects.variables
-        initial, constants = trace.header.initial, header_value(trace.header, "set") or {}
-        replaced = {name for name, value in constants.items() if initial.get(name) != value}
-        known = {"value", *(system.settings.keys() - replaced), *variables}
+        known = {"value", *system.settings, *(() if objects.is_whole_state(initial) else objects.variables)}
         unused += [f"`{name}` of the header's `init`" for name in initial if name not in known]
         if self._options.processes or header_value(trace.header, "processes"):
             unused.append("the assignment of nodes to processes")
-        spec = self._options.spec or (trace.header.spec and resolve_spec_path(file, trace.header.spec))
-        if spec in (None, path) and (self._options.hidden or self._options.ignored):
-            unused.append("--hidden and --ignore, which apply only to conformance")
-        if kinds_of(trace.events, ("internal", "send", "recv")).any():
-            unused.append("events that are not operations")
-        if (events := packed(trace.events).restored()) is None:
-            unused.append("any recorded variables")
-        elif any(any(column_of(events, field)) for field in ("variables", "before")):
-            unused.append("recorded variables")
-        notes = [f"Not compared with the model: {'; '.join(unused)}."] if unused else []
-        if _is_another(path, owner := _configured_spec(trace, as_model=True), file):
-            applied = {
-                "check": _shares_check(path, trace, file) and not self._options.spec_check,
-                "set": (constants.keys() & self._read(path).constants) - self._options.constants.keys(),
-                "words": header_value(trace.header, "words") and not self._overrides_header(trace, file),
-            }
-            fields = (name for name, value in applied.items() if value)
-            notes += [f"The header's `{name}` is for {owner}, but applies to the model." for name in fields]
-        elif owner is None and header_value(trace.header, "check") and not self._options.spec_check:
-            notes.append("The header names no spec, so its `check` is taken for one of the model.")
+        if unused:
+            yield f"Not applied to the model: {'; '.join(unused)}."
         if names := [
             f"`{one.name}`" for one in system.properties if KINDS[one.kind].is_monitored or one.kind == "bound"
         ]:
-            notes.append(f"The properties of a model are not checked along a history: {listed(names, _MAX_LISTED)}.")
-        return tuple(notes)
+            yield f"The properties of a model are not checked along a history: {listed(names, _MAX_LISTED)}."
 
     def is_object(self, path: str, trace: Trace, file: str) -> bool:
         """Whether a spec should serve as the sequential specification of this history.

@@ -6,15 +6,13 @@ Headers come from several readers, from mapping files and from programs. All of 
 from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
-from dscheck.base.wording import closest, listed
-from dscheck.traces.account import Cause, Doubt, detail
+from dscheck.base.wording import closest
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import MODELS, NAMES, WrongQuestion, names_a_spec
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.durations import has_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ORDERS, Place, Trace
-from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import (
     ANY_INITIAL,
@@ -106,21 +104,6 @@ def _is_model(name: str) -> bool:
 def _suggestion(word: object, choices: Collection[str]) -> str:
     near = closest(str(word).casefold(), choices)
     return f"did you mean `{near}`?" if near else f"choose from {', '.join(choices)}"
-
-
-def unknown_key_notes(trace: Trace) -> tuple[str, ...]:
-    """Return a note on the keys of the header that mean nothing to dscheck."""
-    keys = [f"`{key}`" for key, value in _unknown_keys(trace) if not _correction(key, value)]
-    return (detail(f"No check reads {listed(keys, _MAX_LISTED)} of the header."),) if keys else ()
-
-
-def unread_argument_notes(trace: Trace) -> tuple[str, ...]:
-    """Return a note if an operation event has `args`, which only the steps of a spec have."""
-    marked = kinds_of(trace.events, OPERATION_KINDS) & marks_of(trace.events, "arguments")
-    for event in map(trace.events.__getitem__, marked.nonzero()[0].tolist()):
-        if event.arguments:
-            return (f"No check reads `args` of an operation ({event.place}); its argument is `value`.",)
-    return ()
 
 
 def misspelled_key_findings(trace: Trace, file: str) -> tuple[TraceFinding, ...]:

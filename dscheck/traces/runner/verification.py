@@ -22,11 +22,10 @@ from dscheck.traces.checks.claims import with_unchecked_claims
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.evidence import (
     INPUT,
-    incomplete_event_notes,
     require_evidence,
+    skipped_field_notes,
     tied_operation_notes,
     unless_confused,
-    unread_state_notes,
     untested_notes,
 )
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
@@ -39,7 +38,7 @@ from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.histories.models.object_type import ModelError
-from dscheck.traces.input_files import is_directory, is_same_file, trace_files
+from dscheck.traces.input_files import is_directory, trace_files
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.reading.draft import NO_DRAFT
@@ -51,13 +50,7 @@ from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
-from dscheck.traces.runner.validation import (
-    misspelled_key_findings,
-    require_valid_header,
-    require_valid_options,
-    unknown_key_notes,
-    unread_argument_notes,
-)
+from dscheck.traces.runner.validation import misspelled_key_findings, require_valid_header, require_valid_options
 from dscheck.traces.runs.grouping import (
     Runs,
     files_of,
@@ -164,8 +157,7 @@ class _Verification:
         reading = replace(options.reading, unread=unread if options.rules is None else frozenset())
         runs = Runs(reading, len(sources), self._report_unreadable, options.format)
         try:
-            self._load_named_spec()
-            self._load_rules()
+            self._load_named_files()
             if not self._errors:
                 self._verify_runs(runs, sources)
                 self._review_separate_runs(runs.reading)
@@ -336,32 +328,31 @@ class _Verification:
         for name in [name for name in names if name not in finished] or names[-1:]:
             self._results.append(TraceResult(name, name, "not read", "a limit was reached", 0, 0, findings))
 
-    def _load_named_spec(self) -> None:
-        """Report errors in a spec that the options name before any trace is read."""
-        path, model = self._options.spec, self._options.model
-        if path is None and model is not None and names_a_spec(model):
-            path = model
-        if path is not None:
-            from dscheck.traces.runner.specs import spec_errors
-
+    def _load_named_files(self) -> None:
+        """Report errors in the spec and the rule file that the options name, before any trace is read."""
+        options = self._options
+        model = options.model if options.model is not None and names_a_spec(options.model) else None
+        for path, load in ((options.spec or model, self._loaded_specs), (options.rules, self._load_rules)):
             try:
-                with self._limits.enforced():
-                    self._loaded_specs()
+                if path is not None:
+                    with self._limits.enforced():
+                        load()
             except (OSError, SpecError) as error:
-                self._errors += spec_errors(error, path)
+                self._report_spec_errors(error, str(path))
 
     def _load_rules(self) -> None:
-        """Report errors in the rule file before any trace is read."""
-        if self._options.rules is not None:
-            from dscheck.traces.runner.rule_runs import RuleRun
+        from dscheck.traces.runner.rule_runs import RuleRun
 
-            try:
-                self._rules = RuleRun(self._options)
-                self._read_traces = self._rules.reader.read
-            except (OSError, SpecError) as error:
-                from dscheck.traces.runner.specs import spec_errors
+        self._rules = RuleRun(self._options)
+        self._read_traces = self._rules.reader.read
 
-                self._errors += spec_errors(error, self._options.rules)
+    def _report_spec_errors(self, error: OSError | SpecError, path: str) -> list[Unreadable]:
+        """Add the errors of a spec to the report once, however many traces name it. Return all of them."""
+        from dscheck.traces.runner.specs import spec_errors
+
+        entries = spec_errors(error, path)
+        self._errors += [entry for entry in entries if entry not in self._errors]
+        return entries
 
     def _verify_rules(self, rules: "RuleRun", trace: Trace, file: str) -> TraceResult:
         with self._limits.enforced():
@@ -405,19 +396,12 @@ class _Verification:
             used = [path for path in dict.fromkeys((model, spec if self._checks_conformance else None)) if path]
             notes = (
                 *node_notes(trace),
-                *unknown_key_notes(trace),
-                *(unread_argument_notes(trace) if spec in (None, model) else ()),
-                *incomplete_event_notes(trace),
+                *skipped_field_notes(trace),
                 *tied_operation_notes(trace),
                 *unused_option_notes(trace, options, has_spec=has_spec),
-                *self._unused_model_notes(trace, file, spec, model),
-                *(() if model is None else self._loaded_specs().model_notes(model, trace, file)),
-                *dict.fromkeys(
-                    note
-                    for path in used
-                    for note in self._loaded_specs().setting_notes(path, trace, file, as_model=path == model)
-                ),
             )
+            for path in used:
+                notes += self._loaded_specs().setting_notes(path, trace, file, as_model=path == model)
         if has_spec and not used and (options.constants or options.spec_check):
             notes += ("--set and --check have no effect, because the selected checks use no spec.",)
         if options.spec_check is not None and not has_spec:
@@ -428,10 +412,7 @@ class _Verification:
             required = (*required, CONFORMANCE)
         findings = require_evidence(trace, tuple(self._findings(trace, lines, file, spec, model)), required)
         findings += misspelled_key_findings(trace, file)
-        notes += (
-            *unread_state_notes(trace, findings, promotes=spec in (None, model)),
-            *untested_notes(trace, findings),
-        )
+        notes += untested_notes(trace, findings)
         result = replace(_result(trace, file, findings), asked=required, notes=(*trace.notes, *notes))
         if is_uninterpreted(result) and trace.advice != NO_DRAFT:
             result = replace(result, advice=trace.advice)
@@ -456,18 +437,6 @@ class _Verification:
             return spec
         return resolve_spec_path(file, declared) if declared is not None and names_a_spec(declared) else None
 
-    def _unused_model_notes(self, trace: Trace, file: str, spec: str | None, model: str | None) -> Iterator[str]:
-        """Say that the header's `spec` or `model` is not checked. An explicit --model needs no note on `model`."""
-        if spec is not None and not self._checks_conformance and not (model and is_same_file(spec, model)):
-            yield "The header's `spec` is not used: it is not the model of a history, and --checks omits conformance."
-        declared = header_value(trace.header, "model")
-        if declared is None or self._options.model is not None or self._options.object is not None:
-            return
-        if not self._uses_model:
-            yield "The header's `model` is not used by the selected checks."
-        elif model is not None and not is_same_file(model, resolve_spec_path(file, declared)):
-            yield f"--spec replaces the header's `model`, {declared}, which is not checked."
-
     def _findings(
         self, trace: Trace, lines: Trace, file: str, spec: str | None, model: str | None
     ) -> Iterator[TraceFinding]:
@@ -485,11 +454,8 @@ class _Verification:
             reason = "the spec is the sequential specification of this history, and linearizability checks it"
             yield TraceFinding(CONFORMANCE, TraceOutcome.NOT_ASKED, reason)
         else:
-            run = partial(self._check_conformance, lines, file)
+            run = partial(self._loaded_specs().check_conformance, lines, file)
             yield self._supervised(trace, CONFORMANCE, partial(self._using_spec, CONFORMANCE, spec, run))
-
-    def _check_conformance(self, trace: Trace, file: str) -> TraceFinding:
-        return self._loaded_specs().check_conformance(trace, file)
 
     def _run_and_blame(self, check: TraceCheck, trace: Trace, file: str, model: str | None) -> TraceFinding:
         """Run a check. Repeat a rejection in causal order, so that the order of the lines does not pick the culprit."""
@@ -514,14 +480,11 @@ class _Verification:
         return self._using_spec(check.name, model, run_with_model)
 
     def _using_spec(self, check: str, spec: str, run: Callable[[], TraceFinding]) -> TraceFinding:
-        """Run a check that needs a spec. Errors in the spec are reported once, however many traces name it."""
-        from dscheck.traces.runner.specs import spec_errors
-
+        """Run a check that needs a spec. An error in the spec makes its result unknown."""
         try:
             return run()
         except (OSError, SpecError) as error:
-            entries = spec_errors(error, spec)
-            self._errors += [entry for entry in entries if entry not in self._errors]
+            entries = self._report_spec_errors(error, spec)
             problem = f"the trace cannot be checked against {spec}: {'; '.join(entry.message for entry in entries)}."
             place = Place(entries[0].file, entries[0].line)
             return unknown(check, "spec", Doubt(Cause.SETUP, problem, "Correct the spec or its settings.", place))

@@ -279,7 +279,7 @@ def test_oversized_clock_table_is_unknown_but_messages_are_checked(monkeypatch: 
     assert mutual_exclusion.check(trace_of(unclocked)).outcome is TraceOutcome.UNKNOWN
     assert delivery.check(trace_of(unclocked)).outcome is ACCEPTED
     assert not delivery.check(trace_of(unclocked)).data["causal"]
-    assert delivery.check(trace_of(unclocked), causal=True).kind == "not ordered"
+    assert delivery.check(trace_of(unclocked), "causal").kind == "not ordered"
 
 
 def test_gaps_do_not_excuse_unrelated_violations() -> None:

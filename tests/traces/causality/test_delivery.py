@@ -35,9 +35,9 @@ def test_delivery_order_agrees_with_pairwise_comparison(events: list[Event]) -> 
         assert finding.outcome is ACCEPTED
         assert finding.data == {"fifo": fifo, "causal": not overtaken}
         assert finding.counts["never received"] == len(sends) - len(messages)
-        assert (delivery.check(trace_of(recorded), fifo=True).outcome is ACCEPTED) == fifo
-        assert (delivery.check(trace_of(recorded), causal=True).outcome is ACCEPTED) == (not overtaken)
-        lost = delivery.check(trace_of(recorded), lossless=True)
+        assert (delivery.check(trace_of(recorded), "fifo").outcome is ACCEPTED) == fifo
+        assert (delivery.check(trace_of(recorded), "causal").outcome is ACCEPTED) == (not overtaken)
+        lost = delivery.check(trace_of(recorded), "lossless")
         assert (lost.kind == "sent but not received") == (len(sends) > len(messages))
 
 
@@ -71,10 +71,10 @@ def test_messages_that_do_not_match_are_named() -> None:
     assert delivery.check(trace_of([message("recv", "b", 1)], gaps=True)).outcome is ACCEPTED
     twice = [message("send", "a", 1), message("recv", "b", 1), message("recv", "b", 2)]
     assert delivery.check(trace_of(twice)).kind == "received twice"
-    assert delivery.check(trace_of(twice), once=False).outcome is ACCEPTED
+    assert delivery.check(trace_of(twice), "duplicates").outcome is ACCEPTED
     again = [message("send", "a", 1), message("send", "a", 2), message("recv", "b", 1)]
     assert delivery.check(trace_of(again)).kind == "sent twice"
-    assert delivery.check(trace_of(again), once=False).outcome is ACCEPTED
+    assert delivery.check(trace_of(again), "duplicates").outcome is ACCEPTED
 
 
 def test_a_multicast_is_received_by_several_nodes() -> None:
@@ -86,7 +86,7 @@ def test_a_multicast_is_received_by_several_nodes() -> None:
         message("recv", "b", 1, peer="a"),
         message("recv", "c", 1, peer="a"),
     ]
-    finding = delivery.check(trace_of(each), lossless=True)
+    finding = delivery.check(trace_of(each), "lossless")
     assert finding.outcome is ACCEPTED
     assert finding.data == {"fifo": True, "causal": True}
 
@@ -113,11 +113,11 @@ def test_overtaking_message_is_reported_with_the_overtaken_one() -> None:
         message("recv", "c", 1, "3"),
         message("recv", "c", 2, "1"),
     ]
-    finding = delivery.check(trace_of(events), causal=True, fifo=True)
+    finding = delivery.check(trace_of(events), "causal", "fifo")
     assert (finding.outcome, finding.kind) == (REJECTED, "not in causal order")
     assert [event.place.line for event in finding.core] == [5, 6, 1, 4]
     direct = [replace(events[3], node="a", seq=3), *events[:2], events[4], events[5]]
-    assert delivery.check(trace_of(direct), fifo=True).kind == "not in FIFO order"
+    assert delivery.check(trace_of(direct), "fifo").kind == "not in FIFO order"
 
 
 def test_vector_clocks_reveal_a_delivery_before_its_send() -> None:

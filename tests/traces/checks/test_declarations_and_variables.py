@@ -228,6 +228,11 @@ VERDICTS = {
     "no reported leader": ({}, [ELECTED[0], *(ELECTED[1] | {"reported_leader": one} for one in ("none", False))], 0),
     "report of a node called none": ({}, [*ELECTED, event("none", term=1, reported_leader="none")], 1),
     "reported leader as a float": ({}, [ELECTED[0] | {"node": "1"}, ELECTED[1] | {"reported_leader": 1.0}], 0),
+    "first transition": ({}, [ELECTED[0], event("b", role="leader->follower", term=1)], 0),
+    "leader without events": ({}, [*ELECTED, event("b", vars={"c.role": "leader"})], 0),
+    "term beside the field": ({}, [*ELECTED, event("b", term=1, vars={"term": 0})], 0),
+    "initial term": ({"init": {"b.term": 5}}, ELECTED, 0),
+    "observation without a time": (LEASE, [TIMED_TURNS[0], OBSERVED, *TIMED_TURNS[2:]], 0),
     "lock without a name": (TOTAL, [*TWO_LOCKS[:-1], TURNS[2] | {"lock": ""}], 3),
     "group as a float": (
         {},
@@ -314,13 +319,6 @@ ASSUMPTIONS = {
         for check in ("mutual-exclusion", "clock-bounds")
     },
     "lease from before the trace": (LEASE, TIMED_TURNS[1:], {"checks": "clock-bounds"}, "begun before the trace"),
-    "observation without a time": (LEASE, [TIMED_TURNS[0], OBSERVED, *TIMED_TURNS[2:]], {}, "within its lease"),
-    "renewal that fails": (
-        LEASE,
-        [TIMED_TURNS[0], TURNS[0] | {"kind": "fail", "ts": 5}, *TIMED_TURNS[1:]],
-        {"checks": "mutual-exclusion"},
-        "`kind: fail`",
-    ),
     "second resignation": (
         {},
         [ELECTED[0], *(event("a", role="resigned", term=term) for term in (1, 2)), event("b", role="leader", term=2)],
@@ -339,47 +337,7 @@ ASSUMPTIONS = {
         {},
         "the last term of its node",
     ),
-    "renewal that is only requested": (
-        LEASE,
-        [TIMED_TURNS[0], CALLS[0] | HAD_LOCK | {"ts": 5}, CALLS[1] | {"kind": "fail"}, *TIMED_TURNS[1:]],
-        {"checks": "mutual-exclusion"},
-        "`kind: invoke`",
-    ),
-    "second release of a lease": (
-        LEASE,
-        [*TIMED_TURNS, TURNS[1] | {"ts": 500}],
-        {"checks": "clock-bounds"},
-        "repeated release",
-    ),
-    **{
-        f"late release operation, {check}": (
-            LEASE,
-            [TIMED_TURNS[0], *TIMED_TURNS[2:], *(call | {"ts": 500} for call in CALLS[2:])],
-            {"checks": check},
-            "without `hold`",
-        )
-        for check in ("mutual-exclusion", "clock-bounds")
-    },
-    "operation that returns before its section": (
-        TOTAL,
-        [TURNS[2], *CALLS[:2], TURNS[3], *TURNS[:2]],
-        {"checks": "mutual-exclusion"},
-        "without `hold`",
-    ),
-    "observed lock alone": (TOTAL, [*TURNS, event("a", observes=True, vars={"lock": "L"})], {}, "`lock` of a at"),
-    "invalid term before a step": ({}, [*ELECTED, event("b", vars_before={"term": "x"})], {}, "`term` of b in"),
-    "list of holds": (TOTAL, [TURNS[0] | {"vars": {"hold": ["L", "M"]}}, *TURNS[1:]], {}, "`hold` of a at"),
-    "list of roles": ({}, [ELECTED[0] | {"vars": {"role": ["leader"] * 2}}, ELECTED[1]], {}, "`role` of a at"),
     "empty role": (TOTAL, [SUCCESSION[0], event("a", role=""), SUCCESSION[2]], {}, "(empty)"),
-    "initial term": ({"init": {"b.term": 5}}, ELECTED, {}, "`term` of b in the header's `init` is not checked"),
-    "term beside the field": ({}, [*ELECTED, event("b", term=1, vars={"term": 0})], {}, "`term` of b at"),
-    "term before a step": (
-        {},
-        [*ELECTED, event("b", term=1, vars_before={"term": 5})],
-        {},
-        "`term` of b in `vars_before`",
-    ),
-    "lock beside the field": (TOTAL, [TURNS[0] | {"vars": {"lock": "M"}}, *TURNS[1:]], {}, "`lock` of a at"),
     "only invalid roles": ({}, [SEND | {"vars": {"role": {"tag": "Leader"}}}, RECV], {}, "not a valid `role`"),
     "resigning follower": ({}, [*ELECTED, event("b", role="resigned")], {}, "resigns without a recorded leadership"),
     "two units": ({"clock": {"unit": "us"}}, [SEND, RECV], {"time_unit": "ms"}, "The unit ms is not used"),
@@ -405,19 +363,6 @@ ASSUMPTIONS = {
         {"skew": 3, "checks": "mutual-exclusion"},
         "A duration without a unit is read in ns",
     ),
-    "report beside the field": (
-        {},
-        [ELECTED[0], ELECTED[1] | {"reported_leader": "a", "vars": {"reported_leader": "c"}}],
-        {},
-        "`reported_leader` of b at",
-    ),
-    "report before a step": ({}, [*ELECTED, event("b", vars_before={"reported_leader": "c"})], {}, "`reported_leader`"),
-    "qualified report": ({"init": {"b.reported_leader": "c"}}, ELECTED, {}, "`reported_leader` of b in"),
-    "leader without events": ({}, [*ELECTED, event("b", vars={"c.role": "leader"})], {}, "`role` of c at"),
-    "only qualified terms": ({}, [SEND | {"vars": {"a.term": 5}}, RECV], {}, "`term` of a at"),
-    "unknown earlier role": ({}, [*ELECTED, event("b", vars_before={"role": "boss"})], {}, "The role `boss`"),
-    "unknown initial role": ({"init": {"b.role": "boss"}}, ELECTED, {}, "The role `boss` in the header"),
-    "first transition": ({}, [ELECTED[0], event("b", role="leader->follower", term=1)], {}, "b has led before"),
     "late step down": (
         {},
         [ELECTED[0], event("a", term=2), event("a", role="follower", term=5), event("b", role="leader", term=2)],
@@ -498,37 +443,6 @@ def test_bounds_of_a_file_without_timestamps_keep_their_unit(tmp_path, header, e
 )
 def test_failed_release_neither_explains_nor_ends_a_holder(verify, events, exit_code):
     assert verify(TOTAL, events, checks="mutual-exclusion").exit_code() == exit_code
-
-
-WITH_STATE = event("b", term=1, vars={"boss": True, "x": [{"a": 1}, WAS_LEADER]}, vars_before={"old": 1})
-UNCOMPARED = {
-    "leaders": ({}, [*ELECTED, WITH_STATE], {}, "variables `boss`, `old`, `x`"),
-    "locks": ({"init": {"owner": "b"}, **TOTAL}, TURNS, {}, "variable `owner`"),
-    "promoted": ({}, [*ELECTED, event("c", vars={"boss": 1}), event("c", vars={"term": 1})], {}, "variable `boss`"),
-    "group of a role": ({}, [*ELECTED, event("c", vars={"role": "follower", "shard": 1})], {}, None),
-    "group of a lock": (TOTAL, [*TURNS, event("c", vars={"shard": 1})], {}, "variable `shard`"),
-    "no conformance": (
-        {"spec": "unused.dsc"},
-        [*ELECTED, event("b", vars=WAS_LEADER)],
-        {"checks": "single-leader"},
-        "variable `role`",
-    ),
-    "read in bulk": ({}, [*ELECTED, *[event("c")] * 2500, *[event("c", vars={"y": 1})] * 200], {}, "variable `y`"),
-    "neither leaders nor locks": ({}, [SEND | {"vars": {"x": 1}}, RECV], {}, None),
-}
-
-
-@pytest.mark.parametrize(("header", "events", "options", "names"), UNCOMPARED.values(), ids=UNCOMPARED)
-def test_acceptance_names_the_variables_that_no_check_compares(verify, header, events, options, names):
-    report = verify(header, events, **options)
-    notes = [note for note in report.traces[0].notes if note.startswith("No check compares")]
-    assert (report.ok, notes) == (True, [f"No check compares the {names}."] if names else [])
-
-
-def test_merged_files_keep_the_names_of_their_variables(tmp_path):
-    for number, one in enumerate(ELECTED):
-        (tmp_path / f"{number}.jsonl").write_text(json.dumps(one | {"ts": 1, "vars": {f"v{number}": 1}}) + "\n")
-    assert "No check compares the variables `v0`, `v1`." in dscheck.verify(tmp_path, merge=True).traces[0].notes
 
 
 def acquire(node, time=None, **fields):

@@ -140,10 +140,10 @@ def test_lease_without_timestamps_is_reported_as_unchecked():
     assert [one.kind for one in result.findings[0].assumptions] == ["scope"]
 
 
-def test_could_precede_states_how_it_bounds_a_retransmitted_message():
-    events = [send("a", 0), send("a", 1000), event("b", 100), receive("b"), event("c", 500)]
-    result = verify("could-precede", events, could_precede=("b#2", "c#1"), skew=0, delay_max=10)
-    assert "between its copies" in result.findings[0].reason
+@pytest.mark.parametrize(("skew", "option"), [(50, "--skew"), (0, "--order")])
+def test_remedy_for_close_sections_names_the_skew_that_causes_the_doubt(skew, option):
+    (finding,) = verify("mutual-exclusion", NESTED, skew=skew).findings
+    assert finding.remedy[finding.remedy.index("--") :].startswith(option)
 
 
 def test_reported_leader_without_role_or_term_is_not_accepted():

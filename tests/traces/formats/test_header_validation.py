@@ -61,10 +61,8 @@ def test_near_miss_of_a_header_key_makes_the_result_unknown(header, suggestion, 
     assert suggestion in report.traces[0].findings[-1].reason
 
 
-def test_unrelated_header_key_gets_a_note(written):
-    report = dscheck.verify(written({"host": "x", "commit": "abc", "seed": 1}))
-    assert report.ok
-    assert "No check reads `host`, `commit` of the header." in report.traces[0].notes
+def test_unrelated_header_key_is_ignored(written):
+    assert dscheck.verify(written({"host": "x", "commit": "abc", "seed": 1})).ok
 
 
 def test_unknown_order_argument_is_an_error_with_a_suggestion():

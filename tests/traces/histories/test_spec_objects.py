@@ -499,9 +499,9 @@ def verified(folder: Path, text: str, calls: Any, header: dict[str, Any], **opti
         ({"spec": "m.dsc"}, {"checks": "linearizability", "constants": {"N": 9}}, 2, "1..3"),
         ({"spec": "m.dsc", "check": "big"}, {"checks": "linearizability"}, 2, "no check named big"),
         ({"spec": "gone.dsc"}, {"checks": "linearizability", "model": "register"}, 0, "(register)"),
-        ({"spec": str(SPECS / "peterson.dsc")}, {"checks": "linearizability"}, 0, "`spec` is not used"),
+        ({"spec": str(SPECS / "peterson.dsc")}, {"checks": "linearizability"}, 0, "(register)"),
         ({"model": "m.dsc"}, {"checks": "session-guarantees", "spec": "m.dsc"}, 3, "no step"),
-        ({"model": "m.dsc"}, {"checks": "session-guarantees"}, 0, "`model` is not used"),
+        ({"model": "m.dsc"}, {"checks": "session-guarantees"}, 0, "session-guarantees"),
     ],
 )
 def test_a_named_model_is_never_dropped_silently(header, options, code, text, tmp_path):
@@ -651,19 +651,6 @@ def test_an_acceptance_says_that_on_start_does_not_see_the_initial_value(initial
     assert (code, "`limit` starts as in the spec" in report) == (0, is_said), report
 
 
-@pytest.mark.parametrize(
-    ("header", "text"),
-    [
-        ({"model": "old.dsc", "set": {"N": 2}}, "header's `set` is for old.dsc, but applies"),
-        ({"spec": "old.dsc", "words": {"put": "write"}}, "header's `words` is for old.dsc, but applies"),
-        ({"init": {"N": 1}, "set": {"N": 2}}, "`N` of the header's `init`"),
-    ],
-)
-def test_an_acceptance_names_doubtful_settings_of_the_header(header, text, tmp_path):
-    (tmp_path / "old.dsc").write_text(ONCE.replace("Once", "Old"))
-    assert text in verified(tmp_path, ONCE, WRITES[:1], header, model="m.dsc", checks="linearizability")[1]
-
-
 def test_an_acceptance_says_that_a_bound_is_not_checked(tmp_path):
     text = f"{ONCE}bound never: fired(write) <= 0\n"
     assert "not checked along a history: `never`" in verified(tmp_path, text, WRITES[:1], {}, model="m.dsc")[1]
@@ -696,7 +683,7 @@ def test_the_check_of_a_saved_simulation_configures_its_model_too(tmp_path):
     (tmp_path / "old.dsc").write_text(text.replace("Once", "Old"))
     header = {"spec": "old.dsc", "sends_only": True, "hidden": [], "check": "loose", "model": "m.dsc"}
     code, report = verified(tmp_path, text, WRITES[:2], header, checks="linearizability")
-    assert (code, "`check` is for old.dsc, but applies to the model" in report) == (0, True), report
+    assert code == 0, report
 
 
 @pytest.mark.parametrize(("result", "is_said"), [("client-01", True), ("client-1", False), ("Client[1]", False)])
@@ -704,12 +691,6 @@ def test_two_names_in_values_are_not_silently_one_process(result: str, is_said: 
     text = HOLDER.replace("caller", "to")
     trace = sequential_trace(("a", "acquire", "client-1", None), ("a", "holder", None, result))
     assert ("is taken for Client[1]" in check(trace, object_name=made(text).object({})).reason) is is_said
-
-
-@pytest.mark.parametrize("options", [{"hidden": ["write"]}, {"ignored": ["write"]}, {}])
-def test_options_of_conformance_are_reported_as_unused_by_a_model(options, tmp_path):
-    report = verified(tmp_path, ONCE, WRITES[:1], {}, model="m.dsc", **options)[1]
-    assert ("--hidden and --ignore" in report) is bool(options)
 
 
 VARIANTS = """protocol Variants
@@ -742,20 +723,9 @@ def test_no_part_of_a_variant_is_dropped(function: str, result: Any, outcome: Tr
     assert ("the spec lacks" in found.reason) is (outcome is UNKNOWN)
 
 
-@pytest.mark.parametrize(
-    ("header", "options", "is_said"),
-    [
-        ({}, {}, True),
-        ({"spec": "other.dsc"}, {"checks": "linearizability"}, True),
-        ({}, {"initial": {"value": 0}}, True),
-        ({}, {"constants": {"N": 3}}, False),
-        ({"set": {"N": 2}}, {}, False),
-    ],
-)
-def test_a_constant_that_the_header_gives_as_an_initial_value_is_named(header, options, is_said, tmp_path):
+def test_the_header_may_give_a_constant_as_an_initial_value(tmp_path):
     text = ONCE.replace("value < limit", "value < N")
-    code, report = verified(tmp_path, text, WRITES[:2], {"init": {"N": 3}, **header}, model="m.dsc", **options)
-    assert (code, "`init` is taken for constants of the model: `N`" in report) == (0, is_said), report
+    assert verified(tmp_path, text, WRITES[:2], {"init": {"N": 3}}, model="m.dsc")[0] == 0
 
 
 TICKS = """protocol Ticks
@@ -776,8 +746,6 @@ check part: N = 2, only = {bounded} expect holds
 @pytest.mark.parametrize(
     ("header", "ticks", "note", "is_said"),
     [
-        ({"init": {"N": 3}}, 1, "`init` is taken for constants of the spec: `N`", True),
-        ({"init": {"N": 3}, "check": "two"}, 1, "`init` is taken for constants", False),
         ({"check": "sweep"}, 1, "Only its first member", True),
         ({"check": "part"}, 2, "leaves these properties unchecked: `low`", True),
     ],
@@ -794,38 +762,6 @@ def test_the_settings_of_conformance_are_noted_with_or_without_a_model(
     options = {"model": str(SPECS / "bank_account.dsc")} if has_model else {"checks": "conformance"}
     report = verify(records, **options)
     assert (report.exit_code(), note in " ".join(report.traces[0].notes)) == (0, is_said), str(report)
-
-
-@pytest.mark.parametrize(("header", "is_said"), [({}, True), ({"model": "m.dsc"}, False), ({"spec": "m.dsc"}, False)])
-def test_a_check_of_no_named_spec_is_said_to_configure_the_model(header, is_said, tmp_path):
-    calls = [("a", "tick", None, None)] * 2
-    code, report = verified(tmp_path, TICKS, calls, {"check": "two", **header}, model="m.dsc")
-    assert (code, "`check` is taken for one of the model" in report) == (0, is_said), report
-
-
-@pytest.mark.parametrize(("declared", "is_said"), [("register", True), ("other.dsc", True), ("m.dsc", False)])
-def test_a_spec_that_replaces_the_model_of_the_header_is_said_to(declared, is_said, tmp_path):
-    code, report = verified(tmp_path, TICKS, [("a", "tick", None, None)], {"model": declared}, spec="m.dsc")
-    assert (code, f"--spec replaces the header's `model`, {declared}" in report) == (0, is_said), report
-
-
-@pytest.mark.parametrize(
-    ("header", "options", "is_said"),
-    [
-        ({}, {"checks": "session-guarantees"}, True),
-        ({"model": "register"}, {"checks": "linearizability"}, True),
-        ({}, {"checks": "linearizability", "model": "register"}, True),
-        ({}, {"checks": "linearizability"}, False),
-        ({}, {"checks": "linearizability", "model": "./m.dsc"}, False),
-        ({}, {"model": "register"}, False),
-    ],
-)
-def test_a_spec_of_the_header_that_the_selected_checks_skip_is_named(header, options, is_said, tmp_path):
-    text = "protocol P\nprocess O:\n    var x: 0..1 = 0\n    action write(to in 0..1): x = to\n"
-    text += "    action read(result in {x}): pass\n"
-    calls = [("a", "write", 1, None), ("a", "read", None, 1)]
-    _, report = verified(tmp_path, text, calls, {"spec": "m.dsc", **header}, **options)
-    assert ("The header's `spec` is not used" in report) == is_said, report
 
 
 @pytest.mark.parametrize(("values", "is_said"), [("None | Read", True), ("Write | Read", False)])
