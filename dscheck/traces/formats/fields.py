@@ -16,7 +16,6 @@ from dscheck.traces.events.arrays import first_occurrences, np
 from dscheck.traces.events.event import (
     GROUP_SYNONYMS,
     LOSSY,
-    NOTHING,
     REPORTED_LEADER,
     Dot,
     Event,
@@ -326,9 +325,7 @@ class EventBuilder:
             for name, value in record.items():
                 field = _KNOWN.get(name)
                 if field is None:
-                    if event_draft.other is NOTHING:
-                        event_draft.other = {}
-                    _keep(event_draft.other, name, value)
+                    event_draft.other = _with_entry(event_draft.other, name, value)
                     if name not in self.unknown:
                         self.unknown[name] = place
                 elif value is not None:
@@ -432,11 +429,13 @@ class EventBuilder:
         return events.mapped(renumbered), builder
 
 
-def _keep(other: dict[str, Any], name: str, value: Any) -> None:
+def _with_entry(other: Any, name: str, value: Any) -> dict[str, Any]:
     if name == "other" and isinstance(value, dict):
-        other.update({key: entry for key, entry in value.items() if other.get(key) is None})
-    elif value is not None or name not in other:
-        other[name] = value
+        return other | {key: one for key, one in value.items() if other.get(key) is None} if other else dict(value)
+    entries: dict[str, Any] = other or {}
+    if value is not None or name not in entries:
+        entries[name] = value
+    return entries
 
 
 def undeclared_node(place: Place, node: str, nodes: frozenset[str]) -> TraceError:

@@ -10,7 +10,6 @@ rounded away.
 """
 
 import re
-from contextlib import suppress
 from datetime import MAXYEAR, datetime, timedelta
 from decimal import Decimal, InvalidOperation
 from functools import cache, lru_cache
@@ -63,11 +62,11 @@ _DATE_PATTERNS = (
 )
 # An offset that no zone has, or two digits after a space, may be a level or a process id.
 _PLAIN_OFFSET = r"[+-](?:0\d|1[0-4]):?(?:00|30|45)|(?<! )[+-](?:0\d|1[0-4])"
-_PLAIN = (
+_PLAIN = (  # Most logs need only this form, which compiles quickly.
     rf"{_YEAR}-(?P<month>\d\d)-(?P<day>\d\d)[T ](?P<hour>[01]\d|2[0-3]):(?P<minute>[0-5]\d):(?P<second>[0-5]\d)"
     rf"{_FRACTION}(?: ?(?P<zone>Z|UTC|{_PLAIN_OFFSET}))?"
 )
-_MINUTE_AND_REST = lazy_pattern(r"(\d{4}-.{11}):([0-5]\d)(?:[.,](\d{1,9}))?((?:[ Z+-].{0,6})?)", re.ASCII)
+_MINUTE_AND_REST = lazy_pattern(r"([^:]++:\d\d):([0-5]\d)(?:[.,](\d{1,9}))?((?:[ Z+-].*)?)", re.ASCII)
 _FORMS = (_PLAIN, *_DATE_PATTERNS, f"[A-Z]?{_KLOG}")
 # Finds a date in a line. It includes the dates whose order of day and month is open, so that no date is cut off.
 DATE_PATTERN = re.sub(
@@ -149,8 +148,17 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     Raises:
         ValueError: the day does not exist.
     """
-    if plain := _plain_date(text, zone):
-        return plain
+    if (found := _MINUTE_AND_REST.fullmatch(text)) is None:
+        return _parse_date(text, zone, year)
+    minute, second, fraction, rest = found.groups("")  # Consecutive lines share their minute.
+    if (start := _parse_date(f"{minute}:00{rest}", zone, year)) is None:
+        return None
+    resolution = 10 ** (9 - len(fraction))
+    return Timestamp(start.time + int(second + fraction) * resolution, resolution, start.scale, start.period)
+
+
+@lru_cache(maxsize=256)
+def _parse_date(text: str, zone: str | None, year: int | None) -> Timestamp | None:
     text = with_plain_spaces(text.strip())
     if text.startswith("["):
         text = text[1:].removesuffix("]")
@@ -182,30 +190,6 @@ def parse_date(text: str, zone: str | None = None, year: int | None = None) -> T
     return Timestamp(seconds * SECOND + in_minute, resolution, scale, period)
 
 
-def _plain_date(text: str, zone: str | None) -> Timestamp | None:
-    """Parse the usual form of ISO 8601 quickly, since consecutive lines share their minute. Return None for others."""
-    if (found := _MINUTE_AND_REST.fullmatch(text)) is None:
-        return None
-    minute, second, fraction, written_zone = found.groups("")
-    if (start := _plain_minute(minute, written_zone, zone)) is None:
-        return None
-    resolution = 10 ** (9 - len(fraction))
-    return Timestamp(start[0] + int(second + fraction) * resolution, resolution, start[1])
-
-
-@lru_cache(maxsize=256)
-def _plain_minute(minute: str, written_zone: str, zone: str | None) -> tuple[int, str] | None:
-    if (parts := _compiled(_PLAIN).fullmatch(f"{minute}:00{written_zone}")) is None:
-        return None
-    day = (int(parts["year"]), parts["month"], parts["day"])
-    try:
-        seconds, scale = _start_of_minute(day, int(parts["hour"]) * 60 + int(parts["minute"]), parts["zone"], zone)
-    except ValueError:  # The general parser reports an invalid day.
-        return None
-    return seconds * SECOND, scale
-
-
-@lru_cache(maxsize=256)
 def _start_of_minute(
     day: tuple[int, str, str] | None, minutes: int, written_zone: str | None, default_zone: str | None
 ) -> tuple[int, str]:
@@ -255,6 +239,14 @@ def parse_unix_time(text: str) -> Timestamp | None:
     return Timestamp(int(Decimal(text) * size), max(1, size // 10 ** len(fraction[:9])), UTC)
 
 
+def parse_time(text: str, given: TimeDefaults = NO_DEFAULTS) -> Timestamp | None:
+    """Parse a Unix time or a date. Return None for any other text, including an invalid date."""
+    try:
+        return parse_unix_time(text) or parse_date(text, given.zone, given.year)
+    except (ValueError, OverflowError):
+        return None
+
+
 _NUMBER = lazy_pattern(r"([+-]?\d+)(?:([.,])(\d*))?(?:[eE]([+-]?\d{1,3}))?", re.ASCII)
 _SHOWN = "2024-02-01 10:00:00.5, which is yyyy-mm-dd hh:mm:ss.000 in a spreadsheet"
 _LOCAL_DATE = lazy_pattern(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASCII)
@@ -262,15 +254,6 @@ _MONTHS = 12
 _ROUNDED_FROM = 10**11  # spreadsheets round larger numbers and write them with an exponent
 _MAX_DIGITS = 40
 _MAX_SECONDS = SECOND * 10
-
-
-def date_in_nanoseconds(value: Any) -> int:
-    """Convert a date such as `2023-12-01 16:10:34.000911` to nanoseconds since 1970. The default zone is UTC.
-
-    Raises:
-        ValueError: the value is not a date.
-    """
-    return required_date(value).time
 
 
 def required_date(value: Any, zone: str | None = None, year: int | None = None) -> Timestamp:
@@ -346,17 +329,15 @@ class TimestampParser:
         """
         if value.__class__ is int and self._style == "integers":
             return int(value)
-        if value.__class__ is str and self._style == "dates" and (plain := _plain_date(value, self.defaults.zone)):
-            self._is_unix_time &= plain.time // SECOND in UNIX_SECONDS
-            return self._counted(plain, node)
-        parsed = self._parsed(value)
+        is_iso = value.__class__ is str and self._style == "dates" and value[4:5] == "-"
+        parsed = self._date(value) if is_iso else self._parsed(value)
         return parsed if isinstance(parsed, int) else self._counted(parsed, node)
 
     def _counted(self, parsed: Timestamp, node: object) -> int:
         """Add the spelling of a timestamp to those of its node, and return its time."""
         spelling = (node if node is None else str(node), parsed.scale, parsed.period)
-        earlier = self.spellings.get(spelling, parsed.resolution)
-        self.spellings[spelling] = min(parsed.resolution, earlier)
+        if parsed.resolution < self.spellings.get(spelling, DAY):
+            self.spellings[spelling] = parsed.resolution
         return parsed.time
 
     def read(self, name: str, value: Any, place: Place, node: object = None) -> int:
@@ -382,8 +363,8 @@ class TimestampParser:
             local = _LOCAL_DATE.fullmatch(str(value).strip())
             if local is not None and (self._style is None or (self._open_day and self._style == "dates")):
                 self._open_day = self._open_day or local[0].removesuffix(local[5])
-                time = local[5].lstrip(", ")
-                if local[0].removesuffix(local[5]) == self._open_day and (found := self._time_of_day(time)):
+                found = parse_time(local[5].lstrip(", "), self.defaults)
+                if found and local[0].removesuffix(local[5]) == self._open_day:
                     self._must_be("dates", is_unix_time=False)
                     scale = f"{found.scale.removesuffix(NO_DATE)} on {self._open_day}"
                     return self._counted(found._replace(scale=scale, period=0), node)
@@ -393,12 +374,6 @@ class TimestampParser:
                 f"{remedy}."
             )
             return None
-
-    def _time_of_day(self, time: str) -> Timestamp | None:
-        """Parse what follows the day in a date."""
-        with suppress(ValueError):
-            return parse_date(time, self.defaults.zone)
-        return None
 
     def notes(self) -> tuple[str, ...]:
         """Return notes on the assumptions made."""
@@ -451,14 +426,16 @@ class TimestampParser:
     def _date(self, text: str) -> Timestamp:
         if (local := _LOCAL_DATE.fullmatch(text)) is not None:
             text = self._with_day_first(local)
-        found = None
-        with suppress(ValueError):
+        try:
             found = parse_date(text, self.defaults.zone, self._year)
             if found is not None and found.period:
                 found = self._unwrapped(found, text)
+        except ValueError:
+            found = None
         if found is None:
             raise TimestampError("which is not a timestamp", f"write 1500, or 1.5 in seconds, or {_SHOWN}")
-        self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
+        if self._style != "dates" or found.time // SECOND not in UNIX_SECONDS:
+            self._must_be("dates", is_unix_time=found.time // SECOND in UNIX_SECONDS)
         return found
 
     def _unwrapped(self, found: Timestamp, text: str) -> Timestamp:

@@ -177,7 +177,8 @@ class Guards:
     def check_readings(self, entry: Entry, plan: Plan | None, fields: Hashable) -> None:
         """Doubt an event with a second reading, unless its plan has settled that for these native `fields`."""
         place, logged, native = entry
-        if plan and fields in plan.has_one_reading and not _has_two_values(logged):
+        has_two_values = isinstance(logged, LogRecord) and (logged.conflicts or logged.overruled)
+        if plan and fields in plan.has_one_reading and not has_two_values:
             return
         comparisons = self.spellings.comparisons
         problem = self._ambiguities.problem(logged, native, place) if self._is_service_log else ""
@@ -186,6 +187,10 @@ class Guards:
             problem = self.spellings.record_problem(logged, part, place) or problem
         if problem:
             self._skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
+            if not self._skipped.permitted and self._ambiguities.repeats_part_of_election(logged):
+                native.pop("term", None)  # With either value, it could be blamed for a violation that never happened.
+                if may_lead(str(native.get("role"))):
+                    del native["role"]
         elif plan and comparisons == self.spellings.comparisons and not _depends_on_data(logged, native):
             plan.has_one_reading.add(fields)
 
@@ -193,11 +198,14 @@ class Guards:
         """Examine an event of a log, once it has its node from the key `node_key` or from a rule."""
         place, logged, native = entry
         if self._is_service_log:
-            self._assign_claims(node_key)
-            self._claims.add_event(native)
+            if self._pending_claims:
+                self._assign_claims(node_key)
+            if "role" in native or "term" in native:
+                self._claims.add_event(native)
         if "role" in native or "hold" in native:
-            key = next((key for key in self._shared_keys if logged.get(key) == native["node"]), node_key)
-            if problem := self.writers.problem(logged, native, key, place):
+            if self._shared_keys:
+                node_key = next((key for key in self._shared_keys if logged.get(key) == native["node"]), node_key)
+            if problem := self.writers.problem(logged, native, node_key, place):
                 self._skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
 
     def settle_claims(self, node_key: str) -> tuple[tuple[Place, str], ...]:
@@ -337,6 +345,7 @@ class _Ambiguities:
         of_results = (rule for rule in (*mapping.rules, *mapping.keep) if rule.kind in (None, "ok"))
         self._maps_result = any({"value", "result"} & {rule.lines[0].path, *rule.paths} for rule in of_results)
         self._reads_terms = mapping.is_partial and "term" not in mapping.fields
+        self._election_keys = [key for field in ("node", "role", "term") for key in _keys_of(mapping, field)]
         self._take_arguments: set[str] = set()  # the functions that are invoked with a value
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> str:
@@ -379,6 +388,11 @@ class _Ambiguities:
         if self._reads_terms and mentions_leader(role) and (may_lead(role) or is_role(role)):
             return _other_term(logged, native.get("term"))
         return ""
+
+    def repeats_part_of_election(self, logged: Mapping[str, Any]) -> bool:
+        """Return whether the pairs of a line give two values to its node, role or term."""
+        keys = {*self._election_keys, *(key for field, key in aliases_in(logged).items() if field in ("role", "term"))}
+        return isinstance(logged, LogRecord) and any(key in logged.repeated for key in keys & logged.conflicts.keys())
 
     def _is_read(self, key: str) -> bool:
         return key in self._mapped_keys or (
@@ -480,11 +494,6 @@ class _Ambiguities:
         """Return whether a key names a node, lock, object, message or operation."""
         is_native = key in ("msg", "op") and key in native
         return key in self._id_keys or (self._is_partial and (is_native or normalized(key) in _IDS))
-
-
-def _has_two_values(logged: Mapping[str, Any]) -> bool:
-    """Return whether a line gives a key values that differ, if only in their types."""
-    return isinstance(logged, LogRecord) and bool(logged.conflicts or logged.overruled)
 
 
 def _depends_on_data(logged: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
@@ -652,8 +661,8 @@ class _LeaderClaims:
         self._claims.setdefault((_leadership(node, native), position), (claim.place, claim.words))
 
     def add_event(self, native: Mapping[str, Any]) -> None:
-        """Take note of an event that has a node."""
-        self.records_elections |= "role" in native or "term" in native
+        """Take note of an event that has a node, and a role or a term."""
+        self.records_elections = True
         if "role" in native:
             node, term, group = _leadership(native["node"], native)
             leads = may_lead(str(native["role"]))

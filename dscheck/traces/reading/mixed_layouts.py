@@ -14,7 +14,7 @@ from dscheck.traces.formats import timestamps
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import without_delay, written_time
 from dscheck.traces.formats.service_logs.log_lines import LEVEL, TIME, leading_time, parse_line, split_prefix
-from dscheck.traces.formats.timestamps import SECOND, TimeDefaults, Timestamp, parse_date, parse_unix_time
+from dscheck.traces.formats.timestamps import SECOND, TimeDefaults, parse_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import Entry
 from dscheck.traces.reading.detection.system_logs import LINE
@@ -95,10 +95,8 @@ def with_held_back_lines(entries: Iterator[Entry], given: TimeDefaults) -> Itera
         node, text = str(entry.native["node"]), str(entry.native.get("ts", ""))
         line = str(entry.logged.get(LINE, ""))
         if (previous := overtaking.pop(node, "")) and HELD_BACK in line and "role" not in entry.native:
-            with suppress(ValueError):  # An invalid date is reported when it is parsed.
-                before, own = _parsed(previous, given), _parsed(text, given)
-                if before and own and before.scale == own.scale and own.time < before.time:
-                    entry.native["ts"] = previous
+            if _lead(previous, text, given) > 0:
+                entry.native["ts"] = previous
         elif _OVERTAKING in line:
             overtaking[node] = text
         yield entry
@@ -123,12 +121,12 @@ def with_one_scale(entries: Iterator[Entry], given: TimeDefaults, notes: list[st
         if "role" in entry.native:
             model = text
         elif text:
-            with suppress(ValueError):  # An invalid date is reported when it is parsed.
-                if not (given.zone and given.year) and (converted := _like(model, text, given.zone)):
-                    entry.native["ts"] = text = converted
-                    notes += [] if note in notes else [note]
-                if _is_in_second_of(previous, text, given):
-                    entry.native["ts"] = text = previous
+            if not (given.zone and given.year) and (converted := _like(model, text, given.zone)):
+                entry.native["ts"] = text = converted
+                notes += [] if note in notes else [note]
+            # A time without a fraction may seem to precede the one before it only for that reason.
+            if not _FRACTION.search(text) and _FRACTION.search(previous) and 0 < _lead(previous, text, given) < SECOND:
+                entry.native["ts"] = text = previous
         previous = text
         yield entry
 
@@ -139,12 +137,12 @@ def _like(model: str, text: str, zone: str | None) -> str | None:
     if bool(klog) == bool(_KLOG.fullmatch(model)):
         return None
     complete = model if klog else text
-    found = _parsed(complete, TimeDefaults())
+    found = parse_time(complete)
     if found is None or found.scale != timestamps.UTC:
         return None
     offset = None if zone else _OFFSET.search(complete)
     if offset:
-        found = parse_date(complete[: offset.start()]) or found
+        found = parse_time(complete[: offset.start()]) or found
     date = datetime.fromtimestamp(found.time // SECOND, UTC)
     if klog is None:
         digits = f"{found.time % SECOND + SECOND}"[1 : 11 - len(str(found.resolution))]
@@ -155,13 +153,7 @@ def _like(model: str, text: str, zone: str | None) -> str | None:
     return f"{own_year or closest}-{month}-{day}T{time}{is_utc or (offset[0] if offset else '' if zone else 'Z')}"
 
 
-def _is_in_second_of(previous: str, text: str, given: TimeDefaults) -> bool:
-    """Whether a time without a fraction would seem to precede the one before it only for that reason."""
-    if _FRACTION.search(text) or not _FRACTION.search(previous):
-        return False
-    before, own = _parsed(previous, given), _parsed(text, given)
-    return bool(before and own and before.scale == own.scale and own.time < before.time < own.time + SECOND)
-
-
-def _parsed(text: str, given: TimeDefaults) -> Timestamp | None:
-    return parse_unix_time(text) or parse_date(text, given.zone, given.year)
+def _lead(previous: str, text: str, given: TimeDefaults) -> int:
+    """Return the nanoseconds by which the previous time is later than this one; 0 if they cannot be compared."""
+    before, own = parse_time(previous, given), parse_time(text, given)
+    return before.time - own.time if before and own and before.scale == own.scale else 0

@@ -5,12 +5,13 @@ that with a regular expression, whose groups are the values that contain data. I
 aliases and the search for signals. Mapping rules, and the guards that compare values, still see every record.
 """
 
+import json
 import re
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterator, Mapping
-from functools import partial
 from typing import Any, NamedTuple
 
+from dscheck.traces.formats.json_text import object_or_none
 from dscheck.traces.formats.service_logs.log_lines import LOGGER, TEXT, TIME, LogRecord, TextRecord, parse_line
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import (
@@ -91,6 +92,7 @@ class Plan:
         spans = found or {}
         self._keys = sorted(spans, key=lambda key: (spans[key][0], -spans[key][1]))  # in the order of their groups
         self.fullmatch = re.compile(_expression(text, record, list(spans.values())), re.ASCII).fullmatch
+        self._is_flat_object = _is_flat_object(text, record)
         self.is_complete = False
         self.has_one_reading: set[Hashable] = set()
         self.is_event: dict[Hashable, bool] = {}
@@ -102,7 +104,9 @@ class Plan:
         Raises:
             DamagedLine: a number is not valid in JSON.
         """
-        if (template := self._template) is None:
+        if self._is_flat_object and (members := object_or_none(match.string)):
+            record = LogRecord(members)
+        elif (template := self._template) is None:
             record = parse_line(match.string)
             if record.unparsed:  # `{"n": 07}` has the shape of an object, but is read as text.
                 return record
@@ -150,12 +154,21 @@ def _defaults_of(record: LogRecord) -> _Defaults:
         value = record[key]
         has_data = key == TIME or isinstance(value, dict | list | Mapped) or _DIGIT.search(str(value))
         if has_data and not field.startswith("@"):
-            if isinstance(value, Mapped) or not (conversion := conversion_of(field, value, native)):
+            if isinstance(value, Mapped) or not (
+                conversion := conversion_of(field, value, native, is_untyped=record.is_untyped(key))
+            ):
                 return _Defaults((), None, native, None)
             is_native, convert = conversion
             if is_native or field in native["other"]:
-                steps.append((key, field, is_native, partial(convert, written_as_text=record.is_untyped(key))))
+                steps.append((key, field, is_native, convert))
     return _Defaults(tuple(record), None if has_fixed_aliases(record) else aliases, native, steps)
+
+
+def _is_flat_object(text: str, record: LogRecord) -> bool:
+    """Return whether a line is only a JSON object without inner objects, whose keys all differ."""
+    if object_or_none(text) is None or any(isinstance(value, dict | list) for value in record.values()):
+        return False
+    return len(json.loads(text.strip("\0"), object_pairs_hook=list)) == len(record)
 
 
 def _value_spans(text: str, record: LogRecord) -> dict[str, _Span] | None:

@@ -65,15 +65,17 @@ class Prefilter:
             head, block = whole.split(max(unfiltered, 0))
             yield from head.lines()
             lines = block.data.decode().split("\n")[:-1]
-            at = 0
+            at = count = first = 0
             for selected in self._selected(block.data, lines, self._relevance):
                 while at < selected and self._needs_next_line():
                     yield block.first_line + at, lines[at]
                     at += 1
                 if at < selected:
-                    self._skipped.add(block.first_line + at, selected - at)
+                    first, count = first or block.first_line + at, count + selected - at
                 yield block.first_line + selected, lines[selected]
                 at = selected + 1
+            if count:
+                self._skipped.add(first, count)
 
     @cached_property
     def _relevance(self) -> Relevance | None:

@@ -9,7 +9,7 @@ from collections.abc import Container, Iterable, Mapping
 from functools import lru_cache
 from typing import Any
 
-from dscheck.traces.events.role_names import is_leader
+from dscheck.traces.events.role_names import LEADER_WORDS, is_leader
 from dscheck.traces.lazy_pattern import KeywordPattern, lazy_pattern
 
 # What stands between a name and its value: in JSON, logfmt, the maps of Ruby, Erlang and Elixir, and OTLP's attributes.
@@ -17,8 +17,7 @@ ASSIGNED = r"""[\\"']{0,4}(?:\s*+(?:=>|[=:])\s*+|,\s?["']value["']:\s?\{["']\w+[
 ROLE_WORDS = "leader|leading|master|primary|follower|following|candidate|looking|replica|secondary|slave|standby|backup"
 # How enumerations are printed: <Mode.LEADER: 2>, raft::State::Leader, RAFT_STATE_LEADER
 ROLE_PREFIX = r"<?(?:\w++(?:\.|::)){0,8}(?:(?:raft|node|state|role)_?){0,3}"
-_LEADER_WORDS = ("leader", "leading", "master", "primary")
-_LEADER_WORD = f"(?:{'|'.join(_LEADER_WORDS)})"
+_LEADER_WORD = f"(?:{'|'.join(LEADER_WORDS)})"
 _MENTIONS_LEADER = lazy_pattern(_LEADER_WORD, re.IGNORECASE)
 # GELF puts an underscore before each name, and rsyslog writes a line end as `#012`.
 _FIELD_START = r"(?:(?<![^\W_])(?<!-)(?<!\w_)|(?<=\#012))"
@@ -54,7 +53,7 @@ _KIND = Signal(
     harmless="kind=Deployment",
 )
 _LEADER = Signal(
-    _LEADER_WORDS,
+    LEADER_WORDS,
     rf"""{_FIELD_START}{_NOT_SQL}(?:
         (?:role|state){ASSIGNED}\s?(?:state)?{_LEADER_WORD}\b
         | (?:became|becomes|becoming|entering|promoted[ ]to)[ _](?:the[ ])?(?:leader|master|primary)\b
@@ -89,7 +88,7 @@ STEP_KEY = Signal(
 )
 # A claim to lead, in lower case. It is harmless if an event confirms it.
 _CLAIM = Signal(
-    [*_LEADER_WORDS, "won"],
+    [*LEADER_WORDS, "won"],
     rf"""(?<![\w.-])(?<!not[ ]){_NOT_SQL}(?:
         (?:(?:new|next|to|raft|current|node|my|self)[_.-]?)?(?:role|state|status|mode){ASSIGNED}
           (?:some\()?{ROLE_PREFIX}{_LEADER_WORD}(?:_?state|_?role)?\b
@@ -159,6 +158,17 @@ ROLE_FIELD = Signal(
     sample='"role": "follower"',
     harmless="role=admin",
 )
+# In a line with a `lock` but no `hold`, these may say that it was taken or released.
+_LOCK_VERBS = (
+    "acq|rel(?![ai])|relinq|grant|(?:un|re)?lock|lease|hold|held|own|tak[ei]|took (?!\\d)|got|g[ai]v|gain|obtain|claim"
+    "|free|expir|los[eit]|drop|enter|exit|leav|left|critical|true|false"
+)
+_LOCK_CHANGE = lazy_pattern(rf"(?<![a-z])(?:{_LOCK_VERBS})|acquir|releas|held")
+
+
+def may_change_lock(text: str) -> bool:
+    """Return whether the rest of a record that names a lock, in lower case, may record an acquire or a release."""
+    return _LOCK_CHANGE.search(text) is not None
 
 
 def resembles_event(text: str) -> bool:

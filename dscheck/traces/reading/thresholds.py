@@ -21,7 +21,7 @@ class Thresholds(NamedTuple):
     repetitions: int
 
 
-USUAL = Thresholds(lines=500, samples=10, repetitions=20)
+USUAL = Thresholds(lines=500, samples=10, repetitions=40)
 AT_ONCE = Thresholds(lines=0, samples=0, repetitions=0)
 NEVER = Thresholds(maxsize, maxsize, maxsize)
 

@@ -4,8 +4,7 @@ Records pass through three stages: translation to native fields, assignment of a
 """
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
 from itertools import chain, islice
@@ -34,7 +33,7 @@ from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, LogRecord, TextRecord
 from dscheck.traces.formats.time_bases import Timing, timing_of
-from dscheck.traces.formats.timestamps import TimestampParser, parse_date, parse_unix_time
+from dscheck.traces.formats.timestamps import TimestampParser, parse_time
 from dscheck.traces.reading.carried_nodes import ONLY_NAMES, with_carried_nodes
 from dscheck.traces.reading.custom_fields import is_checked_event
 from dscheck.traces.reading.detection.log_fields import (
@@ -73,7 +72,7 @@ from dscheck.traces.reading.mixed_layouts import (
     with_whole_dates,
 )
 from dscheck.traces.reading.plans import Plan
-from dscheck.traces.reading.signals import resembles_event
+from dscheck.traces.reading.signals import may_change_lock, resembles_event
 from dscheck.traces.reading.skipped_lines import OUTCOME, Outcome, SkippedLines
 from dscheck.traces.reading.summary import ReadingSummary, source_name
 
@@ -149,6 +148,7 @@ class MappedReader:
         self._file_node = ""
         self._constants: dict[str, Any] = {}
         self._role_count = 0
+        self._has_operations = False
         self._maps_other = any(name.partition(".")[0] == "other" for name in self.mapping.names)
         self._event_count = 0  # of the records that hold an event or a whole operation
         self._read_keys = self.mapping.source_keys | {"result"}
@@ -238,11 +238,8 @@ class MappedReader:
         return self.mapping.header(known, self._header_record, self._options.order)
 
     def _edges(self, events: Sequence[Event]) -> FileEdges:
-        times, given = [], self._options.times
-        for text in map(str, self._skipped_times if self._options.among_others else ()):
-            with suppress(ValueError):  # an invalid date
-                if found := parse_date(text, given.zone, given.year) or parse_unix_time(text):
-                    times.append((found.time, found.scale))
+        texts = map(str, self._skipped_times if self._options.among_others else ())
+        times = [(found.time, found.scale) for text in texts if (found := parse_time(text, self._options.times))]
         is_mapped = bool(self.mapping.rules or self.mapping.pattern or self._options.pattern)
         edges = replace(self.skipped.edges(), node_key=self._node_key, constants=self._constants, named=self._named)
         if FILE in (self._node_key, *self.mapping.source_paths) or self._file_node in self._named:
@@ -292,42 +289,32 @@ class MappedReader:
         mapping = self.mapping
         uses_defaults = mapping.is_partial
         maps_context = uses_defaults and self._has_chatter and any(one.name in _CONTEXT_FIELDS for one in mapping.rules)
-        mapped_keys = mapping.source_keys
         file_node = self._file_node = node_of_file(self._file, self._options.files)
         for line, logged in records:
-            outcome = logged.pop(OUTCOME) if isinstance(logged.get(OUTCOME), Outcome) else None
+            outcome = logged.pop(OUTCOME) if OUTCOME in logged and isinstance(logged[OUTCOME], Outcome) else None
+            plan: Plan | None = getattr(logged, "plan", None)
             if not logged.keys().isdisjoint(JOURNAL_MARKS) and not self._read_keys.isdisjoint(omitted_fields(logged)):
                 self.skipped.doubt(line, IS_OMITTED, Cause.INCOMPLETE)
             logged[FILE] = file_node
             if maps_context:
-                add_mapped_context(logged, mapping.context_of, mapped_keys)
-            plan: Plan | None = getattr(logged, "plan", None)
-            defaults = self._defaults(logged, plan) if uses_defaults else {}
+                add_mapped_context(logged, mapping.context_of, mapping.source_keys)
+            native = self._defaults(logged, plan) if uses_defaults else {}
             if not (plan and plan.is_event):  # The sample has enough lines of such a shape.
                 self._sample.add(logged)
-            if mapping.detect is not None and is_overlooked(
-                mapping, text := str(logged.get(LINE, "")), is_chosen=self._options.system is None
-            ):
-                self.skipped.doubt(line, f"looks like an event that {mapping.file} does not know: {shortened(text)}")
-            if mapping.detect is not None and joins_two_events(mapping, str(logged.get(LINE, ""))):
-                self.skipped.doubt(line, "holds two events, of which only one is read")
+            if mapping.detect is not None:
+                self._check_line_of_system(line, str(logged.get(LINE, "")))
             if mapping.mentions:
                 self._mentioned.update(mapping.mentioned_in(str(logged.get(LINE) or message_text(logged))))
             place = Place(self._file, line)
-            if not mapping.keeps(logged, place, str(defaults.get("node", ""))):
-                self._header_record = self._header_record or logged
-                self.skipped.add(line)
-                if mapping.drops_other_kind(logged):
-                    self.skipped.doubt(
-                        line, "is dropped by a `keep` for another kind, which applies to all records", Cause.SETUP
-                    )
+            if mapping.keep and not self._keeps(logged, place, str(native.get("node", ""))):
                 continue
-            native = mapping.record(logged, place, defaults)
+            if mapping.rules:
+                native = mapping.record(logged, place, native)
             entry = Entry(place, logged, native)
             whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
             if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
                 self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
-            fields = (str(native.get("role")), str(native.get("kind")), *native)
+            fields = (str(native.get("role")), str(native.get("kind")), self._has_operations, *native)
             if self._has_chatter and not self._is_event(entry, plan, fields):
                 if time := native.get("ts") or native.get("timestamp"):
                     self._skipped_times[1:] = [time]
@@ -339,6 +326,23 @@ class MappedReader:
                 outcome.events.append(native)
             yield entry
 
+    def _check_line_of_system(self, line: int, text: str) -> None:
+        if is_overlooked(self.mapping, text, is_chosen=self._options.system is None):
+            self.skipped.doubt(line, f"looks like an event that {self.mapping.file} does not know: {shortened(text)}")
+        if joins_two_events(self.mapping, text):
+            self.skipped.doubt(line, "holds two events, of which only one is read")
+
+    def _keeps(self, logged: dict[str, Any], place: Place, node: str) -> bool:
+        """Return whether the `keep` rules accept a record, and count it if they do not."""
+        if self.mapping.keeps(logged, place, node):
+            return True
+        self._header_record = self._header_record or logged
+        self.skipped.add(place.line)
+        if self.mapping.drops_other_kind(logged):
+            problem = "is dropped by a `keep` for another kind, which applies to all records"
+            self.skipped.doubt(place.line, problem, Cause.SETUP)
+        return False
+
     def _defaults(self, logged: dict[str, Any], plan: Plan | None) -> dict[str, Any]:
         """Interpret a record without the rules, but with its translated `kind`, on which `msg` and `result` depend."""
         if "kind" not in self.mapping.replaced or "kind" not in logged:
@@ -347,7 +351,7 @@ class MappedReader:
         translated["kind"] = self.mapping.kind_of(logged)
         return self._default_fields(translated)
 
-    def _is_event(self, entry: Entry, plan: Plan | None, fields: tuple[str, ...]) -> bool:
+    def _is_event(self, entry: Entry, plan: Plan | None, fields: Hashable) -> bool:
         """Like `_holds_event`, and count a record that is no event. The lines of one plan have the same signals."""
         place, _, native = entry
         self._role_count += "role" in native
@@ -363,7 +367,8 @@ class MappedReader:
     def _holds_event(self, entry: Entry) -> bool:
         """Return whether a record of a service log is an event."""
         _, logged, native = entry
-        if not EVENT_FIELDS.isdisjoint(native):
+        self._has_operations |= native.get("kind") == "invoke"
+        if not EVENT_FIELDS.isdisjoint(native) and not self._is_passing_mention(logged, native):
             return True
         # A JSON record that only has a node is an event without details, as in the native format.
         is_mapped_json = "node" in self.mapping.fields and not isinstance(logged, TextRecord)
@@ -373,6 +378,17 @@ class MappedReader:
         is_sign_of_life = self.mapping.allows_crashes and not self.mapping.is_partial and has_node and "ts" in native
         is_checked = is_observation or is_report or is_sign_of_life
         return is_mapped_json or is_checked or ("node" in native and not message_text(logged))
+
+    def _is_passing_mention(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
+        """Return whether the only event field of a message is a `lock` or a `kind=info` that no check could use."""
+        field, *others = EVENT_FIELDS.intersection(native)
+        if others or self.skipped.has_spec or field in self.mapping.names or not message_text(logged):
+            return False
+        if field == "lock":
+            rest = uninterpreted_text(logged, (FILE,)).lower()
+            return not may_change_lock(rest.replace(f"lock={native['lock']}".lower(), ""))
+        is_completion = self._has_operations or not native.keys().isdisjoint(("op", "key", "value"))
+        return native.get("kind") == "info" and not is_completion
 
     def _is_checked(self, entry: Entry) -> bool:
         """Return whether a record is a step of a spec, or another check reads more of it than its `seq`."""
@@ -487,9 +503,10 @@ class MappedReader:
         for place, logged, native in entries:
             self._event_count += 1
             self._parse_times(native, place)
-            if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_operation(native):
+            is_whole = is_operation(native)
+            if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_whole:
                 self._guards.unread_times.add(logged, str(native["node"]), place)
-            if is_operation(native):
+            if is_whole:
                 self._may_lack_results &= "result" not in logged
                 if self._value_is_result:
                     native.setdefault("result", value_of_completion(native))

@@ -26,7 +26,16 @@ from dscheck.traces.formats.service_logs.log_lines import (
     split_prefix,
 )
 from dscheck.traces.formats.sources import Source, plain_text
-from dscheck.traces.formats.timestamps import DAY, IN_LEAP_SECOND, LOCAL, SECOND, Timestamp, parse_date, parse_unix_time
+from dscheck.traces.formats.timestamps import (
+    DAY,
+    IN_LEAP_SECOND,
+    LOCAL,
+    NO_DEFAULTS,
+    SECOND,
+    TimeDefaults,
+    Timestamp,
+    parse_time,
+)
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.signals import may_hold_event
 from dscheck.traces.reading.skipped_lines import SkippedLines
@@ -115,7 +124,7 @@ def _unwrapped(number: int, envelope: dict[str, Any], line: str, skipped: Skippe
         del prefix[TIME]
         if not text.startswith("{") and TIME in split_prefix(text)[0]:
             return _unwrapped(number, envelope | prefix, text, skipped)
-    envelope = envelope | prefix
+    envelope = envelope | prefix if envelope else prefix
     if envelope.get(TIME) is not None:
         envelope = without_delay(envelope, own := written_time(text))
         if own is None:
@@ -174,13 +183,10 @@ def named_node(message: LoggedLine) -> str:
 
 
 def _syslog_prefix(line: str) -> re.Match[str] | None:
-    match = _SYSLOG_PREFIX.match(line)
-    return match if match and (match[3] or not _is_own_preamble(line, match[1] or "")) else None
-
-
-def _is_own_preamble(line: str, word: str) -> bool:
-    """Return whether the time and the next word of a line are a logger's. Syslog writes no level there, and no `Z`."""
-    return line.partition(" ")[0].endswith("Z") or LEVEL.fullmatch(word) is not None
+    if (match := _SYSLOG_PREFIX.match(line)) is None or match[3]:
+        return match
+    is_of_logger = line.partition(" ")[0].endswith("Z") or LEVEL.fullmatch(match[1])  # Syslog writes no `Z` or level.
+    return None if is_of_logger else match
 
 
 def message_lines(number: int, envelope: dict[str, Any], message: str, skipped: SkippedLines) -> Iterator[LoggedLine]:
@@ -237,20 +243,15 @@ def written_time(line: str) -> str | None:
 
 
 def _parsed(text: str | None, year: int | None = None) -> Timestamp | None:
-    with suppress(ValueError, OverflowError):  # an invalid date
-        if text:
-            return parse_date(text, year=year) or parse_unix_time(text) or parse_date(text.partition(" ")[2])
-    return None
+    given = TimeDefaults(year=year) if year else NO_DEFAULTS
+    return parse_time(text, given) or parse_time(text.partition(" ")[2]) if text else None
 
 
 def _delay(collected: Timestamp, own: Timestamp) -> int:
     """Return the nanoseconds from writing to collection. If the scales differ, the shortest that a zone allows."""
     delay = collected.time - own.time
-    return delay if _have_one_scale(collected, own) else (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
-
-
-def _have_one_scale(one: Timestamp, other: Timestamp) -> bool:
-    return one.scale.removesuffix(IN_LEAP_SECOND) == other.scale.removesuffix(IN_LEAP_SECOND)
+    has_one_scale = collected.scale.removesuffix(IN_LEAP_SECOND) == own.scale.removesuffix(IN_LEAP_SECOND)
+    return delay if has_one_scale else (delay + _MAX_LEAD) % _ZONE_STEP - _MAX_LEAD
 
 
 def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, Any]:
@@ -259,7 +260,7 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     The envelope still supplies the date and the zone, which the text may omit or leave open, and the digits that it
     lacks. A later timestamp only restores the digits that the collector has dropped.
     """
-    own, collected = _parsed(written) if written else None, _correctable(envelope.get(TIME))
+    own, collected = _parsed(written), _correctable(envelope.get(TIME))
     if own is None or collected is None:
         return envelope
     delay = _delay(collected, own)

@@ -73,6 +73,7 @@ _STACK_LINE = lazy_pattern(
 )
 _NEVER_DATES = frozenset({"node", "lock", "key", "value", "result", "group"})
 _CASELESS_KEY = lazy_pattern(r"(?:new|raft)?[_.-]?(?:role|state)|kind|hold|f|action|level", re.IGNORECASE)
+_FORMER = ("previous", "prev", "old")
 _STREAMS = ("stdout", "stderr")
 _MAX_PYTHON_LITERAL = 100_000  # characters; Python's parser needs far more memory than its input
 
@@ -347,7 +348,10 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     record.written = written = dict[str, str]()
     record.repeated = repeated = set[str]()
     spans = []
-    for key, value, in_span, words in pairs_in(text, written):
+    before = ""
+    for name, value, in_span, words in pairs_in(text, written):
+        is_former = name in record and before.lower().lstrip(",;( ") in _FORMER  # `term=2 previous term=1`
+        key, before = f"previous_{name}" if is_former else name, words
         if in_span:
             spans.append((key, value))
         elif key in record:

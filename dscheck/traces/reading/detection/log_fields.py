@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import lru_cache, partial
+from operator import itemgetter
 from typing import Any, NamedTuple
 
 from dscheck.base.wording import closest
@@ -35,6 +36,7 @@ TEXT_KEYS = ("msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
 ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
 LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "log.level", "@level")
 NESTED_FIELDS = ("fields", "extra", "attributes")
+_NESTING_KEYS = frozenset({*NESTED_FIELDS, "span", "spans", "record"})
 _NESTED_PATH = lazy_pattern(rf"\A(?:(?:{'|'.join(NESTED_FIELDS)})\.)++")
 TERM_ONLY_WITH_ROLE = ("leaderepoch", "epoch", "view", "ballot")
 ALIASES = {
@@ -43,6 +45,10 @@ ALIASES = {
     "timestamp": ("timestamp", "time", "asctime", "datetime", "@timestamp", "@t", "timemillis", "t", NESTED_TIME, TIME),
     "msg": ("msgid", "messageid"),
     "value": ("result",),
+}
+_ALIAS_RANKS = {
+    alias: (rank, field)
+    for rank, (field, alias) in enumerate((field, one) for field in ALIASES for one in ALIASES[field])
 }
 _OWN_KEYS = {"role": "role", "term": "term", "timestamp": "ts"}  # These take precedence, unless they are null.
 DOTTED_FIELDS = (*SPEC_VALUES, "vc.", "vv.")
@@ -54,15 +60,17 @@ _WHOLE_NUMBER = lazy_pattern(r"\s*(\d{1,18})(?:\.0)?\s*", re.ASCII)
 # These fields repeat their values. Only scalars are valid in them, so records can share the result of a conversion.
 _RECURRING = frozenset({"node", "role", "term", "lock", "hold", "kind", "f"})
 _typed_once = lru_cache(maxsize=1024, typed=True)(typed)
-_SHORT_WORDS = frozenset({"term", "hold", "lc", "vc", "dot", "siblings", "vars"})
+_SHORT_WORDS = frozenset({"role", "term", "hold", "lc", "vc", "dot", "siblings", "vars"})
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
+_ANY_CASE_BY_NAME = {key: key for key in _ANY_CASE}
 _INTERPRETED = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS}.union(*ALIASES.values()) - _COMMON_WORDS - {"time", "t"})
 _DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")
 _PROSE = lazy_pattern(r"[^\d ]+ \D+")
 _STRUCTURED = lazy_pattern(r"[\[{]|-\d|\w+\((?:\d|true|false)|\w+:\d+,")  # an overflow, `Some(3)` or `a:2,b:1`
 _REFUSED_MESSAGE = lazy_pattern(r"(?i)\b(?:reject|ignor|drop|den[iy])[\w -]*(?:request|message|response|reply) from ")
+_SERVER_NAME = lazy_pattern(r"(?!s\d|k\ds|etcd|sqlite).*(?:\d|-[a-z]\Z)")  # pg-2 or db-a, unlike a kind of storage
 _YEAR_LAST = lazy_pattern(r" \d{4}\Z")  # ctime
 _DURATION = lazy_pattern(r"0?0:\d\d:[\d.]+")  # Python's timedelta and .NET's TimeSpan, or a time just after midnight
 
@@ -188,16 +196,18 @@ def is_interpreted(key: str) -> bool:
 
 def field_of_alias(key: str) -> str:
     """Return the field for which a key is an alias, or else the key in lower case."""
-    return next((field for field, aliases in ALIASES.items() if normalized(key) in aliases), key.lower())
+    return _ALIAS_RANKS.get(normalized(key), (0, key.lower()))[1]
 
 
 def has_nested_fields(keys: Iterable[str]) -> bool:
     """Return whether `lift_nested_fields` may change a record with these keys."""
-    return not {*NESTED_FIELDS, "span", "spans", "record"}.isdisjoint(keys)
+    return not _NESTING_KEYS.isdisjoint(keys)
 
 
 def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozenset()) -> bool:
     """Copy the fields that some loggers put in a nested object to the top level, and return whether there are any."""
+    if not has_nested_fields(record):
+        return False
     _unwrap_loguru(record, mapped_keys)
     size = len(record)
     objects = []
@@ -277,7 +287,7 @@ def add_known_spellings(record: LogRecord, mapped_keys: frozenset[str]) -> None:
 @lru_cache(maxsize=1024)
 def other_spellings(keys: tuple[str, ...], mapped_keys: frozenset[str]) -> list[tuple[str, str]]:
     """Pair each key that differs only in case from a native field or mapped key with that one."""
-    known = {key.lower(): key for key in (*_ANY_CASE, *sorted(mapped_keys))}
+    known = _ANY_CASE_BY_NAME | {key.lower(): key for key in sorted(mapped_keys)}
     return [(key, known[key.lower()]) for key in keys if key not in mapped_keys and known.get(key.lower(), key) != key]
 
 
@@ -349,12 +359,11 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
 @lru_cache(maxsize=1024)
 def _alias_candidates(keys: tuple[str, ...]) -> dict[str, list[str]]:
     """Return the keys that may hold each field, best first. A log has few distinct sets of keys."""
-    others = [key for key in reversed(keys) if key not in _OWN_KEYS.values()]
-    candidates = {
-        field: [key for alias in aliases for key in others if normalized(key) == alias]
-        for field, aliases in ALIASES.items()
-    }
-    return {field: names for field, names in candidates.items() if names}
+    ranked = [(_ALIAS_RANKS.get(normalized(key)), key) for key in reversed(keys) if key not in _OWN_KEYS.values()]
+    candidates: dict[str, list[str]] = {}
+    for (_, field), key in sorted(((rank, key) for rank, key in ranked if rank), key=itemgetter(0)):
+        candidates.setdefault(field, []).append(key)
+    return candidates
 
 
 def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
@@ -388,7 +397,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         untyped = isinstance(written, str) and is_untyped is not None and is_untyped(aliases.get(key, key))
         if key == "group" or key not in native_keys:  # a group is typed like any other key
             fields = native if key == "group" else other
-            fields[key] = _other_value(written, written_as_text=untyped)
+            fields[key] = _untyped_value(written) if untyped else written
             continue
         convert = _typed_once if key in _RECURRING else typed
         value = convert(key, written, written_as_text=untyped) if isinstance(written, str) else written
@@ -414,8 +423,10 @@ def _is_foreign(key: str, value: Any, record: Mapping[str, Any]) -> bool:
     """Return whether a key has the application's meaning, as in `term=shoes` for a search or `lc=en_US` for a locale.
 
     That is so if its value does not suit the field, and no other key makes an event of the record. The term of a
-    refused message is its sender's.
+    refused message is its sender's, and a proxy logs the role of its `backend`.
     """
+    if key == "role":
+        return "term" not in record and _SERVER_NAME.match(str(record.get("backend"))) is not None
     if key == "term" and "role" not in record and _REFUSED_MESSAGE.search(message_text(record)):
         return True
     if isinstance(value, dict | list) or is_valid(key, value) or _STRUCTURED.match(str(value)):
@@ -426,11 +437,13 @@ def _is_foreign(key: str, value: Any, record: Mapping[str, Any]) -> bool:
     return not is_flag and EVENT_FIELDS.intersection(record) <= {key, "seq", "action"}
 
 
-def _other_value(written: Any, *, written_as_text: bool) -> Any:
-    return typed("value", written) if written_as_text and written.isdecimal() else written
+def _untyped_value(text: str) -> Any:
+    return typed("value", text) if text.isdecimal() else text
 
 
-def conversion_of(key: str, value: Any, native: Mapping[str, Any]) -> tuple[bool, Callable[..., Any]] | None:
+def conversion_of(
+    key: str, value: Any, native: Mapping[str, Any], *, is_untyped: bool
+) -> tuple[bool, Callable[[str], Any]] | None:
     """Return whether `native_record` made a native field of a value, and how it converts a string there.
 
     The answer holds for every value that differs only in its digits. None means that there is no such answer.
@@ -438,15 +451,19 @@ def conversion_of(key: str, value: Any, native: Mapping[str, Any]) -> tuple[bool
     other = native["other"]
     is_name = key in ("peer", "op", "msg") and isinstance(value, str | int)
     has_entries = any(start.removesuffix(".") in native for start in DOTTED_FIELDS)
-    if key in _SHORT_WORDS - {"term"} and (key in other or EVENT_FIELDS.intersection(native) <= {key, "seq", "action"}):
+    if key in _SHORT_WORDS - {"role", "term"} and (
+        key in other or EVENT_FIELDS.intersection(native) <= {key, "seq", "action"}
+    ):
         return None
     if key == "kind" or (key in _COMMON_WORDS and not is_name) or has_entries or "other" in other or key == "other":
         return None
     if _has_zone(tuple(other)):
         return None
     if key == "group" or key not in native:
-        return key == "group", _other_value
-    return True, partial(_typed_once if key in _RECURRING else typed, key)
+        return key == "group", _untyped_value if is_untyped else str
+    if key == "timestamp":
+        return True, str
+    return True, partial(_typed_once if key in _RECURRING else typed, key, written_as_text=is_untyped)
 
 
 def has_fixed_aliases(record: Mapping[str, Any]) -> bool:

@@ -30,7 +30,6 @@ from dscheck.traces.formats.timestamps import (
     UTC,
     Seconds,
     TimeDefaults,
-    date_in_nanoseconds,
     required_date,
     seconds_in_nanoseconds,
 )
@@ -212,7 +211,7 @@ def _applied(function: Callable[[Any, str], Any], look_up: Term) -> Term:
 
 def _timestamp(value: Any, _: str) -> Any:
     """Validate a date, but leave it to the reader, which keeps its resolution and zone."""
-    date_in_nanoseconds(value)
+    required_date(value)
     return value
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from dscheck.traces.formats.timestamps import TimestampParser, date_in_nanoseconds
+from dscheck.traces.formats.timestamps import TimestampParser, required_date
 
 MOMENT = 1_136_214_245_000_000_000  # 2006-01-02 15:04:05 UTC
 
@@ -25,7 +25,7 @@ MOMENT = 1_136_214_245_000_000_000  # 2006-01-02 15:04:05 UTC
     ],
 )
 def test_date_formats_parse_to_the_same_instant(written: str, nanoseconds: int) -> None:
-    assert date_in_nanoseconds(written) - MOMENT == nanoseconds
+    assert required_date(written).time - MOMENT == nanoseconds
 
 
 @pytest.mark.parametrize(
@@ -39,7 +39,7 @@ def test_date_formats_parse_to_the_same_instant(written: str, nanoseconds: int) 
     ],
 )
 def test_dates_without_year_or_day_are_comparable(earlier: str, later: str, seconds: int) -> None:
-    assert date_in_nanoseconds(later) - date_in_nanoseconds(earlier) == seconds * 10**9
+    assert required_date(later).time - required_date(earlier).time == seconds * 10**9
 
 
 @pytest.mark.parametrize(
@@ -47,7 +47,7 @@ def test_dates_without_year_or_day_are_comparable(earlier: str, later: str, seco
 )
 def test_invalid_date_is_rejected(written: str) -> None:
     with pytest.raises(ValueError, match=r"is not a date|out of range|must be in"):
-        date_in_nanoseconds(written)
+        required_date(written)
 
 
 @pytest.mark.parametrize(

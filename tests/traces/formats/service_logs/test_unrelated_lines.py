@@ -11,6 +11,16 @@ UNRELATED = [
     'level=warn logger=bus msg="subscriber lagged, 12 messages were lost"',
     '{"level":"warn","logger":"raft","msg":"discarded 2 messages for an unreachable peer"}',
     "level=info msg=audit action=login user_id=7",
+    'level=warn msg="slow query" lock=orders',
+    'level=warn node=a msg="slow query" lock=orders',
+    'level=info msg="toast shown" kind=info',
+    'level=info node=a msg="toast shown" kind=info',
+]
+POSSIBLE_EVENTS = [
+    "level=info action=take lock=jobs hold=true",
+    'level=info node=a msg="got it" lock=orders',
+    "level=info node=a msg=changed lock=orders isHeld=1",
+    "level=info node=a msg=finished kind=info key=x",
 ]
 LOST_LINES = [
     "systemd-journald[301]: Suppressed 812 messages from app.service",
@@ -39,7 +49,7 @@ def test_unrelated_line_keeps_the_verdict(verify, steps, outcome, line):
     assert verify(steps, line).outcome == outcome
 
 
-@pytest.mark.parametrize("line", [*LOST_LINES, "level=info action=take lock=jobs hold=true"])
+@pytest.mark.parametrize("line", [*LOST_LINES, *POSSIBLE_EVENTS])
 def test_lost_or_unattributed_event_prevents_acceptance(verify, line):
     assert verify(HEALTHY, line).outcome == "unknown"
 
@@ -51,3 +61,38 @@ def test_action_without_a_node_prevents_acceptance_by_a_spec(tmp_path, line, out
     )
     (log := tmp_path / "app.log").write_text(f"level=info node=Node[0] action=step\n{line}\n")
     assert dscheck.verify(log, spec=spec).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("lines", "outcome"),
+    [
+        (["node=a role=leader term=1", "node=b role=leader term=2 previous term=1"], "accepted"),
+        (["node=a role=leader term=2", "node=b role=leader term=2, previous term=1"], "rejected"),
+        (["node=a role=leader term=2", "node=b role=follower term=2 (was role=leader)"], "unknown"),
+        (["node=a role=leader term=1", "node=b role=leader term=2 after term=1"], "unknown"),
+        (["node=a role=leader term=1", "node=b role=leader term=1", "node=c role=leader term=2 term=1"], "rejected"),
+        (["node=p1 role=primary backend=pg-1", "node=p2 role=primary backend=pg-1", "node=p1 role=replica"], "unknown"),
+        (
+            ["node=a role=leader", "node=a role=replica backend=pg-2", "node=b role=leader", "node=a role=follower"],
+            "rejected",
+        ),
+        (
+            ["node=a role=leader backend=s3", "node=b role=leader backend=s3", "node=a role=follower backend=s3"],
+            "rejected",
+        ),
+        (["node=a role=leader term=1 backend=pg-1", "node=b role=leader term=1 backend=pg-1"], "rejected"),
+        (
+            [
+                "node=a kind=invoke f=write value=1",
+                "node=a kind=info",
+                "node=a kind=invoke f=read",
+                "node=a kind=ok value=1",
+            ],
+            "accepted",
+        ),
+    ],
+)
+def test_field_of_another_server_or_moment_is_not_the_nodes_own(tmp_path, lines, outcome):
+    text = "".join(f"time=2026-03-14T10:00:0{at}.120Z level=info msg=noted {line}\n" for at, line in enumerate(lines))
+    (log := tmp_path / "app.log").write_text(text)
+    assert dscheck.verify(log).outcome == outcome
