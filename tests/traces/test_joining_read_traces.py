@@ -14,7 +14,6 @@ import dscheck
 from dscheck.traces.events.event import OrderKind
 
 HEADER = {"format": "dscheck-trace/1"}
-AS_READ = "Traces in memory are compared"
 
 
 def follower(term: int) -> dict[str, object]:
@@ -46,7 +45,6 @@ def test_a_trace_of_one_file_takes_its_place_among_rotations(
     oldest, middle, newest = rotations(tmp_path, *times)
     report = dscheck.verify([dscheck.read_trace(newest), oldest, dscheck.read_trace(middle)])
     assert (report.exit_code(), len(report.traces)) == (exit_code, 1)
-    assert AS_READ in str(report)
 
 
 @pytest.mark.parametrize("merge", [None, True])
@@ -84,7 +82,6 @@ def test_the_runs_of_one_call_are_accepted_as_they_are(tmp_path: Path) -> None:
     runs = dscheck.read_traces([older, written(tmp_path / "x.log", clock(2))])
     report = dscheck.verify(runs)
     assert (report.exit_code(), len(report.traces)) == (0, 2)
-    assert AS_READ not in str(report)
 
 
 def test_an_absolute_path_is_a_rotation_of_a_relative_one(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -280,12 +277,6 @@ def test_no_working_directory_is_needed(tmp_path: Path, monkeypatch: pytest.Monk
     assert dscheck.verify(dscheck.read_trace(rotations(tmp_path, 1, 2, 3))).exit_code() == 0
 
 
-def test_runs_of_one_call_that_are_merged_later_get_the_note(tmp_path: Path) -> None:
-    files = [written(tmp_path / f"{name}.log", clock(1, name[0]), clock(2, name[0])) for name in ("a1", "a2", "b")]
-    (result,) = dscheck.verify(dscheck.read_traces(files)[1:]).traces
-    assert AS_READ in str(result.notes)
-
-
 def test_recorders_are_no_rotations() -> None:
     first, second = dscheck.TraceRecorder("raft.node.1"), dscheck.TraceRecorder("raft.node.2")
     first.role("a", "leader", term=7)
@@ -350,14 +341,6 @@ def test_joined_rotations_keep_the_spec_next_to_them(tmp_path: Path) -> None:
     with chdir(tmp_path / "other"):
         assert dscheck.verify("logs").exit_code() == 0
         assert dscheck.verify(trace).exit_code() == 1
-
-
-def test_the_file_of_a_trace_is_not_read_again_after_many_events(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("dscheck.traces.runs.grouping._MANY_EVENTS", 1)
-    traces = [dscheck.read_trace(written(tmp_path / "x.log", clock(1, node), clock(2, node))) for node in "ba"]
-    assert len(dscheck.verify(traces[::-1]).traces) == 1
 
 
 def test_joined_rotations_are_not_accepted_beside_a_file_that_was_empty_then(tmp_path: Path) -> None:

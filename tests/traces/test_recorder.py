@@ -223,17 +223,6 @@ def test_a_fractional_term_causes_a_warning():
         dscheck.TraceRecorder().leader("a", 1.5)
 
 
-@pytest.mark.parametrize("earlier", [0, 300])
-def test_a_file_says_that_it_has_only_the_repr_of_an_object(tmp_path, earlier):
-    with dscheck.TraceRecorder(stream_to=tmp_path / "run.jsonl") as recorder:
-        for number in range(earlier):
-            recorder.call(0, "write", number).ok()
-        recorder.call(0, "write", Secret("new")).ok()
-        recorder.call(1, "read").ok(Secret("old"))
-    note, *_ = dscheck.verify(recorder).traces[0].assumptions
-    assert f"at line {2 * earlier + 2}, are assumed equal" in note
-
-
 class Wrapper:
     def __init__(self, inner):
         self.inner = inner

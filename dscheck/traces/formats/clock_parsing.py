@@ -6,8 +6,9 @@ entries are assigned to nodes after all events have been read.
 """
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
+from dscheck.base import wording
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Place
 from dscheck.traces.events.packed_events import nodes_in, packed
@@ -25,7 +26,6 @@ _ENTRY = lazy_pattern(
     re.VERBOSE,
 )
 _ENTRY_IN_NAME = lazy_pattern(r"(?:=>?|->)\d+\W")  # A colon may belong to an address.
-_ENTRY_OR_ADDRESS = lazy_pattern(r":\d+[^\w:.\]]")
 _LIST = lazy_pattern(r"\s*\d{1,19}(?:[,\s]+\d{1,19})*,?\s*")
 _MAX_SHOWN = 10
 _NUMBERED = lazy_pattern(r".*?(\d+)\D*")
@@ -80,13 +80,10 @@ def with_names(
     Raises:
         TraceError: the order cannot be inferred.
     """
-    odd = set(filter(_ENTRY_OR_ADDRESS.search, packed(events).clock_names()))
-    odd = odd and odd.difference(nodes, nodes_in(events))
-    assumed = (f"In vector clocks, `{min(odd)}` is read as one name, and not as several entries.",) if odd else ()
     if among_others and (not nodes or len(nodes) != _entries(events)):
-        return events, assumed
+        return events, ()
     names, notes = names_of_entries([events], nodes, file)
-    return renamed(events, names), (*assumed, *notes)
+    return renamed(events, names), notes
 
 
 def names_of_entries(
@@ -101,8 +98,9 @@ def names_of_entries(
     nodes = tuple(dict.fromkeys(node for events in files for node in nodes_in(events)))
     if not entries:
         names = _by_number(files, nodes)
-        notes = (f"The entries {_shown(names)} of vector clocks are those of {_shown(names.values())}.",)
-        return names, notes if names else ()
+        return names, (
+            "The numbered entries of vector clocks are those of the nodes with these numbers.",
+        ) if names else ()
     order = declared if len(declared) == len(set(declared)) == entries else _order(nodes, entries)
     if order is None:
         raise TraceError(
@@ -110,13 +108,8 @@ def names_of_entries(
             f"vector clocks are lists of {entries} entries, and their order of nodes is unknown",
             "name the nodes in that order: `header.nodes = a, b, c` in a mapping file, `nodes` in a native header",
         )
-    notes = (f"The entries of vector clocks are those of {_shown(order)}, in this order.",)
+    notes = (f"The entries of vector clocks are those of {wording.listed(order, _MAX_SHOWN)}, in this order.",)
     return {_position(at): name for at, name in enumerate(order)}, notes
-
-
-def _shown(names: Iterable[str]) -> str:
-    several = list(names)
-    return ", ".join(several[:_MAX_SHOWN]) + (", …" if len(several) > _MAX_SHOWN else "")
 
 
 def _entries(events: Sequence[Event]) -> int:

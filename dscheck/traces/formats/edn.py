@@ -1,14 +1,15 @@
 """Parser for EDN, Clojure's data notation (https://github.com/edn-format/edn).
 
 Keywords and symbols become strings without a colon, vectors and lists become lists, and tags are dropped. Set
-elements and map keys are converted to hashable values. A caller can ask what else was lost.
+elements and map keys are converted to hashable values.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
+from functools import partial
 from itertools import pairwise
-from typing import Any, NamedTuple
+from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
@@ -43,18 +44,7 @@ _MAX_DIGITS = 4000
 _MAX_DEPTH = 100
 _DEPTH_REMEDY = f"the limit is {_MAX_DEPTH} levels; look for brackets that are never closed"
 _MAX_FLOAT_LENGTH = 200  # characters; with a two-digit exponent, such a number is finite
-
-
-class Loss(NamedTuple):
-    """A tag, a symbol or a character, which is not told apart from other values; or a key that has two values.
-
-    Attributes:
-        field: the key of the outermost map under which it occurs, if any.
-    """
-
-    text: str
-    field: Any
-    is_repeated_key: bool = False
+_Error = Callable[[int, str, str], TraceError]  # from a position, a message and a remedy
 
 
 class _Open:
@@ -71,15 +61,15 @@ class _Open:
 
 
 def values(
-    text: str, file: str, first_line: int = 1, *, inside: bool = False, losses: list[Loss] | None = None
+    text: str, file: str, first_line: int = 1, *, inside: bool = False, repeated: list[str] | None = None
 ) -> Iterator[tuple[int, Any]]:
     """Yield the top-level values of a text, each with the line on which it starts.
 
     Args:
         inside: yield the elements of top-level vectors and lists instead of the collections.
-        losses: receives those of each value before it is yielded.
+        repeated: receives the keys to which a value gives two entries, before it is yielded.
     """
-    losses = [] if losses is None else losses
+    error = partial(_syntax_error, text, file, first_line)
     stack = [_Open("", 0)]
     match = _TOKEN.match
     position = counted = 0
@@ -87,7 +77,7 @@ def values(
     while True:
         token = match(text, position)
         if token is None:
-            raise _syntax_error(text, position, file, first_line, "not EDN", "check the quotes and escapes")
+            raise error(position, "not EDN", "check the quotes and escapes")
         kind = token.lastgroup
         assert kind is not None  # each alternative is a group
         position = token.end()
@@ -97,28 +87,25 @@ def values(
         if kind == "open":
             stack.append(_Open(written, start))
             if len(stack) > _MAX_DEPTH:
-                raise _syntax_error(text, start, file, first_line, "nested too deeply", _DEPTH_REMEDY)
+                raise error(start, "nested too deeply", _DEPTH_REMEDY)
             continue
         if kind == "discard":
             top.discards += 1
             continue
         if kind in ("comment", "tag"):  # a tag is dropped and its value is kept
-            losses += [Loss(written, _field(stack))] if kind == "tag" else []
             continue
         if kind == "end":
             break
         if kind == "close":
             if len(stack) == 1 or _CLOSES[top.bracket] != written:
-                remedy = "remove it, or check the brackets before it"
-                raise _syntax_error(text, start, file, first_line, f"`{written}` closes nothing", remedy)
+                raise error(start, f"`{written}` closes nothing", "remove it, or check the brackets before it")
             if top.discards:
-                raise _syntax_error(text, start, file, first_line, "#_ has no value to discard", "remove the #_")
-            value = _closed(top, text, file, first_line)
-            if top.bracket == "{" and 2 * len(value) < len(top.items):
+                raise error(start, "#_ has no value to discard", "remove the #_")
+            value = _closed(top, text, error)
+            if repeated is not None and top.bracket == "{" and 2 * len(value) < len(top.items):
                 entries = zip(top.items[::2], top.items[1::2], strict=True)
                 # The keys 1 and 1.0 are two entries, even if their values agree.
-                repeated = conflicting_keys((frozen(key), (repr(key), entry)) for key, entry in entries)
-                losses += [Loss(str(key), _field(stack), is_repeated_key=True) for key in repeated]
+                repeated += map(str, conflicting_keys((frozen(key), (repr(key), entry)) for key, entry in entries))
             start = top.start
             handed_out = inside and _is_outermost(stack)
             stack.pop()
@@ -127,10 +114,8 @@ def values(
                 continue
         else:
             if kind == "number" and len(written) > _MAX_DIGITS:
-                raise _syntax_error(text, start, file, first_line, "the number has too many digits", "quote it")
+                raise error(start, "the number has too many digits", "quote it")
             value = _atom(kind, written)
-            if kind == "character" or (kind == "atom" and value.__class__ is str and not _FLOAT.fullmatch(written)):
-                losses.append(Loss(written, _field(stack)))
         if top.discards:
             top.discards -= 1
         elif len(stack) == 1 or (inside and _is_outermost(stack)):
@@ -142,13 +127,7 @@ def values(
             if top.bracket == "#{":
                 top.ends.append(position)
     if len(stack) > 1:
-        raise _syntax_error(text, stack[-1].start, file, first_line, f"`{stack[-1].bracket}` is never closed", CUT_OFF)
-
-
-def _field(stack: list[_Open]) -> Any:
-    """Return the key whose value is being read in the outermost open map."""
-    items = next((opened.items for opened in stack if opened.bracket == "{"), [])
-    return items[-1] if len(items) % 2 else None
+        raise error(stack[-1].start, f"`{stack[-1].bracket}` is never closed", CUT_OFF)
 
 
 def _is_outermost(stack: list[_Open]) -> bool:
@@ -156,18 +135,16 @@ def _is_outermost(stack: list[_Open]) -> bool:
     return len(stack) == 2 and stack[1].bracket in ("[", "(") and not stack[0].discards
 
 
-def _closed(of: _Open, text: str, file: str, first_line: int) -> Any:
+def _closed(of: _Open, text: str, error: _Error) -> Any:
     if of.bracket == "#{":
         elements = frozenset(map(frozen, of.items))
         if len(elements) < len(of.items):
-            _require_distinct(of, text, file, first_line)
+            _require_distinct(of, text, error)
         return elements
     if of.bracket != "{":
         return of.items
     if len(of.items) % 2:
-        raise _syntax_error(
-            text, of.start, file, first_line, "a map has a key without a value", "add the value, or nil"
-        )
+        raise error(of.start, "a map has a key without a value", "add the value, or nil")
     keys = of.items[::2]
     items = of.items[1::2]
     if all(isinstance(key, str) for key in keys):
@@ -175,7 +152,7 @@ def _closed(of: _Open, text: str, file: str, first_line: int) -> Any:
     return Map(zip(map(frozen, keys), items, strict=True))
 
 
-def _require_distinct(of: _Open, text: str, file: str, first_line: int) -> None:
+def _require_distinct(of: _Open, text: str, error: _Error) -> None:
     """Reject a set that repeats an element. Elements such as `:a` and `"a"` differ, although they are read as equal."""
     seen = set()
     for item, (start, end) in zip(of.items, pairwise([of.start + len(of.bracket), *of.ends]), strict=False):
@@ -189,8 +166,7 @@ def _require_distinct(of: _Open, text: str, file: str, first_line: int) -> None:
         )
         element = frozen(item), tuple(names)
         if element in seen:
-            remedy = "if the duplicate was observed, record a vector instead"
-            raise _syntax_error(text, start, file, first_line, "a set repeats an element", remedy)
+            raise error(start, "a set repeats an element", "if the duplicate was observed, record a vector instead")
         seen.add(element)
 
 
@@ -224,7 +200,7 @@ def _unescaped(written: str) -> str:
     return _ESCAPE.sub(plain, written).encode("utf-16-le", "surrogatepass").decode("utf-16-le", "surrogatepass")
 
 
-def _syntax_error(text: str, position: int, file: str, first_line: int, message: str, remedy: str) -> TraceError:
+def _syntax_error(text: str, file: str, first_line: int, position: int, message: str, remedy: str) -> TraceError:
     rest = text[position:].lstrip(" ,\t\n")
     here = rest[:40].split("\n", 1)[0]
     position = len(text) - len(rest)

@@ -12,7 +12,6 @@ from math import inf
 from pathlib import Path, PurePath
 from typing import Any
 
-from dscheck.base.record import record
 from dscheck.base.wording import listed
 from dscheck.traces.durations import in_unit
 from dscheck.traces.errors import TraceError, shortened
@@ -27,35 +26,23 @@ REQUIREMENTS = frozenset({"spec", "model", "order", "delivery", "lease", "clock"
 _JSON_START = lazy_pattern(r'\s*+(?:["\[{]|(?:true|false|null|[\d.eE+-]++)\s*+\Z)')
 
 
-@record
-class HeaderField:
-    """A header field that configures the checks.
-
-    Attributes:
-        kind: its type, which is a key of `_VALIDATORS`.
-        about: a short description.
-    """
-
-    kind: str
-    about: str
-
-
-HEADER_FIELDS: dict[str, HeaderField] = {
-    "check": HeaderField("text", "the check of the spec whose settings to use"),
-    "set": HeaderField("values by name", "constants and settings of the spec"),
-    "hidden": HeaderField("texts", "steps of the spec that the trace need not record"),
-    "sends_only": HeaderField("truth", "whether to validate sends and actions alone"),
-    "ignore": HeaderField("texts", "recorded actions to skip"),
-    "words": HeaderField("texts by name", "actions and messages of the spec, by the trace's word"),
-    "processes": HeaderField("texts by name", "processes of the spec, by the trace's node"),
-    "model": HeaderField("text", "the sequential specification: a built-in model or a spec file"),
-    "delivery": HeaderField("texts", "the delivery guarantees"),
-    "lease": HeaderField("count", "how long a lock is held at most, in the unit of the times"),
-    "crashes": HeaderField("truth", "whether a leader may stop without recording it"),
-    "sort": HeaderField("time", "`time`: the events are to be sorted by their times"),
-    "expect": HeaderField("text", "what the verdict should be, where the trace is a test"),
-    "by": HeaderField("text", "the check that should reject it"),
-    "line": HeaderField("number", "the line that it should be rejected at"),
+# The fields that configure the checks, and their types, which are keys of `_VALIDATORS`.
+HEADER_FIELDS = {
+    "check": "text",
+    "set": "values by name",
+    "hidden": "texts",
+    "sends_only": "truth",
+    "ignore": "texts",
+    "words": "texts by name",
+    "processes": "texts by name",
+    "model": "text",
+    "delivery": "texts",
+    "lease": "count",
+    "crashes": "truth",
+    "sort": "time",
+    "expect": "text",
+    "by": "text",
+    "line": "number",
 }
 
 
@@ -81,7 +68,7 @@ ANY_INITIAL = "any_initial"  # that in which it saves that the keys of a store m
 GUESSED_TYPES = "guessed_types"  # that in which it saves that a history comes from a log or a table
 MERGED = "merged"  # that in which it saves `FileEdges.merges_histories`
 UNITS = ("ns", "us", "ms", "s")
-KINDS = OF_TRACE | {name: field.kind for name, field in HEADER_FIELDS.items()}
+KINDS = OF_TRACE | HEADER_FIELDS
 
 
 def _is_whole(value: Any, least: float = -inf, beyond: float = inf) -> bool:
@@ -95,10 +82,7 @@ _VALIDATORS: dict[str, tuple[str, Callable[[Any], bool]]] = {
     "text": ("a string", _is_text),
     "number": ("an integer", _is_whole),
     "count": ("a non-negative integer", lambda value: _is_whole(value, 0, 1 << 63)),
-    "rate": (
-        "less than a million and non-negative",
-        lambda value: _is_whole(value, 0, 1_000_000),
-    ),
+    "rate": ("less than a million and non-negative", lambda value: _is_whole(value, 0, 1_000_000)),
     "time": ("`time`", lambda value: value == "time"),
     "names": (
         "an array of names",
@@ -122,7 +106,7 @@ _VALIDATORS: dict[str, tuple[str, Callable[[Any], bool]]] = {
 def header_value(header: TraceHeader, name: str) -> Any:
     """Return the value of a field in `HEADER_FIELDS`, or None if it is absent or invalid."""
     value = header.other.get(name)
-    return value if value is not None and _VALIDATORS[HEADER_FIELDS[name].kind][1](value) else None
+    return value if value is not None and _VALIDATORS[HEADER_FIELDS[name]][1](value) else None
 
 
 def has_durations(header: TraceHeader) -> bool:

@@ -13,7 +13,6 @@ from dscheck.traces.events.history import COMPARE
 from dscheck.traces.events.packed_events import CodedColumn, PackedEvents, SharedFields, kinds_of, packed
 
 _SPLIT = "Each value is read as [key, value], as jepsen.independent writes it: each key is an object."
-_NOT_SPLIT = "Values are pairs of one object: if they are [key, value], the invocations of reads lack the key."
 
 
 def with_independent_keys(events: Sequence[Event]) -> tuple[Sequence[Event], tuple[str, ...]]:
@@ -24,9 +23,8 @@ def with_independent_keys(events: Sequence[Event]) -> tuple[Sequence[Event], tup
     """
     events = packed(events)
     first = next((event for event in events if event.kind == "invoke"), None)
-    if first is not None and _is_pair(first.value) and _invokes_with_keys(events):
-        return events, (_split(events),)
-    return events, (_NOT_SPLIT,) if _all_are_pairs(events) else ()
+    has_keys = first is not None and _is_pair(first.value) and _invokes_with_keys(events)
+    return events, (_split(events),) if has_keys else ()
 
 
 def _invokes_with_keys(events: PackedEvents) -> bool:
@@ -77,23 +75,7 @@ def _split(events: PackedEvents) -> str:
     key_codes[operations & is_nil[key_codes] & (~is_nil[invoked] | may_be_versions)] = len(keys)
     keys += ("nil",)
     events.set_keys_and_values(CodedColumn(key_codes, keys), CodedColumn(np.where(operations, pair, -1), values))
-    if may_be_versions:
-        return "Each value is read as [key, value], but no invocation names a key, so there is one object."
-    if is_late.any():
-        return f"{_SPLIT} The key of the operation that ends at {events[int(is_late.argmax())].place} was nil at first."
     return _SPLIT
-
-
-def _all_are_pairs(events: PackedEvents) -> bool:
-    """Whether there are values outside comparisons and transactions, and all of them are pairs without a key."""
-    positions = np.flatnonzero(events.map_rows(_has_plain_value, bool) & events.marks("value"))
-    valued = (events[position] for position in positions.data)
-    verdicts = (_is_pair(event.value) and event.key is None and not _has_steps(event.value) for event in valued)
-    return next(verdicts, False) and all(verdicts)
-
-
-def _has_plain_value(event: SharedFields) -> bool:
-    return event.kind != "internal" and event.function != "txn" and not _compares(event)
 
 
 def _compares(event: SharedFields) -> bool:
@@ -102,10 +84,6 @@ def _compares(event: SharedFields) -> bool:
 
 def _is_pair(value: Any) -> bool:
     return isinstance(value, list) and len(value) == len(("key", "value"))
-
-
-def _has_steps(pair: list[Any]) -> bool:
-    return all(isinstance(step, list) and len(step) == 3 and isinstance(step[0], str) for step in pair)
 
 
 def _is_swap(pair: list[Any]) -> bool:

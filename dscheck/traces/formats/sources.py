@@ -9,6 +9,7 @@ import re
 import sys
 import zlib
 from collections.abc import Iterable, Iterator
+from functools import reduce
 from itertools import chain
 from pathlib import Path
 
@@ -25,9 +26,9 @@ _BLOCK = 1 << 20
 _HEAD = 1 << 16
 MAX_LINE_BYTES = 16 << 20
 _MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
-GZIP = b"\x1f\x8b"
+_GZIP = b"\x1f\x8b"
 # The first bytes of gzip, Zstandard, xz and bzip2, which `cat app.log*` puts after the text.
-_COMPRESSED = (GZIP + b"\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
+_COMPRESSED = (_GZIP + b"\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
 # A field, or the end of a line of ASCII, without the zero bytes of UTF-16.
 _NARROW_TEXT = re.compile(
     rb'(?:node|role|state|term|hold|kind|action|value|[ "](?:h?lc|vc|vv))(?:=|":)|\n(?<=[\t\r -~]{16}\n)(?!\0)'
@@ -72,7 +73,7 @@ class LineBlock:
 
 
 class Source:
-    """The text of one trace file. It can be consumed once, by `lines`, `line_blocks`, `text` or `content`.
+    """The text of one trace file. It can be consumed once, by any one of its methods.
 
     Attributes:
         name: the path as given; `-` for standard input.
@@ -184,6 +185,10 @@ class Source:
         """Return the whole input as it is, for a format with binary parts."""
         return b"".join(self._blocks)
 
+    def checksum(self) -> int:
+        """Return the CRC of the whole input."""
+        return reduce(lambda checksum, block: zlib.crc32(block, checksum), self._blocks, 0)
+
     def _decoded(self, block: bytes, lines_before: int, errors: str = "strict") -> str:
         try:
             return block.decode()
@@ -251,10 +256,10 @@ def plain_text(text: str) -> str:
 def _decompressed(name: str, blocks: Iterator[bytes]) -> Iterator[bytes]:
     """Decompress the blocks if they are gzip data, which may have several members as after `cat a.gz b.gz`."""
     start = b""
-    while len(start) < len(GZIP) and (block := next(blocks, None)) is not None:
+    while len(start) < len(_GZIP) and (block := next(blocks, None)) is not None:
         start += block
     blocks = chain([start], blocks) if start else blocks
-    if not start.startswith(GZIP):
+    if not start.startswith(_GZIP):
         yield from blocks
         return
     member = zlib.decompressobj(wbits=31)

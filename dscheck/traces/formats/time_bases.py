@@ -21,7 +21,6 @@ from dscheck.traces.formats.header_fields import has_durations, header_value, he
 from dscheck.traces.formats.timestamps import (
     DAY,
     LOCAL,
-    NO_DATE,
     NO_YEAR,
     SECOND,
     TIME_UNITS,
@@ -40,11 +39,6 @@ MINUTE = 60 * SECOND
 
 _ONE_ZONE = about_times("The timestamps name no time zone, so all nodes are assumed to use the same one.")
 _LEAP_YEAR = about_times("The dates are assumed to be in a leap year. For another, pass --year.")
-_NO_WHOLE_DAYS = about_times(
-    "The timestamps are read without a date, so it is assumed that no whole day passes between them."
-)
-_ROUNDED = "Timestamps are rounded down to whole {}, the unit of the header, which is assumed to hide no violation."
-_ONE_START = about_times("The files are assumed to begin on the same day, or in the same year if they name the day.")
 _MAX_TIME = (1 << 63) - 1
 
 # The differences that two zones can have. Those of a quarter of an hour are too rare to doubt a log for.
@@ -96,7 +90,6 @@ def timing_of(
     for (node, scale, period), resolution in parser.spellings.items():
         spellings.setdefault(node, []).append(TimeBase(resolution, scale, period, may_omit_zeros=True))
     every = list(dict.fromkeys(base for bases in spellings.values() for base in bases))
-    notes = parser.notes()
     facts: tuple[Fact, ...] = ()
     unit: TimeUnit = declared or "ns"
     if every and not parser.are_whole:
@@ -119,25 +112,15 @@ def timing_of(
     size = NANOSECONDS[unit]
     if (sizes != size).any():
         events.numbers("time")[timed] = times * sizes // size
-        if (times * sizes % size).any():
-            notes = (*notes, about_times(_ROUNDED.format(unit)))
     bases = {name: _combined(name, spellings[name], size) for name in names if spellings.get(name)}
     if any(base.scale.startswith(LOCAL) for base in bases.values()):
         bases = _with_zones_of_nodes(bases, names, codes[timed], times_of(events)[timed] * size)
-        notes = (*notes, *_zone_notes(bases))
-    notes = (*notes, *_calendar_notes(bases, (int(times.min()), int(times.max()))))
+    notes = (*parser.notes(), *_assumptions(bases, (int(times.min()), int(times.max()))))
     is_mixed = bool((sizes != sizes[0]).any())
     if errors_in_ns:
         events = events.mapped(partial(_with_scaled_error, 1, divisor=size)) if size > 1 else events
-    elif (every or is_mixed) and declared in (None, "ns") and marks_of(events, "time_error").any():
-        if declared or parser.defaults.unit is None:  # A header that names no unit declares nanoseconds.
-            notes = (*notes, about_times(f"`ts_err` is read in {unit}, the unit of the trace."))
-        else:
-            events = events.mapped(partial(_with_scaled_error, max(1, NANOSECONDS[parser.defaults.unit] // size)))
-            notes = (
-                *notes,
-                about_times(f"`ts_err` is read in {parser.defaults.unit}, the unit given for plain numbers."),
-            )
+    elif (every or is_mixed) and not declared and parser.defaults.unit and marks_of(events, "time_error").any():
+        events = events.mapped(partial(_with_scaled_error, max(1, NANOSECONDS[parser.defaults.unit] // size)))
     return Timing(events, unit, bases, notes, is_mixed, facts)
 
 
@@ -289,12 +272,8 @@ def _in_unit(trace: Trace, unit: TimeUnit, timestamps_agree: bool) -> Trace:
         trace = replace(trace, unit_doubt=doubt)
     factor = NANOSECONDS[header.unit] // NANOSECONDS[unit]
     bases = {node: replace(base, resolution=base.resolution * factor) for node, base in time_bases_of(trace).items()}
-    exact = {node for node, base in bases.items() if base == TimeBase(factor) and header.unit != "s"}
-    if timestamps_agree:
-        bases |= dict.fromkeys(exact, TimeBase())
-    elif exact and factor > 1:
-        note = f"Each timestamp of {trace.name} stands for a whole {header.unit}, as other files have finer ones."
-        trace = replace(trace, notes=(*trace.notes, about_times(note)))
+    if timestamps_agree and header.unit != "s":
+        bases |= {node: TimeBase() for node, base in bases.items() if base == TimeBase(factor)}
     events = packed(trace.events)
     events.numbers("time")[marks_of(events, "time")] *= factor
     if marks_of(events, "time_error").any():
@@ -322,11 +301,7 @@ def joined_time_bases(traces: Sequence[Trace], *, rotated: bool) -> tuple[dict[s
     recorded = {node for trace in traces for node in trace.time_bases}
     bases = {node: base for node, base in bases.items() if node in recorded or base != TimeBase()}
     times = [time for source in sources for time in source.times or ()]
-    notes = (*_zone_notes(bases), *_calendar_notes(bases, times))
-    # Over half a period, a file that seems to precede the others may as well lie within or after them.
-    periods = [base.period for base in bases.values() if NO_DATE in base.scale or NO_YEAR in base.scale]
-    is_long = bool(times) and any(period < 2 * (max(times) - min(times)) for period in periods)
-    return bases, (*notes, _ONE_START) if is_long else notes
+    return bases, _assumptions(bases, times)
 
 
 def wrapping_nodes(traces: Sequence[Trace], bases: Mapping[str, TimeBase]) -> set[str]:
@@ -346,20 +321,14 @@ def wrapping_nodes(traces: Sequence[Trace], bases: Mapping[str, TimeBase]) -> se
     }
 
 
-def _calendar_notes(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tuple[str, ...]:
-    """Return a note if a missing day or year decides how far apart some times are, which are given in nanoseconds."""
-    if any(NO_DATE in base.scale for base in bases.values()):
-        return (_NO_WHOLE_DAYS,)
-    lacks_year = times and any(NO_YEAR in base.scale for base in bases.values())
-    # Different offsets can bring February 28 and March 1 closer together than the day that lies between them.
-    margin = DAY if any(base.scale.startswith(UTC) for base in bases.values()) else 0
-    return (_LEAP_YEAR,) if lacks_year and may_include_leap_day(min(times), max(times) + margin) else ()
-
-
-def _zone_notes(bases: Mapping[str, TimeBase]) -> tuple[str, ...]:
-    """Return a note if the local times of several nodes will be compared."""
+def _assumptions(bases: Mapping[str, TimeBase], times: Sequence[int]) -> tuple[str, ...]:
+    """Return notes if a missing zone or year decides how far apart some times are, which are given in nanoseconds."""
     scales = {base.scale for base in bases.values()}
-    return (_ONE_ZONE,) if len(bases) > 1 and len(scales) == 1 and scales.pop().startswith(LOCAL) else ()
+    notes = (_ONE_ZONE,) if len(bases) > 1 and len(scales) == 1 and min(scales).startswith(LOCAL) else ()
+    lacks_year = times and any(NO_YEAR in scale for scale in scales)
+    # Different offsets can bring February 28 and March 1 closer together than the day that lies between them.
+    margin = DAY if any(scale.startswith(UTC) for scale in scales) else 0
+    return (*notes, _LEAP_YEAR) if lacks_year and may_include_leap_day(min(times), max(times) + margin) else notes
 
 
 def may_be_a_zone_apart(earlier: tuple[int, int], later: tuple[int, int]) -> bool:
@@ -419,5 +388,5 @@ def with_declared_time_bases(trace: Trace, file: str) -> Trace:
         example = '{"n1": [1000, "UTC"]}'
         raise TraceError(Place(file, 1), f"`{TIME_BASES}` of the header is not an object such as {example}")
     bases = {**trace.time_bases, **{node: TimeBase(*entry) for node, entry in written.items()}}
-    notes = (*trace.notes, *_zone_notes(bases), *_calendar_notes(bases, time_range(trace) or ()))
+    notes = (*trace.notes, *_assumptions(bases, time_range(trace) or ()))
     return replace(trace, header=replace(trace.header, other=other), time_bases=bases, notes=notes)

@@ -155,7 +155,7 @@ class _Verification:
         # Only conformance reads these fields. A reader keeps them anyway if the header names a spec.
         unread = frozenset[str]() if CONFORMANCE in options.checks or options.spec is not None else _CONFORMANCE_FIELDS
         reading = replace(options.reading, unread=unread if options.rules is None else frozenset())
-        runs = Runs(reading, len(sources), self._report_unreadable, options.format)
+        runs = Runs(reading, len(sources), self._report_unreadable)
         try:
             self._load_named_files()
             if not self._errors:

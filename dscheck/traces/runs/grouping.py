@@ -12,10 +12,9 @@ among rotations. Any other is a finished run, which no rotation continues.
 
 import os
 from collections import Counter
-from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
-from io import BufferedIOBase, BufferedReader
 from itertools import chain, groupby, pairwise
 from pathlib import Path
 from typing import Any
@@ -27,9 +26,8 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
-from dscheck.traces.formats.readers import nodes_at_first
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import GZIP, STANDARD_INPUT, open_source
+from dscheck.traces.formats.sources import STANDARD_INPUT, open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
 from dscheck.traces.input_files import (
@@ -43,22 +41,12 @@ from dscheck.traces.reading.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.runs.joining import Part, joined
 
-_MERGE_REQUESTED = "The files are one run, as requested."
-_MERGE_PRESUMED = "The inputs are assumed to be one run, because they are listed together."
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MAX_FILES = 12  # in a note
-_MANY_EVENTS = 50_000  # With this many in memory, the start of the next file is read first, in case it is another run.
-_READ_EARLIER = (
-    "Traces in memory are compared as they were read. The names of their nodes and clock entries, their order, their "
-    "skipped lines and the links between their spans are assumed not to depend on the other inputs. Pass the files "
-    "themselves to check that."
-)
+_NO_LINK = "none refers to a message or a node of another"
 _READ_ALL_ROTATIONS = "Read all rotations in one call, or pass merge=False if they are separate runs."
-_REPEATED = "{} is part of several inputs. If they are merged, their events are assumed to be different ones."
 
 Log = list[str | Trace]  # rotations, oldest first, or one other source
-_BLOCK = 1 << 20
-_REMEDY = "List only one of them, or pass --separate."
 
 
 class Runs:
@@ -69,22 +57,18 @@ class Runs:
         apart: the reason why several files were detected as separate runs; otherwise empty.
     """
 
-    def __init__(
-        self, options: ReadOptions, files: int, refuse: Callable[[TraceError], None], form: str | None = None
-    ) -> None:
+    def __init__(self, options: ReadOptions, files: int, refuse: Callable[[TraceError], None]) -> None:
         """Prepare to group some files.
 
         Args:
             files: the number of files.
             refuse: called with the error if a run cannot be merged. It may raise it.
-            form: the name of the format; None to detect it.
         """
         self.apart = ""
         self.reading = replace(options, among_others=files > 1 and options.merge is not False)
         self._merge = options.merge
         self._is_presumed = options.merge is None and options.presumes_one_run
         self._refuse = refuse
-        self._form = form
 
     def of(
         self,
@@ -114,10 +98,6 @@ class Runs:
             # Rotation can leave an empty file.
             log = [source for source in rotations if len(rotations) > 1 and not _is_empty_file(source)] or rotations
             file = name_of(log[0])
-            may_read_ahead = compares_nodes and not apart and isinstance(log[0], str)
-            if may_read_ahead and sum(len(part.trace.events) for part in held) >= _MANY_EVENTS:
-                apart = _in_two(nodes_at_first(file, self._form, self.reading), file, file_of_node)
-                yield from self._each(held if apart else [])
             names = map(name_of, log) if len(log) > 1 else [shared.get(file, file)]
             parts = [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
             if (files := len({part.file for part in parts})) > 1:
@@ -137,25 +117,19 @@ class Runs:
         if len(held) > 1:
             with limited():
                 held, unclear = _with_names(held)
-                why = self._why_together(held)
-                runs = list(self._together(held, why, unclear)) if why else []
-            if why:
+                is_one_run = not compares_nodes or _have_one_node_each(held) or _are_linked(held)
+                runs = list(self._together(held, unclear)) if is_one_run else []
+            if is_one_run:
                 yield from runs
                 return
         self.apart = (apart or _NO_LINK) if self.reading.among_others and is_split and not self._merge else ""
         yield from self._each(held)
 
-    def _why_together(self, parts: Sequence[Part]) -> str:
-        """Return the note that explains why the parts are one run, or an empty string if they are not."""
-        if self._merge:
-            return _MERGE_REQUESTED
-        return _MERGE_PRESUMED if self._is_presumed else _link(parts) or _one_node_each(parts)
-
     def _logs(self, sources: Sequence[str | Trace]) -> Sequence[Log]:
         """Group the sources by log, oldest file first."""
         if self._merge is False:
             return [[source] for source in sources]
-        return _with_reading_limits(_by_log(sources), self.reading)
+        return _with_rotation_doubts(_by_log(sources))
 
     def _join_continuations(self, groups: list[list[Part]], log: Sequence[str]) -> list[Part]:
         """Join each group of a log's executions. If that ties files together, all count as those of the oldest file."""
@@ -189,9 +163,9 @@ class Runs:
             trace = replace(trace, files=(part.file,), edges=replace(trace.edges, is_one_log=True))
         return replace(trace, header=replace(trace.header, order=self.reading.order or trace.header.order))
 
-    def _together(self, held: list[Part], why: str, unclear: TraceError | None) -> Iterator[Part]:
+    def _together(self, held: list[Part], unclear: TraceError | None) -> Iterator[Part]:
         first = held[0].file
-        held[:] = [Part(part.file, _with_reading_note(part.trace)) for part in held]
+        why = "The files are checked as one run. --separate checks them one by one."
         try:
             if unclear is not None:
                 raise unclear
@@ -285,9 +259,6 @@ def raised(error: TraceError) -> None:
     raise error
 
 
-_NO_LINK = "none refers to a message or a node of another"
-
-
 def _is_empty_file(source: str | Trace) -> bool:
     with suppress(TraceError):  # It is reported when the file is read.
         if isinstance(source, str) and Path(source).is_file() and Path(source).stat().st_size < _MAX_EMPTY_BYTES:
@@ -295,23 +266,12 @@ def _is_empty_file(source: str | Trace) -> bool:
     return False
 
 
-def _one_node_each(parts: Sequence[Part]) -> str:
-    """Return the note for logs that each belong to a single node, or an empty string."""
-    if any(len(nodes_in(part.trace.events)) > 1 for part in parts):
-        return ""
-    return "The files are one run, because each holds a different node. --separate checks them one by one."
-
-
 def _apart(file: str, trace: Trace, whose: dict[str, str]) -> str:
     """Return why a file cannot join the earlier files, or an empty string. Its nodes are added to `whose`."""
     nodes = nodes_in(trace.events)
-    reason = _in_two(nodes, file, whose)
+    reason = next((f"{node} appears in {whose[node]} and in {file}" for node in nodes if node in whose), "")
     whose.update(dict.fromkeys(nodes, file))
     return reason
-
-
-def _in_two(nodes: Iterable[str], file: str, whose: Mapping[str, str]) -> str:
-    return next((f"{node} appears in {whose[node]} and in {file}" for node in nodes if node in whose), "")
 
 
 def _with_names(parts: list[Part]) -> tuple[list[Part], TraceError | None]:
@@ -332,30 +292,33 @@ def _with_names(parts: list[Part]) -> tuple[list[Part], TraceError | None]:
     return named, None
 
 
-def _link(parts: Sequence[Part]) -> str:
-    """Describe a reference from one file to another; return an empty string if there is none."""
-    together = "The files are one run: "
-    whose = {node: part for part in parts for node in nodes_in(part.trace.events)}
-    for part in parts:
-        for name in _names_in_clocks(part.trace.events):
-            if (other := whose.get(name, part)) is not part:
-                return f"{together}clocks in {part.file} count the events of {name}, which are in {other.file}."
-    spans = {span.key: part for part in parts for span in part.trace.spans}
-    for part in parts:
-        for span in part.trace.spans:
-            for key in (*span.causes, span.key):
-                if (other := spans.get(key, part)) is not part:
-                    return f"{together}a span of {span.node} ({span.place}) has its cause in {other.file}."
-    for part in parts:
-        events = part.trace.events
-        unsent = {events[at].msg: events[at] for at in reversed(matched_messages(events).unsent)}
-        for other in parts if unsent else ():
-            for sent in _sent(other.trace.events, unsent):
-                got = unsent[sent.msg]
-                if sent.peer in (None, got.node, *BROADCAST_PEERS) and got.peer in (None, sent.node, *BROADCAST_PEERS):
-                    received = f"{got.node} receives {sent.msg} ({got.place})"
-                    return f"{together}{received}, which {sent.node} sends ({sent.place})."
-    return ""
+def _have_one_node_each(parts: Sequence[Part]) -> bool:
+    return all(len(nodes_in(part.trace.events)) <= 1 for part in parts)
+
+
+def _are_linked(parts: Sequence[Part]) -> bool:
+    """Return whether a vector clock, a span or a message of one file refers to another file."""
+    traces = [part.trace for part in parts]
+    of_node = {node: trace for trace in traces for node in nodes_in(trace.events)}
+    of_span = {span.key: trace for trace in traces for span in trace.spans}
+    return any(
+        any(of_node.get(name, trace) is not trace for name in _names_in_clocks(trace.events))
+        or any(of_span.get(key, trace) is not trace for span in trace.spans for key in (*span.causes, span.key))
+        or _receives_from(trace.events, traces)
+        for trace in traces
+    )
+
+
+def _receives_from(events: Sequence[Event], traces: Sequence[Trace]) -> bool:
+    """Return whether one of the traces sends a message that some events only receive."""
+    unsent = {events[at].msg: events[at] for at in reversed(matched_messages(events).unsent)}
+    for trace in traces if unsent else ():
+        chosen = packed(trace.events).messages_among(unsent) & kinds_of(trace.events, ("send",))
+        for sent in packed(trace.events).events_at(chosen.nonzero()[0].tolist()):
+            got = unsent[sent.msg]
+            if sent.peer in (None, got.node, *BROADCAST_PEERS) and got.peer in (None, sent.node, *BROADCAST_PEERS):
+                return True
+    return False
 
 
 def _names_in_clocks(events: Sequence[Event]) -> Iterator[str]:
@@ -369,12 +332,6 @@ def _names_in_clocks(events: Sequence[Event]) -> Iterator[str]:
     for at in marks_of(events, "siblings").nonzero()[0]:
         for sibling in events[int(at)].siblings or ():
             yield from sibling if isinstance(sibling, Mapping) else sibling[:1]
-
-
-def _sent(events: Sequence[Event], messages: Container[str | None]) -> Iterator[Event]:
-    """Yield the send events of the given messages."""
-    chosen = packed(events).messages_among(messages) & kinds_of(events, ("send",))
-    yield from (events[int(at)] for at in chosen.nonzero()[0])
 
 
 def name_of(source: str | Trace) -> str:
@@ -396,52 +353,32 @@ def _is_one_file(source: str | Trace) -> bool:
     return isinstance(source, str) or not (source.files or source.execution_of or source.format == "recorded")
 
 
-def _with_reading_note(trace: Trace) -> Trace:
-    """If the API has read a trace, add the note that it was read without the other inputs."""
-    return replace(trace, notes=tuple(dict.fromkeys((*trace.notes, _READ_EARLIER)))) if _read_with(trace) else trace
-
-
-def _with_reading_limits(logs: Sequence[Log], options: ReadOptions) -> Sequence[Log]:
-    """Add a note to each trace that was read without the other inputs, and a doubt if it lacks one of its rotations."""
+def _with_rotation_doubts(logs: Sequence[Log]) -> Sequence[Log]:
+    """Add a doubt to each trace that the API has read without a rotation of its log that is among the inputs."""
     sources = [source for log in logs for source in log]
-    calls: dict[frozenset[str], list[str | Trace]] = {}
+    returned: dict[frozenset[str], set[str]] = {}  # for each call of the API, the files of its traces
     for source in sources:
-        calls.setdefault(_read_with(source), []).append(source)
-    if len(sources) < 2 or not any(calls):
+        if isinstance(source, Trace) and source.edges.read_with:
+            returned.setdefault(source.edges.read_with, set()).update(map(absolute_name, files_of(source)))
+    if len(sources) < 2 or not returned:
         return logs
-    is_regrouped = options.presumes_one_run or len(logs) < len(sources) or len(calls) > 1
     given = {absolute_name(file): file for file in files_of(*sources)}
-    whole = (source for source in sources if isinstance(source, str) or not source.execution_of)
-    uses = Counter(map(absolute_name, files_of(*whole)))
-    copies = Counter(absolute_name(source.name) for source in sources if isinstance(source, Trace))
-    names = sorted(set(given).union(*calls))
-    rotations = [{names[at] for at in group} for group in group_rotations(names)]
-    # A file that is passed in another way may have changed since the call, as from empty to filled.
-    returned = {call: set(map(absolute_name, files_of(*traces))) for call, traces in calls.items()}
-    log_of = {name: log for log in rotations for name in log}
+    names = sorted(set(given).union(*returned))
+    log_of = {names[at]: {names[other] for other in group} for group in group_rotations(names) for at in group}
 
-    def limited(source: str | Trace, log: Log) -> str | Trace:
+    def doubted(source: str | Trace, log: Log) -> str | Trace:
         if isinstance(source, str) or not source.edges.read_with:
             return source
         own = {absolute_name(file) for file in files_of(*log)}
+        # A file that is passed in another way may have changed since the call, as from empty to filled.
         seen = own if _is_one_file(source) else own | returned[source.edges.read_with]
-        trace = _with_reading_note(source) if is_regrouped else source
-        repeated = [file for file in files_of(source) if uses[absolute_name(file)] > (not source.execution_of)]
-        if source.execution_of and copies[absolute_name(source.name)] > 1:
-            repeated += files_of(source)
-        if repeated:
-            trace = replace(trace, notes=tuple(dict.fromkeys((*trace.notes, _REPEATED.format(repeated[0])))))
         if unseen := {name for file in own for name in log_of[file] if name in given and name not in seen}:
             rotation = given[min(unseen)]
-            problem = f"The trace {trace.name} cannot be joined with {rotation}, another rotation of its log."
-            return _with_grouping_doubt(trace, rotation, problem, _READ_ALL_ROTATIONS)
-        return trace
+            problem = f"The trace {source.name} cannot be joined with {rotation}, another rotation of its log."
+            return _with_grouping_doubt(source, rotation, problem, _READ_ALL_ROTATIONS)
+        return source
 
-    return [[limited(source, log) for source in log] for log in logs]
-
-
-def _read_with(source: str | Trace) -> frozenset[str]:
-    return frozenset() if isinstance(source, str) else source.edges.read_with
+    return [[doubted(source, log) for source in log] for log in logs]
 
 
 def _without_repeated_names(sources: Sequence[str | Trace]) -> list[str | Trace]:
@@ -455,9 +392,8 @@ def _without_repeated_names(sources: Sequence[str | Trace]) -> list[str | Trace]
 def with_repeat_doubts(trace: Trace) -> Trace:
     """Prevent the acceptance of a run if two of its files are one file, or one is the other's `.gz` copy."""
     for copy, first in repeated_files(trace.files).items():
-        trace = _with_grouping_doubt(
-            trace, copy, f"{copy} repeats {first}, so the run holds their events twice.", _REMEDY
-        )
+        problem = f"{copy} repeats {first}, so the run holds their events twice."
+        trace = _with_grouping_doubt(trace, copy, problem, "List only one of them, or pass --separate.")
     return trace
 
 
@@ -483,20 +419,10 @@ def repeated_files(files: Sequence[str]) -> dict[str, str]:
 
 
 def _is_compressed_copy(compressed: str, plain: str) -> bool:
-    """Whether a gzip file holds the content of another file. As in reading, the first bytes tell what is compressed."""
-    import gzip
-    import zlib
-
-    def content(file: BufferedReader) -> BufferedIOBase:
-        return gzip.GzipFile(fileobj=file) if file.peek().startswith(GZIP) else file
-
-    with suppress(OSError, EOFError, zlib.error):  # Reading reports them.
+    """Whether a gzip file holds the content of another file."""
+    with suppress(TraceError):  # Reading reports it.
         if Path(plain).is_file() and Path(compressed).is_file():  # A pipe can be read only once.
-            with Path(plain).open("rb") as first, Path(compressed).open("rb") as second:
-                one, other = content(first), content(second)
-                while (block := one.read(_BLOCK)) == other.read(_BLOCK):
-                    if not block:
-                        return True
+            return open_source(plain).checksum() == open_source(compressed).checksum()
     return False
 
 

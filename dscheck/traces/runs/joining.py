@@ -20,6 +20,7 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ORDERS, Fact, FileEdges, OrderKind, Place, Trace, TraceHeader
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import PackedEvents, at_nodes, kinds_of, marks_of, nodes_in, packed, times_of
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.facts import with_facts, without_fact
@@ -35,8 +36,9 @@ from dscheck.traces.formats.header_fields import (
 from dscheck.traces.formats.line_order import against_reversed, has_falling_times, with_oldest_first
 from dscheck.traces.formats.numbering import in_new_order
 from dscheck.traces.formats.reading import NO_OPTIONS
-from dscheck.traces.formats.spans.conversion import AboutSpans, in_nanoseconds, trace_of_spans
+from dscheck.traces.formats.spans.conversion import in_nanoseconds, trace_of_spans
 from dscheck.traces.formats.spans.record import SpanDoubt
+from dscheck.traces.formats.spans.states import AboutSpans
 from dscheck.traces.formats.time_bases import (
     depends_on_unit,
     has_plain_times,
@@ -50,7 +52,7 @@ from dscheck.traces.reading.guards import Spellings
 from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.reading.mapping.mapping_notes import notes_of_run
 from dscheck.traces.reading.skipped_lines import SkippedLines, with_quiet_files_accepted
-from dscheck.traces.runs.node_order import UNORDERED, OrderNote, notes_on, resolve_restarts, worded
+from dscheck.traces.runs.node_order import NodeOrders, resolve_restarts
 from dscheck.traces.runs.rotations import (
     boundary_problems,
     carry_problems,
@@ -61,10 +63,9 @@ from dscheck.traces.runs.rotations import (
     with_nodes_of_other_rotations,
 )
 
-_CALLS = ("invoke", "ok", "fail", "info")
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
 _ONCE = ("skew", "drift_ppm", "delay_min", "delay_max", "spec")
-_MAX_SETTINGS = 12  # in a note
+_MAX_NODES = 3  # in a note
 
 
 @record
@@ -102,7 +103,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     of_parts = (part.trace.files or (part.trace.execution_of or part.file,) for part in parts)
     files = tuple(dict.fromkeys(chain.from_iterable(of_parts)))
     traces = with_quiet_files_accepted([with_oldest_first(part.trace) for part in parts])
-    differences = tuple(_differences(parts, rotated=rotated))
+    notes = tuple(dict.fromkeys(notes_of_run([part.trace.notes for part in parts])))
     parts.clear()
     for place, problem in boundary_problems(traces, rotated=rotated):
         doubts.doubt_at(place, problem, Cause.GROUPING)
@@ -111,7 +112,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         if rotated:
             doubts.doubt_at(Place(forwards.name, 0), problem, Cause.ORDER)
         else:
-            differences += (f"{forwards.name} {problem}.",)
+            notes += (f"{forwards.name} {problem}.",)
     traces = list(with_common_node_key(list(with_nodes_of_other_rotations(traces)))) if rotated else traces
     problems = chain(naming_problems(traces), carry_problems(traces)) if rotated else namesake_problems(traces)
     for place, problem in problems:
@@ -127,7 +128,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
-        "overlap": max("" if trace.edges.remarks else trace.overlap for trace in traces),
+        "overlap": max(trace.overlap for trace in traces),
         "edges": joined_edges(traces, rotated=rotated),
         "declared_nodes": max((trace.declared_nodes for trace in traces), key=len),
     }
@@ -139,7 +140,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     if all(trace.spans for trace in traces):  # messages connect spans of different files
         coarser = "jaeger" if len(formats) > 1 else None
         spans = [in_nanoseconds(span) if trace.format == coarser else span for trace in traces for span in trace.spans]
-        of_files = [note for note in _combined_notes(traces) if not isinstance(note, AboutSpans)]
+        of_files = [note for note in notes if not isinstance(note, AboutSpans)]
         traces.clear()
         unit: Literal["ns", "us"] = "us" if header.unit == "us" else "ns"
         made = trace_of_spans(spans, name, NO_OPTIONS, " and ".join(formats), chosen, unit)
@@ -150,18 +151,15 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         return doubts.attach_to(
             replace(made, header=header, notes=(why, *made.notes, *of_files), files=files, spans=kept, **unread)
         )
-    notes = (why, *spellings.notes, *differences, *_combined_notes(traces))
     unread["time_bases"], assumed = joined_time_bases(traces, rotated=rotated)
-    notes = tuple(dict.fromkeys((*notes, *assumed)))
+    notes = tuple(dict.fromkeys((why, *spellings.notes, *notes, *assumed)))
     nodes = dict.fromkeys(chain.from_iterable(trace.header.nodes for trace in traces))
     seen = Counter(node for trace in traces for node in nodes_in(trace.events))
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}
     wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
     if rotated:
-        orders = {_order_of(trace) for trace in traces if trace.has_header or trace is traces[0]}
-        header = replace(header, order=max(orders, key=ORDERS.index))
-        if len(orders) > 1:
-            notes = (*notes, "The files declare different orders, of which the weakest counts.")
+        orders = (_order_of(trace) for trace in traces if trace.has_header or trace is traces[0])
+        header = replace(header, order=max(orders, key=ORDERS.index))  # the weakest
     elif several and not wrapping and all(marks_of(trace.events, "time").all() for trace in traces):
         traces.sort(key=lambda trace: (trace.events[0].time or 0) if len(trace.events) else 0)
     by_time = header_value(header, "sort") == "time"
@@ -170,28 +168,27 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         for older, newer in pairwise(traces)
         if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
     ]
-    remarks = {node: found for trace in traces for node, found in trace.edges.remarks.items()}
     is_sorted = any(header_value(trace.header, "sort") for trace in traces)
     is_one_log = rotated and not is_sorted and len({Fact.NEWEST_FIRST in trace.edges.facts for trace in traces}) == 1
-    merges_histories = not rotated and sum(kinds_of(trace.events, _CALLS).any() for trace in traces) > 1
+    merges_histories = not rotated and sum(kinds_of(trace.events, OPERATION_KINDS).any() for trace in traces) > 1
     merges_histories |= any(trace.edges.merges_histories for trace in traces)
     as_read = {node: read for trace in traces for node, read in trace.edges.as_read.items() if node not in several}
     events, new = _events(traces, several, wrapping, header, rotated=rotated)
-    remarks |= new.remarks
-    notes = (*notes, *notes_on(remarks))
-    unread["overlap"] = unread["overlap"] or worded(UNORDERED, remarks)
-    numbered = unread["edges"].numbered | new.numbered
+    if new.guessed:
+        note = f"The files do not settle the order of {listed(new.guessed, _MAX_NODES)}, so another order is possible."
+        notes += (Assumption(AssumptionKind.ORDER, note),)
+    if new.unordered:
+        unread["overlap"] = f"The files of {listed(new.unordered, _MAX_NODES)} cannot be ordered by timestamp."
     unread["edges"] = replace(
         unread["edges"],
-        numbered=numbered,
-        as_read={**as_read, **new.as_read},
-        remarks=remarks if rotated else {},
+        numbered=unread["edges"].numbered | new.edges.numbered,
+        as_read={**as_read, **new.edges.as_read},
         is_one_log=is_one_log,
         merges_histories=bool(merges_histories),
     )
     header = replace(header, nodes=tuple(nodes))
     whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)
-    whole = with_facts(whole, *new.facts)
+    whole = with_facts(whole, *new.edges.facts)
     if Fact.CLOCKS_RESTART in whole.edges.facts:  # Also if found within a part, since the others count its events.
         events.forget_clocks()
     if continued and has_falling_times(whole):
@@ -253,42 +250,6 @@ def _compared_readings(traces: Sequence[Trace], spellings: Spellings, doubts: Sk
     return {"spellings": spellings.first, "claims": claims}
 
 
-def _differences(parts: Sequence[Part], *, rotated: bool) -> Iterator[str]:
-    """Yield a note on each setting that is not the same for a file alone and as a part of the run."""
-    traces = [part.trace for part in parts]
-    later = [part for part in parts[1:] if not rotated or part.trace.has_header or part.trace.header.gaps]
-    declaring = [parts[0], *later]  # The oldest rotation continues no header.
-    settings = [(name, part.file) for part in declaring for name in _setting_names(part)]
-    headers = Counter(name for name, _ in settings)
-    if files := {name: file for name, file in settings if headers[name] < len(declaring)}:
-        shown = listed((f"`{name}` ({file})" for name, file in files.items()), _MAX_SETTINGS)
-        yield f"Only some headers set {shown}, but that applies to all files."
-    ordered = [part.file for part in parts if part.trace.has_header and part.trace.header.order == "total"]
-    if ordered and not rotated:
-        yield f"The total order of {ordered[0]} is not used, because the files are merged."
-    if len({header_value(trace.header, "sort") for trace in traces}) > 1:
-        yield "Only some files ask to be sorted by timestamp. The others keep the order of their lines."
-    if len({trace.header.unit for trace in traces if trace.has_header and marks_of(trace.events, "hybrid").any()}) > 1:
-        yield "Hybrid clocks are compared as recorded, although the headers have different units of time."
-
-
-def _setting_names(part: Part) -> Collection[str]:
-    """Return the names of all that a header sets for the whole run. An entry of a list counts as a setting."""
-    header = part.trace.header
-    names = ["gaps"] if header.gaps else []
-    names += [name for name, value in _shared_settings(part) if name != "unit" and (value is not False or "." in name)]
-    lists = [name for name, field in HEADER_FIELDS.items() if field.kind == "texts"]
-    return dict.fromkeys([*names, *(f"{name}: {word}" for name in lists for word in header_value(header, name) or ())])
-
-
-def _combined_notes(traces: Sequence[Trace]) -> tuple[str, ...]:
-    """Return the distinct notes of all files, except those on an order that is audited again."""
-    of_files = [
-        [note for note in one.notes if not (one.edges.remarks and isinstance(note, OrderNote))] for one in traces
-    ]
-    return tuple(dict.fromkeys(notes_of_run(of_files)))
-
-
 def _with_spec_fields(part: Part, spec: str) -> Part:
     """Restore the fields that only conformance reads, for a file whose own header names no spec."""
     events = packed(part.trace.events).restored()
@@ -303,7 +264,7 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
 
 def _events(
     traces: list[Trace], several: Collection[str], wrapping: Collection[str], header: TraceHeader, *, rotated: bool
-) -> tuple[PackedEvents, FileEdges]:
+) -> tuple[PackedEvents, NodeOrders]:
     """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
 
     Returns:
@@ -311,7 +272,8 @@ def _events(
     """
     by_time = header_value(header, "sort") == "time"
     timed = by_time or not any(
-        rotated or kinds_of(trace.events, _CALLS).any() or not marks_of(trace.events, "time").all() for trace in traces
+        rotated or kinds_of(trace.events, OPERATION_KINDS).any() or not marks_of(trace.events, "time").all()
+        for trace in traces
     )
     latest = [np.maximum.accumulate(times_of(trace.events)) for trace in traces] if timed else []
     sizes = [len(trace.events) for trace in traces]
@@ -320,10 +282,11 @@ def _events(
     while traces:
         events.absorb(packed(traces.pop(0).events))
     resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated, gaps=header.gaps)
-    new = resolve(events, sizes, edges, several, wrapping) if several else FileEdges()
+    new = resolve(events, sizes, edges, several, wrapping) if several else NodeOrders(FileEdges())
     if timed:
         order = np.argsort(np.concatenate(latest), kind="stable")
-        new = replace(new, numbered={**new.numbered, **in_new_order(new.numbered, events, order)})
+        numbered = {**new.edges.numbered, **in_new_order(new.edges.numbered, events, order)}
+        new = replace(new, edges=replace(new.edges, numbered=numbered))
         events.arrange(order)
     return events, new
 
@@ -378,7 +341,7 @@ def _shared_settings(part: Part) -> Iterator[tuple[str, Any]]:
             yield name, value
     yield from ((f"init.{name}", value) for name, value in header.initial.items())
     for name, value in header.other.items():
-        kind = HEADER_FIELDS[name].kind if name in HEADER_FIELDS and value is not None else ""
+        kind = HEADER_FIELDS[name] if name in HEADER_FIELDS and value is not None else ""
         if kind.endswith("by name") and isinstance(value, Mapping):
             yield from ((f"{name}.{key}", entry) for key, entry in value.items())
         elif kind not in ("", "texts") and name not in _OF_ONE_FILE:
@@ -394,7 +357,7 @@ def _combined_fields(parts: Sequence[Part]) -> dict[str, Any]:
         several = [value for _, value in values]
         if name not in HEADER_FIELDS:
             combined[name] = several[0] if all(entry == several[0] for entry in several) else dict(values)
-        elif HEADER_FIELDS[name].kind == "texts":
+        elif HEADER_FIELDS[name] == "texts":
             combined[name] = list(dict.fromkeys(chain.from_iterable(filter(None, several))))
     if all(header_value(header, "sort") for header in headers):
         combined["sort"] = "time"

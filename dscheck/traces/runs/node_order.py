@@ -5,17 +5,16 @@ they recorded, so that a later join with other logs starts afresh. Vector clocks
 are dropped in favour of the messages.
 """
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from itertools import islice, pairwise, product
 from math import inf
 from operator import itemgetter
-from typing import Any
+from typing import Any, NamedTuple
 
 from dscheck.base.record import record
-from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.events.arrays import Marks, Numbers, np
-from dscheck.traces.events.event import Fact, FileEdges, Place
+from dscheck.traces.events.event import Fact, FileEdges
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ABSENT, PackedEvents, kinds_of, times_of
 from dscheck.traces.formats.numbering import lacking_seq
@@ -25,30 +24,7 @@ _MAX_LAYOUTS = 16
 _SPARE_STEPS = 20_000  # of a search, besides two for each event
 _Layout = tuple[list[Numbers], Numbers]  # the events of each log, and their merge by timestamp
 _State = tuple[tuple[int, ...], int, int]  # the events taken from each log, the last recorded number, and its distance
-_AGAINST_LINES = "The order of {nodes} follows `seq` rather than the lines or rotations, as at {place}."
-_AGAINST_TIMES = "The order of {nodes} goes against the timestamps, as at {place}."
-_RESTART = "`seq` of {nodes} starts again, as at {place}, so a restart is assumed."
-_UNNUMBERED = "Some events of {nodes} have no `seq`, as at {place}. They are assumed to continue the count."
-_UNCOUNTED = "Some events of {nodes} have no `seq`, and the number at {place} does not count them."
-_INTERRUPTED = "An operation of {nodes} is open at the end of a file, so a restart is assumed."
-_BY_TIME = "Events of {nodes} span several files, and are ordered by timestamp, or else by file."
-_BY_CLOCKS = "Events of {nodes} span several files, and are ordered by their vector clocks, assuming no restart."
-_UNFORCED = "Neither `seq` nor a timestamp orders the files of {nodes} at {place}, so another order is possible."
-UNORDERED = "The files of {nodes} cannot be ordered by timestamp."  # makes an acceptance unknown
-_NOTES = (
-    _AGAINST_LINES,
-    _AGAINST_TIMES,
-    _RESTART,
-    _UNNUMBERED,
-    _UNCOUNTED,
-    _INTERRUPTED,
-    _UNFORCED,
-    _BY_TIME,
-    _BY_CLOCKS,
-)
 _MAX_SEQ = (1 << 62) - 1  # The difference of larger numbers could overflow.
-
-Remarks = Mapping[str, Mapping[str, Place]]  # for each node, the sentences that apply to it, each with an example
 
 
 @record
@@ -85,6 +61,21 @@ class _Evidence:
         return bool((latest[:-1] > earliest[1:])[np.diff(self.file[order]) != 0].any())
 
 
+@record
+class NodeOrders:
+    """The outcome of ordering some nodes.
+
+    Attributes:
+        edges: their entries of `numbered` and `as_read`, and a fact if all vector clocks must be dropped.
+        guessed: those whose files allow another order, or disagree about it.
+        unordered: those on whose order no acceptance may rest.
+    """
+
+    edges: FileEdges
+    guessed: Sequence[str] = ()
+    unordered: Sequence[str] = ()
+
+
 def resolve_restarts(
     events: PackedEvents,
     sizes: Sequence[int],
@@ -95,7 +86,7 @@ def resolve_restarts(
     by_time: bool,
     rotated: bool,
     gaps: bool,
-) -> FileEdges:
+) -> NodeOrders:
     """Number the events of some nodes in their order, and detect vector clocks that restart.
 
     Args:
@@ -107,15 +98,12 @@ def resolve_restarts(
         by_time: the user asked to sort by timestamp.
         rotated: the parts are the rotations of one log, oldest first.
         gaps: events may be missing.
-
-    Returns:
-        The entries of `numbered`, `as_read` and `remarks` for these nodes, and a fact if all clocks must be dropped.
     """
     names, node = events.nodes()
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
     of_operation, invokes = kinds_of(events, OPERATION_KINDS), kinds_of(events, ("invoke",))
     part = np.repeat(np.arange(len(sizes)), sizes)
-    numbered, as_read, remarks = {}, {}, {}
+    numbered, as_read, guessed, unordered = {}, {}, [], []
     clocks_restart = False
     for of_node in _stretches(np.argsort(node, kind="stable"), node):
         if (name := names[node[of_node[0]]]) not in nodes:
@@ -132,18 +120,14 @@ def resolve_restarts(
         must_pair = not (by_time or rotated) and of_operation[own].any()
         inside = _inside_operations(of_operation[own], invokes[own], part[own]) if must_pair else None
         order, is_in_conflict = _chosen_order(evidence, inside, gaps=gaps)
-        found = dict(_audit(evidence, order))
-        if _UNFORCED in found and not (is_recorded.any() or must_pair) and _are_ordered_by(clocks[own], evidence):
-            order, found = np.argsort(clocks[own]), {_BY_CLOCKS: 0}
-        if is_in_conflict or (must_pair and _BY_TIME in found and evidence.falls_between_files(order)):
-            found[UNORDERED] = 0
-        calls = own[of_operation[own]]
-        lacks_id = invokes[calls] & (events.codes("op")[calls] <= 0)
-        is_rotated = (np.diff(evidence.file[of_operation[own]]) != 0) & (rotated | (np.diff(part[calls]) == 0))
-        if (lacks_id[:-1] & lacks_id[1:] & is_rotated).any():
-            found[_INTERRUPTED] = 0
-        remarks[name] = {sentence: events[int(own[at])].place for sentence, at in found.items()}
-        if gaps and _RESTART in found:  # The entries that would repeat may be missing.
+        audit = _audit(evidence, order)
+        if audit.is_guess and not (is_recorded.any() or must_pair) and _are_ordered_by(clocks[own], evidence):
+            order = np.argsort(clocks[own])
+        elif audit.is_guess or audit.is_contradicted:
+            guessed.append(name)
+        if is_in_conflict or (must_pair and audit.needs_times and evidence.falls_between_files(order)):
+            unordered.append(name)
+        if gaps and audit.restarts:  # The entries that would repeat may be missing.
             in_order = clocks[own[order]]
             clocks_restart |= bool((np.maximum.accumulate(in_order)[in_order == 1] > 1).any())
         if is_renumbered := not is_recorded.all() or (np.diff(numbers[order]) <= 0).any():
@@ -154,14 +138,14 @@ def resolve_restarts(
             ranks = np.argsort(np.argsort(seq[own], kind="stable"))
             as_read[name] = ranks, numbers, is_recorded, begins_file, begins_log
     facts = frozenset([Fact.CLOCKS_RESTART] if clocks_restart else [])
-    return FileEdges(numbered=numbered, as_read=as_read, remarks=remarks, facts=facts)
+    return NodeOrders(FileEdges(numbered=numbered, as_read=as_read, facts=facts), guessed, unordered)
 
 
 def _are_ordered_by(entries: Numbers, evidence: _Evidence) -> bool:
     """Return whether a node's own entries in its vector clocks order all its events, and no source disagrees."""
-    if entries.min() < 1 or _has_duplicates(entries):
-        return False
-    return dict(_audit(evidence, np.argsort(entries))).keys() <= {_BY_TIME, _UNFORCED}
+    return (
+        entries.min() > 0 and not _has_duplicates(entries) and not _audit(evidence, np.argsort(entries)).is_contradicted
+    )
 
 
 def _as_read(name: str, own: Numbers, seq: Numbers, edges: FileEdges) -> tuple[Numbers, Numbers, Marks, Marks, Marks]:
@@ -383,46 +367,23 @@ def _has_duplicates(values: Numbers) -> bool:
     return bool((np.diff(np.sort(values)) == 0).any())
 
 
-class OrderNote(Assumption):
-    """A note on the remarks about rotations. A later join audits their order again, and replaces it."""
+class _Audit(NamedTuple):
+    """How an order relates to what the files record."""
 
-    __slots__ = ()
+    is_contradicted: bool  # by the lines or the timestamps
+    restarts: bool  # `seq` starts again
+    needs_times: bool  # `seq` and the lines alone do not give it
+    is_guess: bool  # nor do the timestamps
 
 
-def _audit(evidence: _Evidence, order: Numbers) -> Iterator[tuple[str, int]]:
-    """Yield a sentence and an event for each source that an order goes against, and for a choice that none forces.
-
-    It looks at each pair of neighbours: an order agrees with a source if all its neighbours do, and is the only one
-    that the sources allow if a source orders each pair.
-    """
+def _audit(evidence: _Evidence, order: Numbers) -> _Audit:
+    """Compare an order with its sources. It is the only one that they allow if they order each pair of neighbours."""
     ranks, numbers, rises, distances = evidence.counts(order)
-    restarts = ranks[(rises < distances) & ((rises <= 0) | (numbers <= distances))]
-    restarts = restarts[restarts > 0]
-    uncounted = ranks[(rises > 0) & (rises < distances) & (numbers > distances)]
+    restarts = ((rises < distances) & ((rises <= 0) | (numbers <= distances)) & (ranks > 0)).any()
     by_log, timed = order[np.argsort(evidence.log[order], kind="stable")], order[evidence.timed[order]]
+    is_contradicted = (np.diff(by_log) < 0).any() or (evidence.times[timed[1:]] < evidence.times[timed[:-1]]).any()
     earlier, later = order[:-1], order[1:]
-    is_numbered = evidence.is_recorded[earlier] & evidence.is_recorded[later] & (not len(restarts))
+    is_numbered = evidence.is_recorded[earlier] & evidence.is_recorded[later] & (not restarts)
     needs_times = (evidence.log[earlier] != evidence.log[later]) & ~is_numbered
     is_later = evidence.timed[earlier] & evidence.timed[later] & (evidence.times[earlier] < evidence.times[later])
-    found = {
-        _AGAINST_LINES: by_log[1:][by_log[1:] < by_log[:-1]],
-        _AGAINST_TIMES: timed[1:][evidence.times[timed[1:]] < evidence.times[timed[:-1]]],
-        _RESTART: order[restarts],
-        _UNNUMBERED: np.flatnonzero(~evidence.is_recorded & (len(ranks) > 0 and not len(uncounted))),
-        _UNCOUNTED: order[uncounted],
-        _BY_TIME: later[needs_times],
-        _UNFORCED: later[needs_times & ~is_later],
-    }
-    yield from ((sentence, int(events[0])) for sentence, events in found.items() if len(events))
-
-
-def notes_on(remarks: Remarks) -> tuple[str, ...]:
-    """Return the notes of a result."""
-    return tuple(OrderNote(AssumptionKind.ORDER, text) for sentence in _NOTES if (text := worded(sentence, remarks)))
-
-
-def worded(sentence: str, remarks: Remarks) -> str:
-    """Return a sentence about all the nodes to which it applies, or an empty string if there are none."""
-    names = sorted(name for name, of_node in remarks.items() if sentence in of_node)
-    shown = ", ".join(names[:3]) + (", …" if len(names) > 3 else "")
-    return sentence.format(nodes=shown, place=remarks[names[0]][sentence]) if names else ""
+    return _Audit(bool(is_contradicted), bool(restarts), needs_times.any(), (needs_times & ~is_later).any())

@@ -8,7 +8,6 @@ from functools import partial
 from itertools import combinations, groupby, pairwise
 from pathlib import Path
 
-from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.events.event import Event, Fact, FileEdges, LineCounts, Place, Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import nodes_in, packed
@@ -57,7 +56,7 @@ def with_common_node_key(traces: Sequence[Trace]) -> Iterator[Trace]:
             continue
         spellings = {entry: text for entry, text in trace.spellings.items() if entry[0] != f"`{key}`"}  # now told apart
         named = replace(trace, edges=replace(trace.edges, node_key=key), spellings=spellings)
-        yield _renamed(named, dict.fromkeys(nodes_in(trace.events), str(trace.edges.constants[key])), "the file name")
+        yield _renamed(named, dict.fromkeys(nodes_in(trace.events), str(trace.edges.constants[key])))
 
 
 def with_nodes_of_other_rotations(traces: Sequence[Trace]) -> Iterator[Trace]:
@@ -70,7 +69,7 @@ def with_nodes_of_other_rotations(traces: Sequence[Trace]) -> Iterator[Trace]:
         nameless = [writer for writer, naming in trace.edges.named.items() if not naming.nodes]
         for writer in [writer for writer in nameless if writer in current and writer not in alternating]:
             if writer in (present := nodes_in(renamed.events)) and current[writer] not in present:
-                renamed = _renamed(renamed, {writer: current[writer]}, writer)
+                renamed = _renamed(renamed, {writer: current[writer]})
         yield renamed
 
 
@@ -104,18 +103,15 @@ def _names(trace: Trace) -> dict[str, tuple[str, ...]]:
     return {writer: naming.nodes[::step] for writer, naming in trace.edges.named.items() if naming.nodes}
 
 
-def _renamed(trace: Trace, names: Mapping[str, str], replaced: str) -> Trace:
-    """Rename some nodes of a rotation, with a note that calls their former name `replaced`."""
+def _renamed(trace: Trace, names: Mapping[str, str]) -> Trace:
+    """Rename some nodes of a rotation."""
     numbered = {names.get(node, node): flags for node, flags in trace.edges.numbered.items()}
-    texts = (f"As in other rotations, {new} replaces {replaced} as the node of {trace.name}." for new in names.values())
-    notes = (Assumption(AssumptionKind.IDENTITY, text) for text in texts)
     return replace(
         trace,
         header=replace(trace.header, nodes=tuple(names.get(node, node) for node in trace.header.nodes)),
         events=packed(trace.events).mapped(partial(_at_node, names)),
         edges=replace(trace.edges, numbered=numbered),
         time_bases={names.get(node, node): base for node, base in trace.time_bases.items()},
-        notes=(*trace.notes, *notes),
     )
 
 

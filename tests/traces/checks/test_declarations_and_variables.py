@@ -351,12 +351,6 @@ ASSUMPTIONS = {
         {},
         "Timestamps are read as nanoseconds",
     ),
-    "error beside seconds": (
-        {"lease": "5s"},
-        [TURNS[0] | {"ts": 0.5, "ts_err": 3}, TURNS[2] | {"ts": 6.5, "ts_err": 3}],
-        {},
-        "`ts_err` is read in ns",
-    ),
     "skew beside seconds": (
         {},
         [turn | {"ts": at + 0.5} for at, turn in enumerate(TURNS)],

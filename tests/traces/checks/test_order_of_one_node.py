@@ -338,12 +338,6 @@ def test_a_recorded_number_is_not_taken_for_an_equal_default(layout: str, exit_c
     assert dscheck.verify(laid_out(layout), merge=True).exit_code() == exit_code
 
 
-def test_a_note_names_a_number_that_leaves_out_unnumbered_events() -> None:
-    notes = " ".join(dscheck.verify(laid_out("1@1:1 2@2:2 -@3:3 | 3@4:4"), merge=True).traces[0].notes)
-    assert "y.jsonl:2 does not count them" in notes
-    assert "continue the count" not in notes
-
-
 @pytest.mark.parametrize(("terms", "exit_code"), [((2, 1), 0), ((1, 2), 1)])
 def test_vector_clocks_order_files_that_nothing_else_orders(terms: Events, exit_code: int) -> None:
     records = [{"node": "a", "role": "leader", "term": term, "vc": {"a": 2 - at}} for at, term in enumerate(terms)]

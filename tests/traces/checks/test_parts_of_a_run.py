@@ -49,18 +49,6 @@ def test_every_setting_has_a_case() -> None:
     assert KINDS.keys() - SETTINGS.keys() == {"unit", "nodes", "expect", "by", "line"}
 
 
-@pytest.mark.parametrize("name", SETTINGS)
-def test_a_merged_run_names_each_setting_that_a_file_lacks(name: str) -> None:
-    random = Random(name)
-    fields, words = SETTINGS[name]
-    for count in (1, 2, 3):
-        setting = random.sample("abc", count)
-        headers = {node: [HEADER | fields] if node in setting else random.choice([[HEADER], []]) for node in "abc"}
-        parts = [Part(node, read([*header, {"node": node, "ts": 1}], node)) for node, header in headers.items()]
-        notes = " ".join(joined(parts, "", SkippedLines("a", permitted=False)).notes)
-        assert (words in notes) == (count < 3 or name == "order")
-
-
 @pytest.mark.parametrize("seed", range(10))
 def test_the_numbers_of_one_node_do_not_change_the_order_of_another(seed: int) -> None:
     random = Random(seed)
@@ -126,23 +114,6 @@ def test_the_lease_of_a_recorder_may_have_a_unit() -> None:
     assert dscheck.TraceRecorder(lease="5ms").trace.header.other["lease"] == 5_000_000
 
 
-def rotated_notes(older: list[dict[str, Any]], newer: list[dict[str, Any]]) -> str:
-    parts = [Part("old", read(older, "old")), Part("new", read(newer, "new"))]
-    return " ".join(joined(parts, "", SkippedLines("old", permitted=False), rotated=True).notes)
-
-
-def test_a_setting_that_reaches_back_to_an_older_rotation_is_named() -> None:
-    plain, declaring = [{"node": "a"}], [HEADER | {"gaps": True}, {"node": "a"}]
-    assert "`gaps`" in rotated_notes(plain, declaring)
-    assert "`gaps`" not in rotated_notes(declaring, plain)
-
-
-@pytest.mark.parametrize("kind", ["invoke", "ok"])
-def test_an_operation_that_a_rotation_leaves_open_is_named(kind: str) -> None:
-    notes = rotated_notes([{"node": "a", "kind": "invoke"}], [{"node": "a", "kind": kind}])
-    assert ("a restart is assumed" in notes) == (kind == "invoke")
-
-
 TRACEBACK = '{"node": "a"}\nTraceback (most recent call last):\n'
 
 
@@ -202,25 +173,6 @@ def test_files_that_are_read_in_different_directions(
     parts = [Part(name, read([{"node": name} | line for line in lines], name)) for name, lines in files.items()]
     run = joined(parts, "", SkippedLines("old", permitted=False), rotated=rotated)
     assert ("new is read from its first line" in " ".join(run.unparsed if rotated else run.notes)) == is_unclear
-
-
-@pytest.mark.parametrize(("older", "newer"), [(1, 1), (1, 2), (None, None), (1, None)])
-def test_numbers_that_restart_in_a_rotation_are_named(older: int | None, newer: int | None) -> None:
-    notes = rotated_notes([{"node": "a", "seq": older}], [{"node": "a", "seq": newer}])
-    assert ("`seq` of a starts again" in notes) == (newer == 1)
-
-
-@pytest.mark.parametrize(
-    ("fields", "words", "is_noted"),
-    [
-        ({"other": {"role": "leader"}}, "`other.role`", True),
-        ({"other": {"shard": 1}}, "`other", False),
-        ({"vc": "{a:1, b:5/c:0}"}, "`b:5/c`", True),
-        ({"vc": "{a:1, b:80:5}"}, "one name", False),
-    ],
-)
-def test_a_field_with_another_reading_is_named(fields: dict[str, Any], words: str, is_noted: bool) -> None:
-    assert (words in " ".join(read([{"node": "a"} | fields]).notes)) == is_noted
 
 
 @pytest.mark.parametrize(
@@ -343,8 +295,6 @@ TWO_ZONES = sections("10:00:01", "10:00:05", "12:00:02Z", "12:00:04Z")
         ({"sort": "time"}, leaders({"ts": 5}, {"ts": 3}, {"node": "b", "ts": 9}), {}, 1, "sorted"),
         ({}, leaders({"ts": 5}, {"ts": 3}, {"node": "b", "ts": 1}), {}, 1, "newest line"),
         ({}, leaders({}, {"node": "b", "Term": 1}), {}, 3, "`Term`"),
-        ({}, leaders({}, {"node": "b", "other": {"term": 1}}), {}, 0, "`other.term`"),
-        ({}, leaders({}, {"node": "b", "value": {"#unserializable": "x"}}), {}, 0, "only as text"),
         (SKEW, TWO_ZONES, {}, 3, "zone"),
         (SKEW, TWO_ZONES, {"time_zone": "-02:00"}, 1, "overlap"),
         (SKEW | {"delay": {"max": "5ms"}}, message({"ts": 1}, {"ts": 900}), {"time_unit": "ms"}, 1, "clock-bounds"),
@@ -431,11 +381,6 @@ def test_a_file_without_timestamps_follows_the_previous_argument() -> None:
 
     assert dscheck.verify([file(1, None), file(4, 9), file(2, 5), file(3, None)], merge=True).ok
     assert dscheck.verify([file(1, 9), file(3, 5), file(4, None)], merge=True).exit_code() == 1
-
-
-def test_default_numbers_that_put_a_later_file_first_are_named() -> None:
-    files = [read([{"node": "a", "seq": 2}], "x"), read([{"node": "a"}], "y")]
-    assert "no `seq`, as at y:1" in " ".join(dscheck.verify(files, merge=True).traces[0].notes)
 
 
 @pytest.mark.parametrize(

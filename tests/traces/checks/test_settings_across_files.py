@@ -128,30 +128,6 @@ def test_a_guarantee_of_the_first_of_two_recorders_with_one_name() -> None:
     assert dscheck.verify([sender, receiver]).exit_code() == 1
 
 
-@pytest.mark.parametrize(
-    ("files", "note"),
-    [
-        ({"t.1": [header(gaps=True), send("1", seq=5, lc=5)], "t": [send("2", seq=1, lc=1)]}, "follows `seq` rather"),
-        (
-            {"t.1": [IN_MS], "t": [send("1", hlc=[2, 0])], "y": [header(), recv("1", hlc=[1500, 0])]},
-            "Hybrid clocks are compared as recorded",
-        ),
-        ({"x": [SORTED, *SENDS], "y": LATE}, "Only some files ask to be sorted"),
-        (
-            {
-                "x": [header(clock={"unit": "ms"}), send("1", hlc=[2, 0])],
-                "y": [header(clock={"unit": "us"}), recv("1", hlc=[1500, 0])],
-            },
-            "Hybrid clocks are compared as recorded",
-        ),
-    ],
-)
-def test_an_acceptance_names_its_reading(tmp_path: Path, files: dict[str, list[Line]], note: str) -> None:
-    report = verify(tmp_path, files)
-    assert report.ok
-    assert note in " ".join(report.traces[0].notes)
-
-
 def test_a_unit_that_comes_after_reading_is_named(tmp_path: Path) -> None:
     verify(tmp_path, {"t": SLOW})
     report = dscheck.verify(dscheck.read_trace(tmp_path / "t.jsonl", time_unit="us"), time_unit="ms")

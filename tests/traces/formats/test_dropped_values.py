@@ -3,8 +3,7 @@
 import pytest
 
 from tests.traces.formats import test_span_readings as readings
-from tests.traces.formats.test_ambiguous_steps import span
-from tests.traces.formats.test_span_readings import lines, said
+from tests.traces.formats.test_span_readings import lines
 
 verify = readings.verify
 
@@ -111,12 +110,6 @@ def test_comment_after_a_translation_makes_the_result_unknown(verify):
     report = verify(ROLES, mapping="keep = action\n  x -> false # a dry run")
     assert report.outcome == "unknown"
     assert "give a comment a line of its own" in " ".join(report.text.split())
-
-
-def test_mapped_attribute_of_a_resource_is_called_unread(verify):
-    service = '{"key": "service.name"'
-    other = span("b", "lead", 2, 3, {}).replace(service, '{"key": "m", "value": {"stringValue": "leader"}}, ' + service)
-    assert "`m` of a resource" in said(verify(span("a", "lead", 1, 5, {"m": "leader"}) + other, mapping="role = m"))
 
 
 @pytest.mark.parametrize("header", ["host,state,role", "node,2024,role"])

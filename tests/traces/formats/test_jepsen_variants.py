@@ -137,20 +137,6 @@ def test_a_big_decimal_is_not_rounded(written: str, seen: str, outcome: str) -> 
 
 
 @pytest.mark.parametrize(
-    ("calls", "expected"),
-    [
-        ([("write", "[0 3]", "[0 3]"), ("read", "nil", "[0 3]")], True),
-        ([("write", "1", "1"), ("cas", "[1 2]", "[1 2]"), ("read", "nil", "2")], False),
-        ([("cas", "[1 2]", "[1 2]")], False),
-        ([("read", "[[:r 1 nil] [:r 2 nil]]", "[[:r 1 1] [:r 2 nil]]")], False),
-        ([("acquire", "nil", "nil")], False),
-    ],
-)
-def test_ambiguous_key_value_pairs_are_reported(calls: list[tuple[str, str, str]], expected: bool) -> None:
-    assert any("lack the key" in note for note in read(edn(*calls)).notes) == expected
-
-
-@pytest.mark.parametrize(
     ("written", "nanoseconds"),
     [("5", 5), ("1700000000.25", 1_700_000_000_250_000_000), ('"1970-01-01T00:00:01Z"', 1_000_000_000)],
 )
@@ -211,11 +197,6 @@ def test_the_reason_for_a_failure_does_not_prevent_splitting(kind: str) -> None:
     assert check(read(edn(*calls) + timed_out)).outcome is TraceOutcome.ACCEPTED
 
 
-def test_an_unread_field_need_not_be_a_keyword() -> None:
-    [note] = read("{:process 0 :type :invoke :f :read :time 1 :a 1 2 3}\n").notes
-    assert "`2`" in note
-
-
 def test_a_read_may_name_its_key_only_in_the_result(tmp_path: Path) -> None:
     (file := tmp_path / "history.edn").write_text(edn(("write", "[1 5]", "[1 5]"), ("read", "[nil nil]", "[1 5]")))
     assert dscheck.verify(file).outcome == "accepted"
@@ -227,7 +208,6 @@ def test_a_version_that_only_completions_have_is_not_a_key(tmp_path: Path) -> No
     assert dscheck.verify(file).outcome == "rejected"
     file.write_text(edn(*calls[:2], ("read", "[nil nil]", "[2 4]")))
     assert dscheck.verify(file).outcome == "unknown"
-    assert "log:2 was nil at first" in read(edn(calls[0], ("read", "[1 nil]", "[1 3]"))).notes[0]
 
 
 @pytest.mark.parametrize(

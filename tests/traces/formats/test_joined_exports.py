@@ -66,10 +66,6 @@ def test_a_stray_quote_in_a_header_hides_no_rows():
     assert refused('node,role,term,"note\na,leader,2,x\nb,leader,2,"y"\nb,leader,3,\n').place.line == 1
 
 
-def test_a_row_that_may_be_a_title_is_noted():
-    assert "not a title" in " ".join(one("node,role\na,leader\nRun 2,\nnode,role\na,follower\n").notes)
-
-
 def wrapped(**members):
     return lines([event(1), event(2, 1, message=json.dumps({"log": "elected"} | members))])
 
@@ -277,10 +273,6 @@ def test_doubtful_steps_matter_only_with_a_spec(text):
 def test_an_empty_cell_of_an_export_is_absent(message):
     trace = one(table([event(1, message=message)], [*COLUMNS, "role"]))
     assert ([event.role for event in trace.events], trace.unparsed) == (["leader"], ())
-
-
-def test_a_title_with_several_cells_is_noted():
-    assert "log:1 is a title" in " ".join(one("a,,7,,\nnode,action,x,y,z\na,inc,1,,\n").notes)
 
 
 def test_the_cursor_may_follow_indented_entries():

@@ -158,8 +158,3 @@ def test_mapped_column_is_not_called_unread(verify):
 def test_node_of_one_kind(verify):
     log = lines({"k": "send", "from": "a", "to": "b"}, {"k": "recv", "from": "a", "to": "b"})
     assert "of 2 nodes" in said(verify(log, mapping="send.node = from\nrecv.node = to\nkind = k\nmsg = 1"))
-
-
-def test_mapped_attribute_with_an_invalid_value_is_called_unread(verify):
-    spans = readings.leads("a", 1, 2, term="0x2") + readings.leads("b", 3, 4, term="0x2")
-    assert "not read: `term`" in said(verify(spans, mapping="term = term"))

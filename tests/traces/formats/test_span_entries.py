@@ -44,23 +44,9 @@ def test_section_ends_one_acquire(verify, text, outcome):
     assert verify(text + HOLDS, skew=0).outcome == outcome
 
 
-def test_nested_acquires_are_noted(verify):
-    assert "no second one" in said(verify(hold(5, 9, events=[(6, "lock acquired"), (7, "lock acquired")]) + HOLDS))
-
-
 def test_status_overrides_an_error_attribute(verify):
     again = acquire(10, 11, values=JOBS | {"error": True}, status={"code": 1})
     assert verify(ACQUIRE + RELEASE + again + OTHER, skew=0).outcome == "rejected"
-
-
-def test_jaeger_log_without_a_time(verify):
-    won = section("a", 10**15 + 9, "x", logs=[{"timestamp": 0, "fields": [{"key": "event", "value": "lock acquired"}]}])
-    assert "has no time" in said(verify(jaeger(section("b", 10**15 + 50, "x"), won), skew=0))
-
-
-def test_poll_without_an_end(verify):
-    poll = span("b", "take", 12, 0, {"messaging.operation": "receive"}, spanId="02", kind=5, parentSpanId="01")
-    assert "received no message" in said(verify(CALL + span("a", "put", 20, 30, {}, spanId="01", kind=4) + poll))
 
 
 WRITE = span("a", "write", 3, 4)
@@ -83,26 +69,16 @@ def test_what_belongs_to_a_section(verify, text, outcome):
     assert verify(text + HOLDS, skew=0).outcome == outcome
 
 
-def test_other_name_that_ends_an_acquire_is_noted(verify):
-    assert "end the acquire before them: 'write'" in said(verify(ACQUIRE + WRITE + acquire(5, 6) + hold(7, 9) + HOLDS))
-
-
-def test_acquire_without_an_end(verify):
-    assert "has no end" in said(verify(ACQUIRE + RELEASE + acquire(10, 0) + OTHER))
-
-
 @pytest.mark.parametrize("name", ["write", "write with retry", "update section", "hold seat"])
 @pytest.mark.parametrize("entry", [ACQUIRE, span("a", "job", 1, 2, {}, [(2, "lock acquired", JOBS)])])
-def test_work_ends_an_acquire_only_with_a_note(verify, entry, name):
+def test_acquire_continues_through_work(verify, entry, name):
     work = entry + span("a", name, 3, 4) + HOLDS
     assert verify(work + hold(40, 50), skew=0).outcome == "rejected"
     assert verify(work + hold(5, 6), skew=0).outcome == "accepted"
-    assert f"end the acquire before them: '{name}'" in said(verify(work + acquire(35, 36) + hold(40, 50), skew=0))
 
 
 def test_acquire_continues_to_a_longer_name_of_a_section(verify):
     assert verify(ACQUIRE + WRITE + HOLDS + span("a", "run with lock", 40, 50), skew=0).outcome == "rejected"
-    assert "before them: 'run with lock'" in said(verify(ACQUIRE + span("a", "run with lock", 3, 4) + HOLDS, skew=0))
 
 
 @pytest.mark.parametrize(
@@ -140,20 +116,15 @@ def on_host(host, text):
 
 
 @pytest.mark.parametrize("host", ["h1", "h2"])
-def test_replicas_that_are_one_node_are_noted(verify, tmp_path, host):
+def test_instance_ids_tell_replicas_apart(verify, tmp_path, host):
     (spec := tmp_path / "file.dsc").write_text(
         "protocol File\nprocess Node[2]:\n    var is_open: bool = false\n    action begin:\n        is_open = true\n"
         "    action write when is_open:\n        is_open = true\nfinal: true\n"
     )
     text = on_host("h1", span("a", "begin", 1, 2, {})) + on_host(host, span("a", "write", 3, 4, {}))
-    assert ("are one process: 'a'" in said(verify(text, spec=spec))) == (host == "h2")
     assert verify(text.replace("host.name", "service.instance.id"), spec=spec).outcome == (
         "accepted" if host == "h1" else "rejected"
     )
-
-
-def test_dropped_events_may_be_steps(verify):
-    assert "lost no step" in said(verify(CALL + span("a", "work", 20, 30, {}, droppedEventsCount=1)))
 
 
 def with_old_scope(text, other):
@@ -189,21 +160,6 @@ def test_second_reading_of_a_span(verify, text, outcome):
 def test_attribute_that_only_resembles_a_lock(verify, key):
     text = CALL + span("a", "build", 10, 30, {key: "5"}) + span("b", "build", 20, 40, {key: "5"})
     assert f"record no lock or role: `{key}`" in said(verify(text, skew=0))
-
-
-def test_repeated_attributes_are_named(verify):
-    log = {"timestamp": 2, "fields": [{"key": "event", "value": name} for name in ("x", "y")]}
-    notes = said(verify(jaeger(section("a", 1, "x", logs=[log]), section("b", 30, "x")), skew=0))
-    assert "several, such as 'event'" in notes
-    assert "@repeated" not in notes
-    assert "such as 'host.name'" in said(verify(on_host("h1", on_host("h2", FIRST)) + HOLDS, skew=0))
-
-
-@pytest.mark.parametrize("key", ["term", "raft.epoch", "shard", "is_leader", "db.mutex.owner"])
-def test_unread_attribute_of_a_state_is_always_named(verify, key):
-    many = {f"a.lock.k{number}": "x" for number in range(10)}
-    text = FIRST + span("a", "tick", 6, 7, many | {key: "5"}) + span("a", "tick", 8, 9, {key: "3"})
-    assert f"`{key}`" in said(verify(text + HOLDS, skew=0)).partition("Attributes not read")[2]
 
 
 def test_only_a_mapping_chooses_between_two_locks(verify, tmp_path):

@@ -8,7 +8,7 @@ import pytest
 import dscheck
 from dscheck.traces.events.event import Place
 from dscheck.traces.reading import guards
-from tests.traces.formats.test_ambiguous_steps import ACQUIRE, JOBS, LEADER, OTHER, RELEASE, span
+from tests.traces.formats.test_ambiguous_steps import ACQUIRE, JOBS, LEADER, OTHER, span
 
 CANDIDATE = {"role": "candidate"}
 LEADS = span("b", "lead", 20, 30, LEADER)
@@ -93,35 +93,6 @@ SPANS = {
 def test_outcome_of_spans(verify, name):
     spans, expected = SPANS[name]
     assert verify(spans).outcome == expected
-
-
-@pytest.mark.parametrize(
-    ("spans", "note"),
-    [
-        (ACQUIRE + RELEASE + OTHER, "acquire their lock when they end: 'acquire lock'."),
-        (ACQUIRE + span("a", "will release lock", 3, 4) + OTHER, "they start: 'will release lock', 'release lock'."),
-        (ACQUIRE + span("a", "unlock", 3, 4, status={"code": 2}) + OTHER, "their status is an error: 'unlock'."),
-        (span("a", "take 1", 1, 2) + span("a", "take 2", 3, 4) + HOLDS, "to end: 'take 1', 'hold lock'."),
-        (ACQUIRE + RELEASE + span("a", "grab", 10, 11) + OTHER, "nor release a lock: 'grab'."),
-        (ACQUIRE + RELEASE + span("a", "get lock", 10, 11, {}) + OTHER, "nor release a lock: 'get lock'."),
-        (span("a", "count elected", 10, 50, LEADER) + LEADS, "only once they end: 'count elected'."),
-        (span("a", "run", 1, 9, LEADER, [(5, "peer", CANDIDATE)]) + LEADS, "when they start: 'run', 'peer', 'lead'."),
-        (span("a", "take over", 1, 2, LEADER) + LEADS, "then resign: 'take over', 'lead'."),
-        (span("a", "serve", 1, 2, CANDIDATE) + LEADS + leads("b", 31, 32), "when they start: 'serve', 'lead'."),
-    ],
-    ids=lambda value: value[:16],
-)
-def test_acceptance_lists_the_reading_of_each_name(verify, spans, note):
-    assert note in said(verify(spans))
-
-
-@pytest.mark.parametrize("sender", ["01", "07"])
-def test_delivery_that_is_not_checked_is_stated(verify, sender):
-    sent = span("p", "send", 1, 2, {}, kind=4, spanId="01")
-    first = span("c", "process", 5, 6, {}, kind=5, spanId="02", parentSpanId="01")
-    second = span("c", "process", 8, 9, {}, kind=5, spanId="03", parentSpanId=sender)
-    assert "received no message" not in said(verify(sent + first))
-    assert "received no message" in said(verify(sent + first + second))
 
 
 def test_replicas_in_files_of_two_formats_are_two_nodes(verify):

@@ -97,19 +97,9 @@ def test_outcome_of_spans(verify, name):
     assert verify(spans).outcome == expected
 
 
-def test_acceptance_says_that_a_span_ends_the_role_of_another(verify):
-    active = span("a", "lead", 10, 50, {"role": "active"}) + span("a", "poll", 11, 12, FOLLOWER)
-    assert "end any other role of their node" in said(verify(active + LEADS, words={"active": "leader"}))
-
-
 def test_simultaneous_roles_with_a_word(verify):
     active = span("a", "lead", 10, 50, {"role": "active"}) + span("b", "lead", 20, 30, {"role": "active"})
     assert verify(INSTANT + active, words={"active": "leader"}).outcome == "unknown"
-
-
-def test_role_of_a_resource_is_listed_as_not_read(verify):
-    unread = span("a", "serve", 10, 50, {}).replace("[", '[{"key": "role"}, ', 2).replace('{"key": "role"}, ', "", 1)
-    assert "`role` of a resource" in said(verify(unread + LEADS + leads("c", 1, 2)))
 
 
 def test_merged_spans_keep_their_mapped_attributes(verify):

@@ -37,18 +37,6 @@ def test_one_long_unit_orders_operations():
     assert not one(OPERATION.format("start (min),end (minutes)", "1,2")).unit_doubt
 
 
-@pytest.mark.parametrize(
-    ("text", "words"),
-    [
-        (OPERATION.format("start (s),end", "1,2000"), "`end` is assumed to be in s"),
-        (OPERATION.format("start (ticks),end (frames)", "1,2"), "The remark in `start (ticks)` is not read"),
-    ],
-    ids=["bare", "remark"],
-)
-def test_assumed_readings_are_noted(text, words):
-    assert words in " ".join(one(text).notes)
-
-
 def test_an_announcement_without_a_node_prevents_acceptance():
     assert "no node" in "".join(one("node,role,text\na,leader,\n,,b became leader\n").unparsed)
 
@@ -76,38 +64,12 @@ def test_the_ending_of_a_name_should_suit_the_field(text):
     assert (end.node, end.function, end.value, end.time) == ("a", "get", 7, 2)
 
 
-@pytest.mark.parametrize(
-    "rules",
-    ["", "role = role\n", "node = node\n", "node = node\nrole = role\n"],
-    ids=["none", "amends", "node", "complete"],
-)
-@pytest.mark.parametrize(
-    ("text", "words"),
-    [
-        ('node,role,"x\nb,leader,y"\na,leader,\n', "from log:1 to 2 are read as the names"),
-        ("node,text,role\nb,won,follower,\n", "log:2 has more cells than the header"),
-        ("node,role\na,leader\nb;leader,\n", "log:3 is an event of a node, and not a title"),
-        ("node,role\n#SPILL!,leader\n", "#SPILL! is assumed to be as recorded"),
-        ("node,role\n1.23457E+15,leader\n", "1.23457E+15 is assumed to be as recorded"),
-    ],
-    ids=["header", "wide", "title", "error", "rounded"],
-)
-def test_a_doubtful_row_is_noted_under_any_mapping(text, words, rules):
-    assert words in " ".join(one(text, "csv", mapping=rules or None).notes)
-
-
-def test_a_given_unit_does_not_silently_replace_that_of_a_column():
+def test_a_given_unit_may_conflict_with_that_of_a_column():
     def with_unit(columns, rest):
         options = ReadOptions(times=TimeDefaults(unit="ms"))
         return read_source(source_of(MESSAGE.format(columns, rest), "log"), "csv", options)[0]
 
-    assert "`ts (s)` is read in ms" in " ".join(with_unit("ts (s),x", 1).notes)
-    assert "is read in" not in " ".join(with_unit("ts (ms),x", 1).notes)
     assert "Convert them to one unit" in with_unit("ts,ts_err (min)", 1).unit_doubt
-
-
-def test_a_remark_before_the_name_of_an_entry_is_noted():
-    assert "Read `vars (before).x` as `vars.x`." in one("node,vars (before).x\na,1\n", "csv").notes
 
 
 def test_a_cell_may_be_as_long_as_a_line():

@@ -272,11 +272,5 @@ def test_a_unit_in_the_header_goes_with_whole_numbers() -> None:
         one('{"format":"dscheck-trace/1","clock":{"unit":"ms"}}\n{"node":"a","ts":1.5}\n')
 
 
-def test_possible_thousands_separator_is_noted() -> None:
-    table = "node;f;kind;value\na;write;invoke;1.500\na;write;ok;2.500\n"
-    assert any("1.500" in note for note in one(table).notes)
-    assert not any("1.500" in note for note in one(table.replace(";", ",")).notes)
-
-
 def test_start_and_end_in_different_units_are_doubted() -> None:
     assert "ms and us" in one("client,op,value,start (ms),end (us)\n1,write,1,10,20000\n").unit_doubt

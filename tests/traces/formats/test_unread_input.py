@@ -72,17 +72,6 @@ def test_shiviz_rules_for_a_kind_apply_to_the_kind_in_a_group(verified):
     assert verified('a {"a":1} send m\nb {"b":1} recv m\n', mapping=mapping).outcome == "rejected"
 
 
-def test_itf_states_of_a_converted_trace_are_said_to_be_unread(verified, path):
-    verified(CONSISTENT)
-    assert "variables of the states are not read" in assumptions(dscheck.verify(converted(path, "itf")).traces[0])
-
-
-def test_jepsen_index_without_time_is_said_to_be_unread(verified):
-    operations = [("invoke", "write"), ("ok", "write"), ("invoke", "read"), ("ok", "read")]
-    text = "".join(f"{{:process 0 :type :{kind} :f :{f} :value 1 :index 7}}\n" for kind, f in operations)
-    assert "Fields not read: `index`" in assumptions(verified(text))
-
-
 @pytest.mark.parametrize("form", ["native", "itf"])
 def test_guessed_reading_stays_unknown_after_conversion(verified, path, form):
     assert verified("INFO node=a role=leader term=1\nINFO node=b term=1 boss=1\n").outcome == "unknown"

@@ -136,10 +136,3 @@ def test_second_leader_in_other_attributes(verified, values, outcome):
     first = span("a", "tick", 1, 2, {"role": "leader", "term": 2})
     spans = first, span("b", "tick", 1, 2, {"role": "follower", "term": 1}), span("b", "tick", 5, 6, values)
     assert verified(json_lines(*spans), words={"active": "leader"}).outcome == outcome
-
-
-def test_change_of_role_without_a_role_is_stated(verified):
-    spans = span("a", "tick", 1, 2, {"role": "leader", "term": 2}), span("b", "become leader", 5, 6, {"term": 2})
-    follower = span("b", "tick", 1, 2, {"role": "follower", "term": 1})
-    (result,) = verified(json_lines(*spans, follower)).traces
-    assert "'become leader' has no role" in " ".join(result.assumptions)

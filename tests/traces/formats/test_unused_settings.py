@@ -44,7 +44,6 @@ NOTED = {
     "carry": (LOG, {"mapping": "carry = node"}, "without a rule for `node`"),
     "keep that drops its kind": (lines({"kind": "send"}, *MESSAGE), {"mapping": RULES + "send.keep = node"}, "`send.`"),
     "header rule of a kind": (lines(*MESSAGE), {"mapping": RULES + "send.header.gaps = true"}, "`send.`"),
-    "delay without messages": (lines(header(delay=0, clock=False), A, B), {}, "sets no bound"),
 }
 DOUBTED = {
     "delimiter that matches": (f"{LOG}---\n{LOG}", {"delimiter": "^---$"}, "one file per execution"),

@@ -10,7 +10,6 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events import packed_events
 from dscheck.traces.runner import verification as trace_verification
 
-LOCK = "specs/centralized_lock.dsc"
 A = [{"node": "a", "kind": "send", "msg": "m", "peer": "b"}, {"node": "a", "kind": "recv", "msg": "n"}]
 B = [{"node": "b", "kind": "recv", "msg": "m"}, {"node": "b", "kind": "send", "msg": "n", "peer": "a"}]
 IDLE = [{"node": "c", "action": "wait"}]
@@ -35,24 +34,23 @@ def written(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize(
-    ("files", "why"),
+    "files",
     [
-        ([A, B], "a receives n (1:2), which b sends (2:2)"),
-        ([IDLE, B, A], "b receives m (2:1), which a sends (3:1)"),
-        ([[{"node": "a", "vc": {"a": 1}}], [{"node": "b", "vc": {"a": 1, "b": 1}}]], "clocks in 2 count"),
-        (['a {"a":1}\nbegin\n', 'b {"a":1, "b":1}\nreceive\n'], "clocks in 2 count the events of a"),
-        ([[{"node": "a", "dot": ["a", 1], "key": 1}], [{"node": "b", "vv": {"a": 1}, "key": 1}]], "clocks in 2"),
-        ([[{"node": "P1", "vc": [0, 1]}], [{"node": "P0", "vc": [1, 0]}, {"node": "P0", "vc": [2, 1]}]], "clocks"),
-        ([[{"node": "b", "vc": [0, 1]}], [{"node": "a", "vc": [1, 0]}, {"node": "a", "vc": [2, 1]}]], "clocks in"),
-        ([[{"node": "P1", "vc": {"0": 0, "1": 1}}], [{"node": "P0", "vc": {"0": 1, "1": 1}}]], "clocks in"),
+        [A, B],
+        [IDLE, B, A],
+        [[{"node": "a", "vc": {"a": 1}}], [{"node": "b", "vc": {"a": 1, "b": 1}}]],
+        ['a {"a":1}\nbegin\n', 'b {"a":1, "b":1}\nreceive\n'],
+        [[{"node": "a", "dot": ["a", 1], "key": 1}], [{"node": "b", "vv": {"a": 1}, "key": 1}]],
+        [[{"node": "P1", "vc": [0, 1]}], [{"node": "P0", "vc": [1, 0]}, {"node": "P0", "vc": [2, 1]}]],
+        [[{"node": "b", "vc": [0, 1]}], [{"node": "a", "vc": [1, 0]}, {"node": "a", "vc": [2, 1]}]],
+        [[{"node": "P1", "vc": {"0": 0, "1": 1}}], [{"node": "P0", "vc": {"0": 1, "1": 1}}]],
     ],
 )  # fmt: skip
-def test_files_of_one_run_are_one_trace(files, why, written):
+def test_files_of_one_run_are_one_trace(files, written):
     names = written(**{str(at): file for at, file in enumerate(files, start=1)})
     report = dscheck.verify(names)
     (trace,) = report.traces
     assert (trace.files, trace.name, report.apart) == (tuple(names), f"1 and {len(files) - 1} more", "")
-    assert why in trace.notes[0]
     assert report.ok, str(report)
     apart = dscheck.verify(names, merge=False)
     assert len(apart.traces) + len(apart.errors) == len(names)  # a list of entries may need all files to be understood
@@ -110,33 +108,31 @@ RESTARTED = [{"node": "a", "kind": "recv", "msg": "n2", "vc": {"a": 1}}, {"node"
 
 @pytest.mark.parametrize("limit", [1, 1000])
 @pytest.mark.parametrize(
-    ("files", "numbers", "note"),
+    ("files", "numbers"),
     [
-        ({"a": A, "b": B, "a2": [{"node": "a", "lc": 1}]}, {"a": ["a:1", "a:2", "a2:1"], "b": ["b:1", "b:2"]},
-         "span several"),
+        ({"a": A, "b": B, "a2": [{"node": "a", "lc": 1}]}, {"a": ["a:1", "a:2", "a2:1"], "b": ["b:1", "b:2"]}),
         ({"new": [{"node": "a", "ts": 9}], "old": [{"node": "a", "ts": 1}, {"node": "a", "ts": 2}]},
-         {"a": ["old:1", "old:2", "new:1"]}, "span several"),
+         {"a": ["old:1", "old:2", "new:1"]}),
         ({"new": [{"node": "a", "seq": 3}], "old": [{"node": "a", "seq": 1}, {"node": "a", "seq": 2}]},
-         {"a": ["old:1", "old:2", "new:1"]}, "as requested"),
+         {"a": ["old:1", "old:2", "new:1"]}),
         ({"a": [{"node": "a", "vc": {"a": 1}}, {"node": "a", "vc": {"a": 2}}], "a2": RESTARTED,
           "b": [{"node": "b", "kind": "send", "msg": "n2", "vc": {"b": 1, "a": 1}}]},
-         {"a": ["a:1", "a:2", "a2:1", "a2:2"]}, "messages determine the order"),
+         {"a": ["a:1", "a:2", "a2:1", "a2:2"]}),
         ({"a": [{"node": "a", "vc": {"a": 1}}], "a2": [{"node": "a", "vc": {"a": 2}}]},
-         {"a": ["a:1", "a2:1"]}, "span several"),
+         {"a": ["a:1", "a2:1"]}),
         ({"a": [{"node": "a", "seq": 2}, {"node": "a", "seq": 1}], "a2": [{"node": "a", "seq": 1}]},
-         {"a": ["a:2", "a:1", "a2:1"]}, "span several"),
+         {"a": ["a:2", "a:1", "a2:1"]}),
         ({"a": [{"node": "a", "seq": 2}, {"node": "b"}], "a2": [{"node": "a", "seq": 1}, {"node": "b"}]},
-         {"a": ["a2:1", "a:1"], "b": ["a:2", "a2:2"]}, "Events of b span"),
+         {"a": ["a2:1", "a:1"], "b": ["a:2", "a2:2"]}),
         ({"a": [{"node": "a", "seq": seq} for seq in (1, 2)], "a2": [{"node": "a", "seq": seq} for seq in (3, 1)]},
-         {"a": ["a:1", "a:2", "a2:1", "a2:2"]}, "span several"),
+         {"a": ["a:1", "a:2", "a2:1", "a2:2"]}),
     ],
 )  # fmt: skip
-def test_node_may_continue_in_another_file(files, numbers, note, limit, written, monkeypatch):
+def test_node_may_continue_in_another_file(files, numbers, limit, written, monkeypatch):
     monkeypatch.setattr(packed_events, "MAX_RESTORABLE_EVENTS", limit)
     seen = []
     monkeypatch.setattr(trace_verification, "with_known_facts", lambda trace, _: seen.append(trace) or trace)
     report = dscheck.verify(written(**files), merge=True)
-    assert note in report.traces[0].notes[-1]
     assert not any(finding.outcome == "rejected" for finding in report.traces[0].findings), str(report)
     for node, places in numbers.items():
         ordered = sorted((event for event in seen[0].events if event.node == node), key=lambda event: event.seq)

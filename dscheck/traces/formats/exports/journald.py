@@ -10,7 +10,7 @@ from functools import lru_cache
 from itertools import chain
 from typing import Any
 
-from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Fact, Place
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
@@ -50,9 +50,6 @@ _DOCUMENTED = lazy_pattern(
 _RESERVED = ("_", "@", "SYSLOG_", "CODE_", "CONTAINER_")  # No custom field starts like this.
 _TYPE_ID = lazy_pattern(r"[0-9a-fA-F]{32}")  # a `MESSAGE_ID` as the journal defines it, for a type of log message
 _CURSOR = lazy_pattern(r"s=(\w+);i=([0-9a-f]{1,16})\b")  # the id of a sequence, and the number of the entry in it
-_JOINED = Assumption(
-    AssumptionKind.IDENTITY, "Writers whose cursors are out of order are assumed to share no node.", EVERY_SUBJECT
-)
 _RECORD_SEPARATOR = "\x1e"
 _SHOWN_CURSOR = "-- cursor: "  # starts the line that `--show-cursor` appends
 _SIZE_BYTES = 8
@@ -82,15 +79,11 @@ def lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
     if direction.is_reversed:
         skipped.facts.append(Fact.NEWEST_FIRST)
         for (line, envelope, text), _ in reversed(held):
-            if False in direction.cursor_falls:
-                skipped.assume(_JOINED)
             yield from message_lines(line, envelope, text, skipped)
         return
     direction = _Direction()
     for message, entry in chain(held, messages):
         direction.add(message, entry)
-        if True in direction.cursor_falls:
-            skipped.assume(_JOINED)
         yield from message_lines(*message, skipped)
     if direction.misplaced:
         skipped.doubt(
@@ -104,14 +97,12 @@ class _Direction:
     Attributes:
         rises: some entry is newer than the previous one of its writer.
         misplaced: the first line whose cursor is older than the previous one of its writer or node, or 0.
-        cursor_falls: whether the cursor fell, for each change from one entry of a sequence to the next.
     """
 
     def __init__(self) -> None:
         self.rises = False
         self.misplaced = 0
-        self.cursor_falls: set[bool] = set()
-        self._numbers: dict[object, int] = {}  # the last of each sequence, and of each writer and node in it
+        self._numbers: dict[object, int] = {}  # the last of each writer and node in each sequence
         self._last: dict[object, tuple[str | None, int, int]] = {}  # the sequence, the number and the time
         self._time: int | None = None
         self._steps: set[bool] = set()  # whether the time fell, for each change from one entry to the next
@@ -131,13 +122,12 @@ class _Direction:
         sequence, number = (cursor[1], int(cursor[2], 16)) if cursor else (None, 0)
         if self._time is not None and time != self._time:
             self._steps.add(time < self._time)
-        if cursor and (step := self._advance(sequence, number)):
-            self.cursor_falls.add(step < 0)
         writer = envelope.get(CONTAINER)
         if cursor:
             node = named_node(message)
             for owner in [("writer", writer), ("node", node)] if node else [("writer", writer)]:
-                step = self._advance((sequence, owner), number)
+                step = number - self._numbers.get((sequence, owner), number)
+                self._numbers[sequence, owner] = number
                 self.rises |= step > 0
                 self.misplaced = self.misplaced or (line if step < 0 else 0)
         last_sequence, last_number, last_time = self._last.get(writer, (None, 0, time))
@@ -147,11 +137,6 @@ class _Direction:
         if step < 0:
             self._falling.add(writer)
         self._last[writer], self._time = (sequence, number, time), time
-
-    def _advance(self, key: object, number: int) -> int:
-        step = number - self._numbers.get(key, number)
-        self._numbers[key] = number
-        return step
 
 
 def _messages(source: Source, skipped: SkippedLines) -> _Messages:

@@ -5,7 +5,6 @@ from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
-from pathlib import Path
 from typing import Any
 
 from dscheck.base.wording import hint
@@ -13,18 +12,16 @@ from dscheck.host.interpreter import gc_paused
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.events.packed_events import packed
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import NO_OPTIONS, Reader, ReadOptions
-from dscheck.traces.formats.sources import Source, open_source, source_of
+from dscheck.traces.formats.sources import Source, open_source
 from dscheck.traces.reading.mapping.log_pattern import compiled
 from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.reading.mapping.unused_settings import with_unused_settings
 from dscheck.traces.reading.skipped_lines import with_doubts_of_source
-
-_COMPLETE_EXPORT = Assumption(AssumptionKind.COMPLETENESS, "The export is assumed to omit and to repeat no record.")
 
 
 def _imported(path: str) -> Any:
@@ -50,8 +47,7 @@ def _export_reader(name: str, about: str) -> Reader:
         has_pattern = options.pattern or mapping_of(options).pattern
         lines = _imported(f"exports.{name}.lines")
         messages = partial(lines, defaults=options.times) if name == "cloudwatch" else lines
-        traces = (text_log.read if has_pattern else service_log.read)(source, options, why, name, messages)
-        return tuple(replace(trace, notes=(*trace.notes, _COMPLETE_EXPORT)) for trace in traces)
+        return (text_log.read if has_pattern else service_log.read)(source, options, why, name, messages)
 
     return replace(_reader(name, about, f"exports.{name}"), read=read)
 
@@ -215,13 +211,3 @@ def _with_recognized_mapping(source: Source, options: ReadOptions, *, is_export:
 def read_traces(paths: Iterable[str], name: str | None = None, options: ReadOptions = NO_OPTIONS) -> tuple[Trace, ...]:
     """Read the executions in plain or gzip-compressed files; `-` is standard input."""
     return tuple(trace for path in paths for trace in read_source(open_source(path), name, options))
-
-
-def nodes_at_first(path: str, name: str | None, options: ReadOptions) -> tuple[str, ...]:
-    """Return the nodes in the first lines of a file, or nothing if those lines cannot be read on their own."""
-    try:
-        head = open_source(path).head if Path(path).is_file() else ""
-        traces = read_source(source_of(head[: head.rfind("\n") + 1], path), name, options)
-    except TraceError:
-        return ()
-    return tuple(dict.fromkeys(node for trace in traces for node in nodes_in(trace.events)))

@@ -9,11 +9,11 @@ import csv
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import islice, tee
+from itertools import islice
 from typing import Any
 
 from dscheck.base.record import record
-from dscheck.traces.account import Cause, about_times
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.formats.fields import FIELDS
@@ -171,11 +171,9 @@ def _translated(names: Sequence[str], words: _Words) -> tuple[str, ...]:
 NAME = "csv"
 _Rows = Iterator[tuple[int, TextRecord]]
 _NUMBER = lazy_pattern(r"(\d{1,19})(?:[.,](\d*))?")
-_GROUPED = lazy_pattern(r"-?[1-9]\d{0,2}\.\d{3}", re.ASCII)  # the point may be a thousands separator
 
 _RULE = lazy_pattern(r"[:|,;\s]*+[-=][-=:+|,;\s]*+")  # the line that Markdown and SQL clients put below the header
 _COUNTER = lazy_pattern(r"(?<!\S)(?:term|h?lc|v[cv](?:\.\S+?)?)=(?:[\[{]|\d++(?!\S))")
-_SUMMARY = lazy_pattern(r"#.*|(?:grand |sub)?totals?|sum|count|summe|gesamt", re.IGNORECASE)  # in place of a node
 
 _TRUE = ("WAHR", "VRAI", "VERDADERO", "VERDADEIRO", "VERO", "WAAR", "PRAWDA")  # localized spreadsheet Booleans
 _FALSE = ("FALSCH", "FAUX", "FALSO", "ONWAAR", "FAŁSZ")
@@ -184,8 +182,6 @@ _KIND_CELLS = frozenset(("kind", kind) for kind in ("send", "recv", "invoke", "o
 _ERRORS = frozenset(
     ("#N/A", "#NV", "#REF!", "#BEZUG!", "#VALUE!", "#WERT!", "#DIV/0!", "#NAME?", "#NULL!", "#NUM!", "#ZAHL!")
 )
-# What a spreadsheet shows in place of a value: any error, a column that is too narrow, or a rounded number.
-_STAND_IN = lazy_pattern(r"#[^\W\d_][\w/]*[!?]|#N[/.]?[ABDV]|#{3,}|-?\d[.,]\d+E\+\d+")
 
 
 def looks_like(head: str, name: str) -> str | None:
@@ -218,9 +214,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     point = "." if table.separator == "," else None
     columns = list(zip(table.names, table.fields, strict=True))
     reader = MappedReader(source.name, options, table.native_record, point=point, columns=columns)
-    notes: dict[str, str] = {}
-    _skip_title(source, table, reader.skipped, notes)
-    rows = _rows(source, table, reader.skipped, notes, reader.mapping)
+    _skip_title(source, table, reader.skipped)
+    rows = _rows(source, table, reader.skipped, is_native=not reader.mapping.rules)
     for name, field in columns if reader.mapping.is_partial else ():
         parts = (other for other in table.fields if other.startswith(f"{field}.") and other not in mapping.replaced)
         if field in ("vc", "vv") and field not in mapping.replaced and any(parts):
@@ -232,16 +227,16 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         trace = reader.trace(rows, NAME, why)
     finally:
         csv.field_size_limit(limit)
-    guesses = _column_notes(table, reader.mapping) if reader.mapping.is_partial else ()
     if len(units) > 1:
         doubt = f"The columns of times in {source.name} are in {' and '.join(units)}. Convert them to one unit."
         trace = replace(trace, unit_doubt=doubt)
     elif units and any(base.scale != UTC for base in trace.time_bases.values()):
         spelling = (units[0], Place(source.name, table.line))
         trace = replace(trace, spellings={**trace.spellings, (UNIT_OF_TIME, options.times.unit): spelling})
-    return (
-        replace(trace, notes=(*guesses, *trace.notes, *map(about_times, _unit_notes(timed, given)), *notes.values())),
-    )
+    by_default = [column for column in columns if reader.mapping.is_partial and column[1] not in mapping.replaced]
+    if aliases := [f"`{name}` as `{field}`" for name, field in by_default if field != _field(name)]:
+        trace = replace(trace, notes=(f"Read {', '.join(aliases)}.", *trace.notes))
+    return (trace,)
 
 
 def _time_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
@@ -270,17 +265,6 @@ def _time_units(columns: Sequence[tuple[str, str]], given: str | None) -> list[s
     return sorted(units)
 
 
-def _unit_notes(columns: Sequence[tuple[str, str]], given: str | None) -> Iterator[str]:
-    """Name a column of times whose remark is not understood, or which takes its unit from elsewhere."""
-    if given and (overruled := [column[0] for column in columns if _time_units([column], None) not in ([], [given])]):
-        yield f"`{overruled[0]}` is read in {given}, the unit that was given for the trace."
-    others = [(name, field) for name, field in columns if not _TIME_UNIT.search(name)]
-    if remarked := next((name for name, _ in others if _UNIT.search(name)), None):
-        yield f"The remark in `{remarked}` is not read, so all times are assumed to have one unit and zone."
-    elif not given and len(units := _time_units(columns, None)) == 1:
-        yield from (f"`{name}` is assumed to be in {units[0]}." for name, field in others if field != "ts")
-
-
 def _with_shown_units(rows: _Rows, column: str, units: list[str]) -> _Rows:
     """Yield the rows, and add to `units` those that the numbers of a column show by their size or their fraction."""
     for line, row in rows:
@@ -299,36 +283,15 @@ def _with_entries(rows: _Rows, table: Table, name: str, field: str, skipped: Ski
         yield line, row
 
 
-def _column_notes(table: Table, mapping: FieldMapping) -> Iterator[str]:
-    """Name the columns that are taken for a field of another name, and those that a rule or a later column replaces."""
-    columns = [(name, field) for name, field in zip(table.names, table.fields, strict=True) if name]
-    sources = {field: name for name, field in columns if field not in mapping.replaced}
-    if aliases := [f"`{name}` as `{field}`" for field, name in sources.items() if _is_renamed(name, field)]:
-        yield f"Read {', '.join(aliases)}."
-    if ignored := [name for name, _ in columns if name.startswith("@") and name not in mapping.source_paths]:
-        yield f"`{ignored[0]}` is not read, like any column whose name starts with @."
-    read = mapping.source_paths.union(sources.values())
-    if replaced := [f"`{name}`" for name, _ in columns if name not in read]:
-        yield f"Other columns take the place of {', '.join(replaced)}."
-
-
-def _is_renamed(name: str, field: str) -> bool:
-    """Return whether a column is read as a field by an alias, or without a remark in brackets that is not its unit."""
-    is_unit = field in ("ts", "ts_err") and _TIME_UNIT.search(name)
-    return field != name and (field != _field(name) or bool(_UNIT.search(name.partition(".")[0]) and not is_unit))
-
-
-def _skip_title(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str]) -> None:
+def _skip_title(source: Source, table: Table, skipped: SkippedLines) -> None:
     """Account for the lines above the header row. Sorting a file moves rows there."""
     for number, line in enumerate(source.head.split("\n")[: table.line - 1], 1):
         skipped.watch_for_loss(number, line)
-        rows = list(filter(None, (_at([line], 0, separator) for separator in {table.separator, *_SEPARATORS})))
+        rows = filter(None, (_at([line], 0, separator) for separator in {table.separator, *_SEPARATORS}))
         if any(_may_be_row(row, table, has_spec=skipped.has_spec) for row in rows):
             skipped.add_possible_event(number, "looks like a row, but is above the names of the columns")
         elif line.strip(f" {table.separator}") and not _FOR_EXCEL.fullmatch(line.strip(" ")):
             skipped.add_text(number, line)
-            if any(sum(map(bool, row.names)) > 1 for row in rows):
-                notes.setdefault("above", f"It is assumed that {Place(source.name, number)} is a title, and not a row.")
 
 
 def _may_be_row(row: Table, table: Table, *, has_spec: bool) -> bool:
@@ -343,55 +306,23 @@ def _may_be_row(row: Table, table: Table, *, has_spec: bool) -> bool:
     return row.separator == table.separator and _fullness(row) == (True, len(table.names))
 
 
-def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, str], mapping: FieldMapping) -> _Rows:
-    """Yield the rows, and add the first note on each topic to `notes`."""
-    named = not mapping.rules
-    columns = table.fields if named else table.names
-    place = Place(source.name, table.line)
+def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: bool) -> _Rows:
+    """Yield the rows below the header. `is_native` says that no mapping gives the columns their meaning."""
+    columns = table.fields if is_native else table.names
     twice = next((name for at, name in enumerate(columns) if name and name in columns[:at]), None)
     if twice is not None:
-        raise TraceError(place, f"two columns have the same name: {twice}")
+        raise TraceError(Place(source.name, table.line), f"two columns have the same name: {twice}")
     # Of two columns with one name, an alias makes only the first a field.
     namesakes = [(at, name) for at, name in enumerate(table.names) if name and name in table.names[at + 1 :]]
-    unnamed = [at for at, name in enumerate(table.names) if not name]
     titles = {*map(str.lower, table.names), *FIELDS, *(word for words in _EVENT_ALIASES.values() for word in words)}
     own = frozenset(name.lower() for name in table.names if name)
-    of_node = dict(zip(table.fields, table.names, strict=True)).get("node", "")
-    node = of_node.lower()
-    if "node" in mapping.fields:
-        of_node = next((name for name, field in mapping.sources if field == "node" and name in table.names), "")
-    # A header of several lines is read again, strictly: a stray quote may have joined rows to it.
-    above = line = table.line - 1 if table.above > table.line else table.above
-    lines, copies = tee(text + "\n" for _, text in islice(source.lines(), above, None))
-    reader = csv.reader(lines, delimiter=table.separator, skipinitialspace=True, strict=True)
-    while True:
-        start = line + 1
-        try:
-            cells = next(reader, None)
-        except csv.Error as error:
-            raise TraceError(Place(source.name, start), f"the row cannot be read: {error}") from None
-        if cells is None:
-            return
-        line = above + reader.line_num
-        written = next(copies) if line == start else "".join(islice(copies, line + 1 - start))
-        if start == table.line:
-            notes["names"] = f"The lines from {place} to {line} are read as the names of the columns, and not as rows."
-            continue
-        if _RULE.fullmatch(written):
-            skipped.add(start)
-            continue
-        cells = [cell.strip() for cell in cells]
-        is_header = _is_header(cells, table, titles, own, node)
-        if is_header and _repeats(cells, table.names):
-            notes.setdefault("again", f"{Place(source.name, start)} repeats the header; the run is assumed to go on.")
-            skipped.add(start)
-            continue
-        if is_header:
+    node = dict(zip(table.fields, table.names, strict=True)).get("node", "").lower()
+    for start, cells in _cells(source, table, skipped):
+        if _is_header(cells, table, titles, own, node):
+            if _repeats(cells, table.names):
+                skipped.add(start)
+                continue
             source.doubt(start, "names the columns again, in another way", Cause.AMBIGUOUS)
-        elif is_header is None and "header" not in notes:
-            notes["header"] = f"It is assumed that {Place(source.name, start)} is a row, although it names a column."
-        if not any(cells):
-            continue
         skipped.watch_for_loss(start, ", ".join(filter(None, cells)))
         if len(cells) < len(columns) or any(cells[len(columns) :]):
             raise TraceError(
@@ -399,35 +330,35 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, notes: dict[str, 
                 f"the row has {len(cells)} cells, line {table.line} names {len(columns)} columns",
                 "quote cells that contain the separator, and keep the separators of empty cells at the end",
             )
-        if len(cells) > len(columns) and "wide" not in notes:
-            wide = f"{Place(source.name, start)} has more cells than the header"
-            notes["wide"] = f"{wide}; it is assumed that no separator within a cell has shifted them."
         row = {name: _TRUTH.get(cell, cell) for name, cell in zip(table.names, cells, strict=False) if name and cell}
         for at, name in namesakes:
             if _TRUTH.get(cells[at], cells[at]) != row.get(name, ""):
                 skipped.doubt(start, f"gives `{name}` two values", Cause.AMBIGUOUS)
-        if of_node in row and "title" not in notes and (len(row) == 1 or _SUMMARY.fullmatch(row[of_node])):
-            what = "a row" if mapping.keep else "an event of a node"
-            notes["title"] = f"It is assumed that {Place(source.name, start)} is {what}, and not a title."
-        if named and not _ERRORS.isdisjoint(cells):
+        if is_native and not _ERRORS.isdisjoint(cells):
             _refuse_errors(dict(zip(columns, cells, strict=False)), Place(source.name, start))
-        may_stand_in = "stand-in" not in notes and ("#" in written or "E+" in written)
-        if may_stand_in and (cell := next(filter(_STAND_IN.fullmatch, cells), "")):
-            shown = f"{Place(source.name, start)}: {cell}"
-            notes["stand-in"] = f"{shown} is assumed to be as recorded, although a spreadsheet may have written it."
-        if table.separator != "," and "point" not in notes and (cell := next(filter(_GROUPED.fullmatch, cells), "")):
-            notes["point"] = (
-                f"{Place(source.name, start)}: {cell} is read as a fraction, and not as {cell.replace('.', '')}."
-            )
-        if "unnamed" not in notes and (numbers := [str(at + 1) for at in unnamed if cells[at]]):
-            notes["unnamed"] = f"Columns without a name are not read, such as column {numbers[0]}."
         yield start, TextRecord(row)
 
 
-def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozenset[str], node: str) -> bool | None:
-    """Return whether the cells of a row are the header of an appended table, which may have new columns.
+def _cells(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tuple[int, list[str]]]:
+    """Yield the first line and the cells of each row that is neither empty nor a rule."""
+    # The header is read again, strictly: a stray quote may have joined rows to it.
+    above = table.line - 1 if table.above > table.line else table.above
+    lines = (text + "\n" for _, text in islice(source.lines(), above, None))
+    reader = csv.reader(lines, delimiter=table.separator, skipinitialspace=True, strict=True)
+    start = above + 1
+    try:
+        for cells in reader:
+            if _RULE.fullmatch(table.separator.join(cells)):
+                skipped.add(start)
+            elif start != table.line and any(stripped := [cell.strip() for cell in cells]):
+                yield start, stripped
+            start = above + reader.line_num + 1
+    except csv.Error as error:
+        raise TraceError(Place(source.name, start), f"the row cannot be read: {error}") from None
 
-    Return None for a row of words that shares too few names with the header to tell.
+
+def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozenset[str], node: str) -> bool:
+    """Return whether the cells of a row are the header of an appended table, which may have new columns.
 
     Args:
         titles: all known names of columns.
@@ -445,7 +376,7 @@ def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozen
         return True
     if any(word[:1].isdigit() or word in ("true", "false") for word in words):
         return False
-    return True if len(words & own) > 1 and (not node or node in words) else None
+    return len(words & own) > 1 and (not node or node in words)
 
 
 def _repeats(cells: Sequence[str], names: Sequence[str]) -> bool:

@@ -19,7 +19,7 @@ from dscheck.traces.events.recorded_values import Map
 from dscheck.traces.formats.readers.json_lines import RECORD, header_in, read_parsed
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
-from dscheck.traces.formats.tagged_values import LARGEST_PLAIN, decode
+from dscheck.traces.formats.tagged_values import decode
 
 NAME = "itf"
 ACTION = "mbt::actionTaken"
@@ -30,9 +30,9 @@ TAGGED = "#bigint"  # header field: even small integers are written as `{"#bigin
 OPTIONS = "options"  # in `#meta`: dscheck encoded nulls as `Option` variants
 _META = re.compile(r'\s*\{\s*"#meta"\s*:\s*\{[^}]*"format"\s*:\s*"ITF"')
 _KEYS = re.compile(r'\s*\{(?=(?s:.*)"vars"\s*:\s*\[)(?=(?s:.*)"states"\s*:\s*\[)')
+_SMALL_TAGGED = re.compile(r'"#bigint"\s*:\s*"-?\d{1,15}"')
 _AT_TOP = frozenset({META, "vars", "params", "states", "loop"})
 HEADER_KEYS = _AT_TOP | {FIRST, TAGGED}
-_EMBEDDED = f"The events are those that `dscheck convert` stored in `{META}`; the variables of the states are not read."
 
 
 def looks_like(head: str, file_name: str) -> str | None:
@@ -72,7 +72,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         )
     if isinstance(written := _meta(top).get(RECORD), dict):
         traces = read_parsed(_embedded_records(written, states, source.name), source.name, options, why)
-        return tuple(replace(trace, format=NAME, notes=(_EMBEDDED, *trace.notes)) for trace in traces)
+        return tuple(replace(trace, format=NAME) for trace in traces)
     if _meta(top).pop(OPTIONS, None) is True:
         states = [(line, _with_nulls(state)) for line, state in states]
     events: list[Event] = []
@@ -87,21 +87,19 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
                 events.append(_event(state, place, position, seen))
         except (ValueError, RecursionError) as error:
             raise TraceError(place, f"state {position} cannot be read: {error}") from None
-    events, notes = _mark_stuttering(events, initial)
+    events = _mark_stuttering(events, initial)
     if _has_maps_from_nodes(initial, seen.keys() - {EVERYWHERE}):
         events = [
             replace(event, node=EVERYWHERE, seq=number, other={**event.other, META: states[number][1].get(META)})
             for number, event in enumerate(events, 1)
         ]
         seen.clear()
-        notes = (*notes, f"The states are global, so `node` in `{META}` is not checked: any process may take a step.")
     nodes = tuple(seen) or (EVERYWHERE,)
     other = _rest(top) | {FIRST: {name: states[0][1][name] for name in (META, ACTION, PICKS) if name in states[0][1]}}
-    if _small_integers([state for _, state in states]) == {True}:
+    if _SMALL_TAGGED.search(cursor.text):
         other[TAGGED] = True
     header = TraceHeader(options.order or "total", nodes, initial=initial, other=other)
-    if loop is not None:
-        notes = (*notes, f"After the last state, the execution loops back to state {loop}. That step is not checked.")
+    notes = () if loop is None else (f"The step that loops back to state {loop} is not checked.",)
     return (Trace(source.name, NAME, why, header, tuple(events), notes),)
 
 
@@ -172,8 +170,8 @@ def _event(state: dict[str, Any], place: Place, position: int, seen: dict[str, i
     )  # fmt: skip
 
 
-def _mark_stuttering(events: list[Event], initial: dict[str, Any]) -> tuple[list[Event], tuple[str, ...]]:
-    """Turn trailing stuttering steps into observations, with a note. A TLA+ behaviour stutters after it terminates."""
+def _mark_stuttering(events: list[Event], initial: dict[str, Any]) -> list[Event]:
+    """Turn trailing stuttering steps into observations. A TLA+ behaviour stutters after it terminates."""
     moving = len(events)
     while moving:
         last = events[moving - 1]
@@ -181,10 +179,8 @@ def _mark_stuttering(events: list[Event], initial: dict[str, Any]) -> tuple[list
         if last.action is not None or last.variables != before:
             break
         moving -= 1
-    if moving == len(events):
-        return events, ()
     still = [replace(event, other={**event.other, "observes": True}) for event in events[moving:]]
-    return [*events[:moving], *still], (f"From state {moving} on, the execution only stutters.",)
+    return [*events[:moving], *still]
 
 
 def _extra_fields(state: dict[str, Any], picks: dict[str, Any], position: int) -> Mapping[str, Any]:
@@ -199,25 +195,6 @@ def _extra_fields(state: dict[str, Any], picks: dict[str, Any], position: int) -
     if plain or (PICKS in state and not picks):
         extra[PICKS] = plain
     return extra or NOTHING
-
-
-def _small_integers(states: list[dict[str, Any]]) -> set[bool]:
-    """Return the styles in which the states write small integers: True for `#bigint`, False for plain."""
-    results: set[bool] = set()
-    stack: list[Any] = [value for state in states for name, value in state.items() if name != META]
-    while stack:
-        value = stack.pop()
-        if type(value) is int:
-            results.add(False)
-        elif isinstance(value, list):
-            stack += value
-        elif isinstance(value, dict):
-            digits = value.get("#bigint") if len(value) == 1 else None
-            if not isinstance(digits, str):
-                stack += value.values()
-            elif len(digits) < len(str(LARGEST_PLAIN)):
-                results.add(True)
-    return results
 
 
 def _is_none(value: Any) -> bool:

@@ -19,14 +19,13 @@ from itertools import chain
 from types import NoneType
 from typing import Any
 
-from dscheck.base.wording import listed
-from dscheck.traces.account import Cause, detail
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Event, EventKind, Place, Trace, draft, finished
-from dscheck.traces.events.packed_events import FINAL, EventColumns, EventList, marks_of, nodes_in, times_of
+from dscheck.traces.events.packed_events import EventColumns, EventList, marks_of, nodes_in, times_of
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.bulk_reading import irregular_lines
-from dscheck.traces.formats.edn import Loss, values
+from dscheck.traces.formats.edn import values
 from dscheck.traces.formats.edn_names import EdnNames
 from dscheck.traces.formats.independent_keys import with_independent_keys
 from dscheck.traces.formats.json_text import STRICT_RECORD_DECODER, JsonCursor
@@ -43,7 +42,7 @@ from dscheck.traces.reading.skipped_lines import SkippedLines
 EDN = "jepsen-edn"
 JSON = "jepsen-json"
 LOG = "jepsen-log"
-_LOSSES = "; losses"  # the key under which an operation carries them; a keyword cannot have this name
+_REPEATED = "; repeated"  # the entry of an operation that lists its keys with two values; no keyword has this name
 _FIRST_IN_EDN = lazy_pattern(
     r"(?:[\s,]++|;[^\n]*+)*+[\[(]?(?:[\s,]++|;[^\n]*+)*+(?:#[\w.:/-]+)?\s*\{[^}]*?:(process|type)\s"
 )
@@ -63,13 +62,12 @@ def read_edn(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...
 
 
 def _edn_operations(text: str, file: str, first_line: int) -> Iterator[tuple[int, Any]]:
-    """Yield the operations with their lines. Each carries the losses that may affect a verdict."""
-    losses: list[Loss] = []
-    for line, operation in values(text, file, first_line, inside=True, losses=losses):
-        if losses and isinstance(operation, dict):
-            if relevant := [loss for loss in losses if loss.is_repeated_key or loss.field in ("key", "value")]:
-                operation[_LOSSES] = relevant
-            losses.clear()
+    """Yield the operations with their lines."""
+    repeated: list[str] = []
+    for line, operation in values(text, file, first_line, inside=True, repeated=repeated):
+        if repeated and isinstance(operation, dict):
+            operation[_REPEATED] = repeated.copy()
+            repeated.clear()
         yield line, operation
 
 
@@ -213,14 +211,13 @@ def _short_columns(rest: str) -> dict[str, Any] | None:
 def _parse_columns(rest: str, file: str, number: int) -> dict[str, Any]:
     """Parse the function, value and error of a logged operation. An error that is not EDN stays a string."""
     words: list[Any] = []
-    losses: list[Loss] = []
-    of_value: list[Loss] = []
+    repeated: list[str] = []
+    of_value: list[str] = []
     try:
-        for _, word in values(rest, file, number, losses=losses):
+        for _, word in values(rest, file, number, repeated=repeated):
             words.append(word)
-            if len(words) <= len(("f", "value")):
-                of_value = losses.copy() if len(words) > 1 else []
-                losses.clear()
+            if len(words) == len(("f", "value")):
+                of_value = repeated.copy()
     except TraceError:
         if len(words) < len(("f", "value")):
             raise
@@ -228,13 +225,11 @@ def _parse_columns(rest: str, file: str, number: int) -> dict[str, Any]:
     columns = dict(zip(("f", "value", "error"), words, strict=False))
     if len(words) > len(columns) or columns.get("error") is rest:
         columns["error"] = rest.split("\t", 2)[-1]  # a tab inside a value is written as `\t`
-    return {**columns, _LOSSES: of_value} if of_value else columns
+    return {**columns, _REPEATED: of_value} if of_value else columns
 
 
 _TYPES: Mapping[str, EventKind] = {"invoke": "invoke", "ok": "ok", "fail": "fail", "info": "info"}
 _USED = frozenset({"process", "type", "f", "value", "key", "time"})
-_STANDARD = frozenset({"type", "error", "exception", "node"})
-_MAX_LISTED = 10
 _NEMESIS = "nemesis"
 _SCANNED_FIELDS = {"value": Column.VALUE, "time": Column.TIME, "key": Column.KEY}
 
@@ -256,7 +251,6 @@ class _History:
         self.names = EdnNames()
         self._source = source
         self._file = source.name
-        self._loss_note = ""
         self._options = options
         self._parse_line = parse_line
         self._pairing = Pairing()
@@ -264,7 +258,6 @@ class _History:
         self._times = TimestampParser(defaults=options.times)
         self._parsed_times = 0  # those that are neither integers nor 0
         self._is_line_based = True
-        self._other_fields: dict[str, Any] = {}
 
     def add_values(self, dialect: Dialect, parse_text: Callable[[str, int], Iterable[tuple[int, Any]]]) -> None:
         """Add an operation per line. From the first line that is anything else, `parse_text` reads the rest."""
@@ -290,19 +283,12 @@ class _History:
         """Add an operation."""
         place = Place(self._file, line)
         node = _node(operation, place)
-        for loss in operation.pop(_LOSSES, ()):
-            if loss.is_repeated_key:
-                self.report_repetition(line, loss.text)
-            elif node != _NEMESIS and not self._loss_note:
-                self._loss_note = (
-                    f"Tags are dropped, and symbols and characters are read as strings, such as {shortened(loss.text)} "
-                    f"({place})."
-                )
+        for key in operation.pop(_REPEATED, ()):
+            self.report_repetition(line, key)
         if operation.get("time").__class__ not in (int, NoneType):
             operation["time"] = self._times.read(":time", operation["time"], place, node)
             self._parsed_times += operation["time"] != 0
         event = _drafted(operation, node, place)
-        self._other_fields.update(event.other)
         event.seq = self._last_seq[node] = self._last_seq.get(node, 0) + 1
         if node != _NEMESIS:
             event.op = self._pairing.operation(node, event.kind, place)
@@ -320,12 +306,10 @@ class _History:
     def template(self, text: str) -> Event | None:
         """Parse the fields that many operations share. Without `f`, the value would decide the function."""
         operation = self._parse_line(text)
-        if operation is None or operation.get("f") is None or _LOSSES in operation:
+        if operation is None or operation.get("f") is None or _REPEATED in operation:
             return None
         place = Place(self._file, 0)
-        event = _drafted(operation, _node(operation, place), place)
-        self._other_fields.update(event.other)
-        return finished(event)
+        return finished(_drafted(operation, _node(operation, place), place))
 
     def add_columns(self, columns: EventColumns) -> bool:
         """Add many operations, and return whether that was possible."""
@@ -340,19 +324,11 @@ class _History:
             raise no_event(self._file, "no operation was found")
         events, key_notes = with_independent_keys(self.events.events())
         timing = self._timing(events)
-        notes = (*self._pairing.notes(), *timing.notes, *key_notes, *filter(None, [self._loss_note]))
+        notes = (*self._pairing.notes(), *timing.notes, *key_notes)
         if (twice := self.names.ambiguous_name(events)) is not None:
             self._source.doubt(
                 0, f"has both a keyword and a string {shortened(twice)}, which are read as equal", Cause.AMBIGUOUS
             )
-        is_timed = marks_of(events, "time").any()
-        harmless = _STANDARD | {"index"} if is_timed else _STANDARD
-        if unread := [
-            f"`{name}`" for name in sorted(map(str, self._other_fields.keys() - {FINAL})) if name not in harmless
-        ]:
-            order = "" if is_timed else "Without `time`, the lines are taken to be in real-time order. "
-            note = f"{order}Fields not read: {listed(unread, _MAX_LISTED)}."
-            notes = (*notes, note if order else detail(note))
         header = header_of(events, "total", self._options)
         if (unit := self._options.times.unit) is not None and not self._times.spellings:  # all times are integers
             header = replace(header, unit=unit)

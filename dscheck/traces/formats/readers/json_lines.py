@@ -24,7 +24,6 @@ from dscheck.traces.events.event import (
     Trace,
     TraceHeader,
 )
-from dscheck.traces.events.lossy_values import lossy_example
 from dscheck.traces.events.packed_events import (
     CHECKED_OTHER_FIELDS,
     EventColumns,
@@ -34,7 +33,6 @@ from dscheck.traces.events.packed_events import (
     nodes_in,
     times_of,
 )
-from dscheck.traces.events.recorded_values import Unserializable
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.bulk_reading import LEADING_LINES, irregular_lines
 from dscheck.traces.formats.clock_parsing import with_names
@@ -145,7 +143,7 @@ def read_parsed(
         fields = _with_text_keys(dict(record), name, number)
         for key in _BY_NAME.intersection(fields):
             fields[key] = _with_text_keys(fields[key], name, number, in_list=key == "siblings")
-        (reader.add_tagged if has_tags(fields) else reader.add)(fields, number)
+        reader.add(decoded(fields, Place(name, number)) if has_tags(fields) else fields, number)
     return reader.finish()
 
 
@@ -179,7 +177,6 @@ class _NativeReader:
         self._traces: list[Trace] = []
         self._sample = RecordSample()
         self._skipped = SkippedLines(file, permitted=options.unmatched == "skip")
-        self._value_notes: tuple[str, ...] = ()
         self._zeros: dict[str, Place] = {}  # the fields of the header that are 0 instead of an object
         self._start_execution(None)
 
@@ -213,21 +210,12 @@ class _NativeReader:
     def add_parsed(self, text: str, record: dict[str, Any], number: int) -> None:
         """Add an event or a header, and report each field to which its text gives two values."""
         repeated = repeated_keys(text, record)
-        if may_have_tags(text):
-            self.add_tagged(record, number, may_be_lossy="unserializable" in text)
-        else:
-            self.add(record, number)
+        self.add(decoded(record, Place(self._file, number)) if may_have_tags(text) else record, number)
         for key in repeated:
             name = key.partition(".")[0]
             of_history = name in CHECKED_OTHER_FIELDS and str(record.get("kind")) in OPERATION_KINDS
             if of_history or name in _SINGLE_VALUED or str(record.get("format")).startswith(FORMAT_FAMILY):
                 self._skipped.doubt(number, f"gives `{key}` two values", Cause.AMBIGUOUS)
-
-    def add_tagged(self, record: dict[str, Any], number: int, *, may_be_lossy: bool = True) -> None:
-        """Add an event or a header whose values may have tags."""
-        self.add(decoded(record, Place(self._file, number)), number)
-        if may_be_lossy and not self._value_notes:
-            self._value_notes = lossy_notes(record, number)
 
     def _skip_damaged(self, number: int, line: str) -> None:
         try:
@@ -256,7 +244,7 @@ class _NativeReader:
             record = {**record, "other": {"other": members, **members}}  # A spec may have a variable of that name.
         self.events.append(self._builder.event(record, place))
         if self._builder.unknown:
-            watch_for_unread_fields(record, place, self._builder, self._skipped)
+            watch_for_unread_fields(record, place, self._skipped)
 
     def scanned_fields(self) -> Mapping[str, Column]:
         """Return the fields that have columns, and the unknown fields that are already noted and will not be read."""
@@ -293,7 +281,6 @@ class _NativeReader:
     def _start_execution(self, header: TraceHeader | None) -> None:
         self._header = header
         self._zeros = {}
-        self._value_notes = ()
         times = self._options.times
         self._builder = EventBuilder(times=times) if header is None else EventBuilder(header.nodes, header.unit, times)
         has_spec = header is not None and header.spec is not None
@@ -313,13 +300,7 @@ class _NativeReader:
         if not header.nodes:
             header = replace(header, nodes=nodes_in(events))
         name = f"{self._file} ({len(self._traces) + 1})" if self._traces else self._file
-        notes = (
-            *builder.pairing.notes(),
-            *timing.notes,
-            *clock_notes,
-            *self._value_notes,
-            *self._builder.unread(),
-        )
+        notes = (*builder.pairing.notes(), *timing.notes, *clock_notes, *self._builder.unread())
         # Plain integers are exact in this format.
         bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
         trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))
@@ -337,21 +318,11 @@ def _is_converted(record: dict[str, Any]) -> bool:
     return "src" in record and all(name in _IRREGULAR_FIELDS or str(name).lower() in FIELDS for name in record["other"])
 
 
-def watch_for_unread_fields(record: dict[str, Any], place: Place, builder: EventBuilder, skipped: SkippedLines) -> None:
-    """Report the native fields of an event that are not read, because they are inside `other` or in another case."""
-    if isinstance(record.get("other"), dict) and "src" not in record:  # Conversion puts such names there.
-        for name in filter(FIELDS.__contains__, record["other"]):
-            builder.unknown.setdefault(f"other.{name}", place)
+def watch_for_unread_fields(record: dict[str, Any], place: Place, skipped: SkippedLines) -> None:
+    """Report the native fields of an event that are not read, because they are in another case."""
     for name in miscased_fields(tuple(record)):
         if str(record[name]).lower() != str(record.get(name.lower())).lower():
             skipped.doubt(place.line, f"has `{name}`, which is not read as `{name.lower()}`")
-
-
-def lossy_notes(record: dict[str, Any], line: int) -> tuple[str, ...]:
-    """Return a note if a decoded record holds a value that was saved only as text."""
-    if example := lossy_example([record], lambda part: isinstance(part, Unserializable)):
-        return (f"Values saved only as text, like {example} at line {line}, are assumed equal if their texts are.",)
-    return ()
 
 
 def _ends_in_record(line: str) -> bool:
@@ -376,12 +347,10 @@ def zeros_in(header: Mapping[str, Any], place: Place) -> dict[str, Place]:
 def with_unread_zeros(trace: Trace, zeros: Mapping[str, Place]) -> Trace:
     """Report a header field such as `"delay": 0`, which may be meant as a bound, but sets none."""
     for name, place in zeros.items():
-        text = f"`{name}` of the header ({place}) is not an object, so it sets no bound."
         if marks_of(trace.events, "time").any() and (name == "clock" or kinds_of(trace.events, ("recv",)).any()):
-            doubt = Doubt(Cause.SETUP, text, f'Write {{"{_BOUNDS[name]}": 0}}, or remove it.', place)
+            problem = f"`{name}` of the header ({place}) is not an object, so it sets no bound."
+            doubt = Doubt(Cause.SETUP, problem, f'Write {{"{_BOUNDS[name]}": 0}}, or remove it.', place)
             trace = replace(trace, unparsed=(*trace.unparsed, doubt))
-        else:
-            trace = replace(trace, notes=(*trace.notes, text))
     return trace
 
 

@@ -23,15 +23,13 @@ from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import clock_in_text, with_names
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
-from dscheck.traces.formats.header_fields import FORMAT_FAMILY, omitted_node_notes
+from dscheck.traces.formats.header_fields import omitted_node_notes
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
 from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.readers.json_lines import (
-    FORMAT,
     RECORD,
     decoded,
     header_in,
-    lossy_notes,
     watch_for_unread_fields,
     with_unread_zeros,
     zeros_in,
@@ -243,7 +241,6 @@ class _Execution:
         self.spellings = Spellings(mapping.sources)
         self._last: dict[str, int] = {}
         self._last_text = ""
-        self._value_notes: tuple[str, ...] = ()
 
     def events(self, expression: re.Pattern[str], text: str, line: int) -> Iterator[Event]:
         start = 0
@@ -253,8 +250,7 @@ class _Execution:
             self._between(text, start, match.start(), line)
             line += text.count("\n", start, match.start())
             yield self._event(match.groupdict(), line)
-            start = match.start()
-            line += text.count("\n", start, match.end())
+            line += match[0].count("\n")
             start = match.end()
         self._between(text, start, len(text), line)
 
@@ -292,21 +288,8 @@ class _Execution:
             record["seq"] = self._last[host] = own
         if (written := record.pop(RECORD, None)) is not None:
             whole = decoded(self._object(written, line), place)
-            if isinstance(header_fields := whole.pop("format", None), dict):  # events have no field of this name
-                if self.header is not None:
-                    self.skipped.doubt(
-                        line, "has a second header, which replaces the settings of the first", Cause.SETUP
-                    )
-                self.header = header_in(decoded(header_fields, place), place, self.builder.times.defaults.unit)
-                if self.header is None:
-                    self.skipped.doubt(line, f'has a header that is not read without "format": "{FORMAT}"')
-                else:
-                    self.zeros = zeros_in(header_fields, place)
-            elif str(header_fields).startswith(FORMAT_FAMILY):
-                self.skipped.doubt(line, "has a header that is not read, because it is not an object under `format`")
-            if not self._value_notes and "unserializable" in written:
-                self._value_notes = lossy_notes(whole, line)
-            watch_for_unread_fields(whole, place, self.builder, self.skipped)
+            self._read_header(whole.pop("format", None), place)  # events have no field of this name
+            watch_for_unread_fields(whole, place, self.skipped)
             record.update(whole)
         elif _OWN_CLOCK.match(action := groups["event"] or ""):
             self.skipped.doubt(line, f"begins an event whose text is another clock: {shortened(action)}")
@@ -322,6 +305,14 @@ class _Execution:
         if written is None and (problem := self.spellings.record_problem(groups, record, place)):
             self.skipped.doubt(line, problem)
         return self.builder.event(record, place)
+
+    def _read_header(self, fields: object, place: Place) -> None:
+        is_second = self.header is not None
+        if isinstance(fields, dict):
+            self.header = header_in(decoded(fields, place), place, self.builder.times.defaults.unit)
+            self.zeros = zeros_in(fields, place)
+        if fields is not None and (is_second or self.header is None):
+            self.skipped.doubt(place.line, "has a `format` that is not the only header of its execution", Cause.SETUP)
 
     def _object(self, text: str, line: int) -> dict[str, Any]:
         members = parse_object(text, self.file, line)
@@ -345,4 +336,4 @@ class _Execution:
         return events, facts
 
     def notes(self) -> tuple[str, ...]:
-        return (*self._value_notes, *self.spellings.notes, *self.builder.pairing.notes(), *self.builder.unread())
+        return (*self.spellings.notes, *self.builder.pairing.notes(), *self.builder.unread())

@@ -48,7 +48,7 @@ _ATTRIBUTES = (
 )
 _LOCK_SUFFIX = lazy_pattern(r"[._](?:name|resource|key|path|id)\Z")
 
-_RESEMBLES_STATE = lazy_pattern(r"(?i)(?<![^a-z][bc])(?<!^[bc])lock|mutex|leader")  # but not `block` or `clock`
+_RESEMBLES_STATE = lazy_pattern(r"(?i)(?<![^a-z][bc])(?<!^[bc])lock|mutex|leader|raft.?role")  # not `block`, `clock`
 
 
 @lru_cache(maxsize=4096)

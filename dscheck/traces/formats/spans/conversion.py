@@ -16,9 +16,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Literal
 
-from dscheck.base.wording import counted
-from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
-from dscheck.traces.errors import TraceError, shortened
+from dscheck.traces.account import Cause
+from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import EventKind, FileEdges, Place, Trace
 from dscheck.traces.events.packed_events import EventList
 from dscheck.traces.events.recorded_values import frozen
@@ -43,20 +42,14 @@ _ID = re.compile(r"[0-9a-fA-F]+")
 _IN_BASE64 = re.compile(r"[A-Za-z0-9+/]{11}=|[A-Za-z0-9+/]{22}==")  # 8 or 16 bytes
 _SPAN_ID = re.compile(r'"(?:spanId|span_id|spanID)"\s*:')
 _SPAN_ID_NAMES = ("spanId", "span_id", "spanID")
-_SCOPES = ("scopeSpans", "scope_spans", "instrumentationLibrarySpans", "instrumentation_library_spans")
+_SCOPES = ("scopeSpans", "scope_spans")
+_OLD_SCOPES = ("instrumentationLibrarySpans", "instrumentation_library_spans")
 _SCALARS = frozenset(kind + suffix for kind in ("string", "bool", "int", "double") for suffix in ("Value", "_value"))
 _HOST_ATTRIBUTES = ("service.namespace", "k8s.pod.name", "host.name", "hostname", "ip", "container.id", "process.pid")
 _DROPPED = ("droppedEventsCount", "dropped_events_count", "droppedAttributesCount", "dropped_attributes_count")
 _STARTS = ("startTimeUnixNano", "start_time_unix_nano", "startTime", "start_time")
 _ENDS = ("endTimeUnixNano", "end_time_unix_nano")
 _PARTS = frozenset({"attributes", "events", "tags", "logs"})  # of a span, which are read
-DROPPED_LINK = "dropped"  # stands for the links that the SDK dropped, and is the key of no span
-
-
-class AboutSpans(Assumption):
-    """A note that follows from the spans alone. Another file may settle it, so a merge derives it again."""
-
-    __slots__ = ()
 
 
 def span_lines(text: str, documents: list[Any]) -> dict[int, int]:
@@ -108,7 +101,8 @@ def doubt_other_spans(source: Source, documents: list[Any], read: list[Any], lin
 
 
 def _looks_like_span(of: Mapping[str, Any]) -> bool:
-    return _field(of, _ENDS) is not None or None not in (_field(of, _SPAN_ID_NAMES), _field(of, _STARTS))
+    names = {name for name, value in of.items() if value is not None}
+    return not names.isdisjoint(_ENDS) or not (names.isdisjoint(_SPAN_ID_NAMES) or names.isdisjoint(_STARTS))
 
 
 def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[tuple[Any, Span]]:
@@ -121,10 +115,9 @@ def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -
         repeated: list[str] = []
         about = _attributes(resource, whole, repeated)
         node, host = writer_of(about.get("service.name", "unknown_service"), about)
-        keys = tuple(about)
-        for scope in objects_in(resource_spans, whole, *_SCOPES):
+        for scope in objects_in(resource_spans, whole, *_SCOPES) or objects_in(resource_spans, whole, *_OLD_SCOPES):
             for span in objects_in(scope, whole, "spans"):
-                yield span, _span(span, node, host, keys, of_writer(repeated), Place(file, lines.get(id(span), 1)))
+                yield span, _span(span, node, host, of_writer(repeated), Place(file, lines.get(id(span), 1)))
 
 
 def of_writer(keys: list[str]) -> list[str]:
@@ -139,9 +132,7 @@ def writer_of(service: Any, resource: Mapping[str, Any]) -> tuple[str, str]:
     return str(service), ":".join(dict.fromkeys(str(resource[name]) for name in _HOST_ATTRIBUTES if name in resource))
 
 
-def _span(
-    span: Mapping[str, Any], node: str, host: str, resource_keys: tuple[str, ...], repeated: list[str], place: Place
-) -> Span:
+def _span(span: Mapping[str, Any], node: str, host: str, repeated: list[str], place: Place) -> Span:
     trace_id = identifier(span, place, "traceId", "trace_id", optional=True)
     span_id = identifier(span, place, "spanId", "span_id", optional=True)
     parent = identifier(span, place, "parentSpanId", "parent_span_id", optional=True)
@@ -151,8 +142,6 @@ def _span(
         f"{identifier(link, place, 'traceId', 'trace_id')}/{identifier(link, place, 'spanId', 'span_id')}"
         for link in objects_in(span, place, "links")
     ]
-    if _field(span, ("droppedLinksCount", "dropped_links_count")) not in (None, 0, "0"):
-        links.append(DROPPED_LINK)
     attributes = _attributes(span, place, repeated)
     happened = tuple(
         (
@@ -178,7 +167,6 @@ def _span(
         status=span.get("status") or None,
         events=happened,
         host=host,
-        resource_keys=resource_keys,
         repeated=tuple(repeated),
         is_truncated=any(
             part.get(name) not in (None, 0, "0")
@@ -198,16 +186,17 @@ def kind_of_span(written: Any, place: Place) -> str:
     raise TraceError(place, f"the kind of a span is {str(written)[:40]!r}", f"it is one of {', '.join(_KINDS)}")
 
 
-def _field(of: Mapping[str, Any], names: tuple[str, ...]) -> Any:
-    for name in names:
-        if (value := of.get(name)) is not None:
-            return value
-    return None
+def _field(of: Mapping[str, Any], place: Place, names: tuple[str, ...]) -> Any:
+    """Return a field that has several spellings, or None. Protobuf's JSON mapping allows only one of them."""
+    values = [of[name] for name in names if of.get(name) not in (None, [])]
+    if len(values) > 1 and str(values[0]) != str(values[1]):
+        raise TraceError(place, f"`{names[0]}` has two spellings with different values", "remove one of them")
+    return values[0] if values else None
 
 
 def objects_in(of: Mapping[str, Any], place: Place, *names: str) -> list[dict[str, Any]]:
-    """Return the array of objects under the first of these keys that has any."""
-    value: Any = next((of[name] for name in names if of.get(name) not in (None, [])), [])
+    """Return the array of objects under a key, which may have several spellings."""
+    value = [] if (written := _field(of, place, names)) is None else written
     if not isinstance(value, list) or not all(isinstance(element, dict) for element in value):
         raise TraceError(place, f"`{names[0]}` must be an array of objects")
     return value
@@ -215,7 +204,7 @@ def objects_in(of: Mapping[str, Any], place: Place, *names: str) -> list[dict[st
 
 def identifier(of: Mapping[str, Any], place: Place, *names: str, optional: bool = False) -> str:
     """Return an id in lower-case hexadecimal. An optional id that is absent or all zeros is empty."""
-    value = _field(of, names)
+    value = _field(of, place, names)
     if isinstance(value, str) and _IN_BASE64.fullmatch(value):
         value = b64decode(value).hex()
     if optional and (value is None or (isinstance(value, str) and not value.strip("0"))):
@@ -228,7 +217,7 @@ def identifier(of: Mapping[str, Any], place: Place, *names: str, optional: bool 
 
 def _time(of: Mapping[str, Any], place: Place, *names: str) -> int:
     """Parse a timestamp. Protobuf's JSON mapping omits zeros, and writes 64-bit integers as strings."""
-    value = _field(of, names) or 0
+    value = _field(of, place, names) or 0
     if isinstance(value, str) and value.isascii() and value.isdecimal() and len(value) < 20:
         value = int(value)
     if type(value) is not int or not 0 <= value < 1 << 63:
@@ -289,13 +278,12 @@ def trace_of_spans(
     if not spans:
         raise no_event(file, "no span was found")
     mapping = mapping_of(options)
-    competing: dict[str, Place] = {}
     edges = FileEdges()
     if mapping.rules and maps_attributes(mapping):
         # `with_mapped_header` applies the header rules, and `with_unused_settings` names the other ones.
         mapping = replace(mapping, rules=tuple(rule for rule in mapping.rules if rule.kind is None), header_rules=())
         paths, stem = mapping.source_paths, node_of_file(file, options.files)
-        spans = [_with_mapped_attributes(span, mapping, paths, stem, competing) for span in spans]
+        spans = [_with_mapped_attributes(span, mapping, paths, stem) for span in spans]
         edges = FileEdges(file_names=((file, stem, True),) if FILE in paths else ())
     read = tuple(spans)
     spans = _deduplicate(spans)
@@ -309,47 +297,16 @@ def trace_of_spans(
     events = EventList(options.unread)
     messages = _messages(spans)
     ordered = sorted(_span_events(spans, messages, states.fields), key=lambda entry: entry[0])
-    is_reordered = bool(states.fields) and _alternate_tied_steps(moment for _, moment, _ in ordered)
+    _alternate_tied_steps(moment for _, moment, _ in ordered)
     for _, moment, place in ordered:
         events.append(builder.event(moment, place))
     header = replace(header_of(events.events(), "per-node", options), unit=unit)
-    notes: tuple[str, ...] = (
-        "The events of each service are in the order of its own clock, and then of the file.",
-        *states.notes(),
-    )
-    if states.fields:
-        nodes = ", ".join(sorted({span.node for span in spans}))
-        notes = (
-            *notes,
-            f"It is assumed that no span is missing, and that each node is one process: {shortened(nodes, 200)}.",
-        )
-    elif services := ", ".join(sorted(_replicated(spans))):
-        one = f"It is assumed that the replicas of each of these services are one process: {shortened(services, 200)}."
-        notes = (*notes, f"{one} Set `service.instance.id` to tell them apart.")
-    if is_reordered:
-        notes = (*notes, "It is assumed that a node's acquires and releases of one timestamp alternate.")
-    if unpaired := _unpaired(spans, messages):
-        reason = "the sender is missing or of another kind, or the service already has it"
-        notes = (*notes, _assumed(unpaired, f"received no message from a parent or link, since {reason}"))
-    if unheard := _unheard(spans, messages):
-        notes = (*notes, _assumed(unheard, "sent no message that was lost, although no span receives one"))
-    if not states.fields and (truncated := [span for span in spans if span.is_truncated]):
-        notes = (*notes, _assumed(truncated, "lost no step among the events or attributes that the SDK dropped"))
-    if twice := [span for span in spans if span.repeated]:
-        claim = f"meant the last value of an attribute that has several, such as {shortened(twice[0].repeated[0])}"
-        notes = (*notes, _assumed(twice, claim))
-    notes = tuple(AboutSpans(AssumptionKind.READING, note, getattr(note, "subjects", EVERY_SUBJECT)) for note in notes)
+    notes: tuple[str, ...] = states.notes()
     if maps_attributes(mapping):
         notes = (*notes, *mapping_notes(mapping, {"name", *(key for span in spans for key in span.attributes)}))
-        notes = (*notes, *(f"{note}, first at {place}." for note, place in competing.items()))
     doubts = (*states.doubts, *_shared_id(spans, messages))
     trace = Trace(file, name, why, header, events.events(), notes, spans=read, unparsed=doubts, edges=edges)
     return invalid.attach_to(trace)
-
-
-def _assumed(spans: list[Span], claim: str) -> str:
-    first = f"{shortened(spans[0].name)} at {spans[0].place}"
-    return f"It is assumed that {counted(len(spans), 'span')}, the first {first}, {claim}."
 
 
 def in_nanoseconds(span: Span) -> Span:
@@ -363,27 +320,16 @@ def maps_attributes(mapping: FieldMapping) -> bool:
     return bool(mapping.fields) and mapping.fields <= STATE_FIELDS and not mapping.keep
 
 
-def _with_mapped_attributes(
-    span: Span, mapping: FieldMapping, paths: frozenset[str], stem: str, notes: dict[str, Place]
-) -> Span:
+def _with_mapped_attributes(span: Span, mapping: FieldMapping, paths: frozenset[str], stem: str) -> Span:
     """Add the fields that a mapping computes from the name and the attributes of a span, and of its events.
 
     Args:
         stem: the value of `@file`.
-        notes: receives each attribute that competes with a rule, as a sentence with its first location.
     """
 
     def mapped(name: str, attributes: Mapping[str, Any], by: FieldMapping, shared: Mapping[str, Any]) -> dict[str, Any]:
         logged = {"name": name, **{key: _unwrapped(value) for key, value in attributes.items()}, FILE: stem}
         fields = by.record(logged, span.place, {}, span.node)
-        for rule in by.rules:
-            if rule.name in attributes and rule.name not in fields:
-                reading = f"`{rule.name}` is read where this rule gives no value"
-            elif "name" in attributes and "name" in rule.paths:
-                reading = "`name` is read instead of the name of the span or event"
-            else:
-                continue
-            notes.setdefault(f"{by.file}:{rule.line}: the attribute {reading}", span.place)
         for field in ("lock", "group"):  # A constant is only a default, which must not hide the value of the span.
             rules = (rule for rule in by.rules if rule.name == field and rule.paths)
             if (
@@ -403,17 +349,11 @@ def _with_mapped_attributes(
     return replace(span, attributes=own, events=events, mapped_keys=paths, mapped_fields=mapping.fields)
 
 
-def _replicated(spans: list[Span]) -> set[str]:
-    """Return the services that run on several pods, hosts or processes, and have no instance id."""
-    replicas = Counter(node for node, _ in {(span.node, span.host) for span in spans})
-    return {node for node, count in replicas.items() if count > 1}
-
-
 def _with_replicas_as_nodes(spans: list[Span]) -> list[Span]:
     """Give each replica of a service its own node, since one node cannot conflict with itself."""
-    replicated = _replicated(spans)
+    replicas = Counter(node for node, _ in {(span.node, span.host) for span in spans})
     return [
-        replace(span, node=f"{span.node}/{span.host}") if span.host and span.node in replicated else span
+        replace(span, node=f"{span.node}/{span.host}") if span.host and replicas[span.node] > 1 else span
         for span in spans
     ]
 
@@ -502,15 +442,14 @@ def _span_events(
             yield when, {"node": span.node, "action": name, "ts": time, "phase": "event", **known, **more}, span.place
 
 
-def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> bool:
+def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> None:
     """Exchange the acquires and releases of a node that share a timestamp, if all of them then alternate.
 
-    Span events keep their recorded order. Return whether anything was exchanged.
+    Span events keep their recorded order.
     """
     uses: dict[tuple[str, str], list[dict[str, Any]]] = {}
     for moment in (moment for moment in moments if "hold" in moment):
         uses.setdefault((moment["node"], moment["lock"]), []).append(moment)
-    is_reordered = False
     for steps in uses.values():
         misplaced = [step for at, step in enumerate(steps) if step["hold"] != (at % 2 == 0)]
         acquires, releases = ([step["ts"] for step in misplaced if step["hold"] == hold] for hold in (True, False))
@@ -518,8 +457,6 @@ def _alternate_tied_steps(moments: Iterable[dict[str, Any]]) -> bool:
         if acquires == releases and len(steps) % 2 == 0 and all(step["phase"] != "event" for step in misplaced):
             for step in misplaced:
                 step["hold"] = not step["hold"]
-                is_reordered = True
-    return is_reordered
 
 
 _Messages = dict[tuple[str, str], list[tuple[EventKind, str | None, str | None]]]
@@ -562,30 +499,6 @@ def _shared_id(spans: list[Span], messages: _Messages) -> Iterator[SpanDoubt]:
             problem = f"The spans at {first.place} and {span.place} differ, but have one id."
             yield SpanDoubt(Cause.AMBIGUOUS, problem, "Give each its own.", span.place)
             return
-
-
-def _unpaired(spans: list[Span], messages: _Messages) -> list[Span]:
-    """Return the spans with a parent or link that may have sent them a message which they do not receive."""
-    by_key = {span.key: span for span in spans}
-    unpaired = []
-    for span in (span for span in spans if span.causes):
-        arrival = _arrival(span)
-        may_receive = span.kind in ("server", "consumer") or arrival == "end"
-        expected = sum(
-            may_receive if sender is None else sender.node != span.node or _receives(sender, span)
-            for sender in map(by_key.get, set(span.causes))
-        )
-        is_recorded = span.span_id and (arrival == "start" or span.end is not None)
-        endpoints = messages.get((span.key, arrival), ()) if is_recorded else ()
-        if expected > sum(kind == "recv" and not str(name).endswith("/response") for kind, name, _ in endpoints):
-            unpaired.append(span)
-    return unpaired
-
-
-def _unheard(spans: list[Span], messages: _Messages) -> list[Span]:
-    """Return the clients and producers without a receiver, whose message is either lost or not traced."""
-    senders = (span for span in spans if span.kind in ("client", "producer") and _arrival(span) == "start")
-    return [span for span in senders if (span.key, "start") not in messages] if messages else []
 
 
 def _receives(sender: Span, span: Span) -> bool:

@@ -8,8 +8,6 @@ The query service (`/api/traces`) and the user interface produce this format. Ti
 import json
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
-from dataclasses import replace
-from itertools import islice
 from typing import Any
 
 from dscheck.traces.account import Cause
@@ -19,7 +17,6 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.spans.attributes import meaning_of
 from dscheck.traces.formats.spans.conversion import (
-    DROPPED_LINK,
     attributes_of,
     doubt_other_spans,
     identifier,
@@ -59,17 +56,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     lines = span_lines(cursor.text, [document])
     found = list(_spans(document, source.name, lines))
     doubt_other_spans(source, [document], [written for written, _ in found], lines)
-    trace = trace_of_spans([span for _, span in found], source.name, options, NAME, why, "us")
-    return (replace(trace, notes=(*trace.notes, *islice(_adjustments(document, source.name, lines), 1))),)
-
-
-def _adjustments(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[str]:
-    """Describe each span that the query service has moved into its parent, which may hide a contradiction."""
-    for trace in objects_in(document, Place(file, 1), "data"):
-        for span in objects_in(trace, Place(file, 1), "spans"):
-            if "were adjusted" in str(span.get("warnings")):
-                place = Place(file, lines.get(id(span), 1))
-                yield f"{place} has times that Jaeger adjusted. Such times are assumed to be right."
+    return (trace_of_spans([span for _, span in found], source.name, options, NAME, why, "us"),)
 
 
 def _spans(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -> Iterator[tuple[Any, Span]]:
@@ -104,8 +91,6 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
     about = _values(process, place, "tags", repeated)
     repeated = of_writer(repeated)
     tags = _values(span, place, "tags", repeated)
-    if tags.get("otel.dropped_links_count") not in (None, 0, "0"):
-        causes["FOLLOWS_FROM"].append(DROPPED_LINK)
     node, host = writer_of(process.get("serviceName", "unknown_service"), about)
     start = _microseconds(span, place, "startTime")
     events = tuple(_logged(entry, place, start, repeated) for entry in objects_in(span, place, "logs"))
@@ -125,7 +110,6 @@ def _span(span: Mapping[str, Any], process: Mapping[str, Any], place: Place) -> 
         attributes={name: value for name, value in tags.items() if name != _KIND},
         events=events,
         host=host,
-        resource_keys=tuple(about),
         repeated=tuple(repeated),
         is_truncated=any(part.get(name) not in (None, 0, "0") for part in parts for name in _DROPPED),
     )

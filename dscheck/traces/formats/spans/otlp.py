@@ -5,7 +5,6 @@ used protobuf's default mapping. Jaeger's API v3 and Tempo wrap the same documen
 """
 
 import re
-from collections.abc import Mapping
 from typing import Any
 
 from dscheck.traces.errors import TraceError
@@ -25,7 +24,6 @@ _FIRST = re.compile(
     """,
     re.MULTILINE | re.VERBOSE,  # lines with metrics may precede the first spans
 )
-_SNAKE_CASE = re.compile(r'_[a-z]++"\s*:')
 
 
 def looks_like(head: str, _: str) -> str | None:
@@ -57,28 +55,8 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         else:  # logs or metrics
             skipped.add_text(line, str(document))
     doubt_other_spans(source, documents, [written for written, _ in found], lines)
-    if _SNAKE_CASE.search(cursor.text):
-        for line, document in zip(starts, documents, strict=True):
-            _doubt_two_spellings(source, document, line, lines)
     spans = [span for _, span in found]
     return (skipped.attach_to(trace_of_spans(spans, source.name, options, NAME, why, "ns")),)
-
-
-def _doubt_two_spellings(source: Source, document: Any, line: int, lines: Mapping[int, int]) -> None:
-    """Report a field that has one value in camel case and another in snake case, of which only one is read."""
-    stack = [(document, line)]
-    while stack:
-        value, line = stack.pop()
-        if isinstance(value, dict):
-            line = lines.get(id(value), line)
-            for name in (name for name in value if "_" in name):
-                first, *others = name.split("_")
-                twin = first + "".join(map(str.title, others))
-                pair = value.get(twin), value[name]
-                if None not in pair and [] not in pair and str(pair[0]) != str(pair[1]):
-                    source.report_repetition(line, twin)
-        children = value.values() if isinstance(value, dict) else value
-        stack += [(child, line) for child in children if isinstance(child, dict | list)]
 
 
 def _inside(document: dict[str, Any]) -> dict[str, Any]:

@@ -20,7 +20,6 @@ class Span:
         events: the timestamp (if known), name and attributes of each span event.
         host: the pod, host or process of a service without an instance id.
         is_truncated: the SDK dropped some of its events or attributes at a limit.
-        resource_keys: the names of the attributes of its resource or process.
         repeated: the attributes to which it, an event or its resource gives different values.
         mapped_keys: the attributes that a mapping file has read.
         mapped_fields: the attributes for which that file has a rule.
@@ -42,7 +41,6 @@ class Span:
     events: tuple[tuple[int | None, str, Mapping[str, Any]], ...] = ()
     host: str = ""
     is_truncated: bool = False
-    resource_keys: tuple[str, ...] = ()
     repeated: tuple[str, ...] = ()
     mapped_keys: frozenset[str] = frozenset()
     mapped_fields: frozenset[str] = frozenset()

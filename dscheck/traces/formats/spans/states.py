@@ -15,12 +15,11 @@ from dataclasses import replace
 from itertools import chain, pairwise
 from typing import Any
 
-from dscheck.base.wording import counted, listed
-from dscheck.traces.account import Cause, detail
+from dscheck.base.wording import listed
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_NAMES, RESIGNED, Place
 from dscheck.traces.formats.spans.attributes import (
-    STATE_FIELDS,
     attribute_sets,
     attribute_value,
     end_of,
@@ -41,7 +40,6 @@ from dscheck.traces.formats.spans.names import (
     Mention,
     Moment,
     announces_leader,
-    has_failed,
     has_other_object,
     is_acquire,
     is_denied,
@@ -71,20 +69,14 @@ from dscheck.traces.formats.spans.roles import (
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 _ANY_TERM = lazy_pattern(r"(?:.*[._])?(?:term|epoch|ballot)|.*[a-z](?:Term|Epoch|Ballot)")
-_NUMBERED = lazy_pattern(r"(?<![^\W_])[0-9a-fA-F-]*\d[0-9a-fA-F-]*(?![^\W_])")  # a number or an id in a name
 _MAX_LISTED = 10
-_MAX_NAMES = 50
 UNIX_TIME = 10**15  # a lower bound, in microseconds or nanoseconds
-# The ways in which a name is read.
-_ACQUIRE = "acquire their lock when they end"
-_RELEASE = "release their lock when they start"
-_FAILED_RELEASE = "release their lock, although their status is an error"
-_SECTION = "hold their lock from start to end"
-_ENDS_ACQUIRE = "also end the acquire before them"
-_NO_STEP = "neither acquire nor release a lock"
-_ROLE_AT_END = "have their role only once they end"
-_ROLE_AT_START = "end any other role of their node, and set their own when they start"
-_TENURE = "lead from start to end, and then resign"
+
+
+class AboutSpans(Assumption):
+    """A note that follows from the spans alone. Another file may settle it, so a merge derives it again."""
+
+    __slots__ = ()
 
 
 class SpanStates:
@@ -98,76 +90,48 @@ class SpanStates:
     def __init__(self, spans: Sequence[Span]) -> None:
         self.fields: dict[Moment, dict[str, Any]] = {}
         self.doubts: list[SpanDoubt] = []
-        self._sources: dict[str, str] = {}
-        self._assumptions: dict[str, None] = {}
-        self._unread: dict[str, None] = {}
-        self._readings: dict[str, dict[str, str]] = {}  # for each reading, one example of every name
-        self._without_role = ""
-        self._mapped = frozenset[str]().union(*{span.mapped_keys for span in spans}) - STATE_FIELDS
-        of_resources = set[str]().union(*{span.resource_keys for span in spans})
-        self._resource_keys = sorted(key for key in of_resources if may_record_state(key) or key in self._mapped)
-        self._span_count = len(spans)
+        self._sources: dict[str, str] = {}  # the field of each attribute that was read
+        self._spans = spans
         self._role_keys = {key for span in spans for part in attribute_sets(span) for key in role_attributes(part)}
         if any("role" in span.mapped_fields for span in spans):
             self._role_keys.add("role")
-        self._is_truncated = any(span.is_truncated for span in spans)
         records = [record for position, span in enumerate(spans) for record in self._records(position, span)]
         self._read_locks([record for record in records if "lock" in record.fields], spans)
-        lockless = (record.span for record in records if "hold" in record.fields and "lock" not in record.fields)
-        if self.fields and (span := next(lockless, None)):
-            note = f"The span {shortened(span.name)} ({span.place}) names no lock, so its `hold` is not read."
-            self._assumptions[note] = None
         if any("role" in record.fields for record in records):
             self._read_roles(records)
-        self._assumptions |= dict.fromkeys(_loose_parts(records))
         has_unix_times = any(span.start > UNIX_TIME for span in spans)
-        suspects = spans if self.fields else filter(lists_locks, spans) if any(map(meaning_of, self._unread)) else ()
+        suspects = spans if self.fields else filter(lists_locks, spans)
         timed = {id(record.span) for record in records if record.first != record.last}
         parts = (unread_part(span, has_state=id(span) in timed, has_unix_times=has_unix_times) for span in suspects)
         if doubt := next(filter(None, parts), None):
             self.doubts.append(doubt)
 
     def notes(self) -> tuple[str, ...]:
-        """Return the attributes that were read, and how."""
+        """Name the attributes that were read, and those that were not although they resemble a lock or a role."""
         used = {name for fields in self.fields.values() for name in fields}
-        read = ", ".join(f"`{key}` as `{field}`" for key, field in self._sources.items() if field in used)
-        notes: list[str] = [detail(f"Read the attributes {read}.")] if read else []
-        if self.fields:
-            spans = f"{len({position for position, _ in self.fields}):,} of {counted(self._span_count, 'span')}"
-            unused = dict.fromkeys(key for key, field in self._sources.items() if field not in used)
-            keys = sorted((key for key in unused | self._unread if key not in self._mapped), key=_is_unrelated)
-            parts = (*(f"`{key}` of a resource" for key in self._resource_keys), *(f"`{key}`" for key in keys))
-            unread = listed(parts, max(_MAX_LISTED, len(parts) - sum(map(_is_unrelated, keys))))
-            rest = f" Attributes not read: {unread}." if unread else ""
-            note = f"Locks and roles come from {spans}.{rest}"
-            notes.append(note if self._resource_keys or not all(map(_is_unrelated, keys)) else detail(note))
-            notes += filter(None, (self._without_role,))
-            for reading, names in self._readings.items():
-                notes.append(f"It is assumed that these {reading}: {listed(map(repr, names.values()), _MAX_NAMES)}.")
-        else:
-            named = dict.fromkeys((*self._sources, *filter(may_record_state, self._unread), *self._resource_keys))
-            suspects = [*(f"`{key}`" for key in named), *(["those that the SDK dropped"] if self._is_truncated else ())]
-            if suspects:
-                notes.append(
-                    f"It is assumed that these attributes record no lock or role: {listed(suspects, _MAX_LISTED)}. "
-                    "A mapping file can name those that do, as in `role = NAME`."
-                )
-        return (*notes, *self._assumptions)
+        sources = {key: field for key, field in self._sources.items() if field in used}
+        keys = {key for span in self._spans for part in attribute_sets(span) for key in part.keys() - span.mapped_keys}
+        notes = []
+        if read := ", ".join(f"`{key}` as `{field}`" for key, field in sources.items()):
+            notes.append(AboutSpans(AssumptionKind.READING, f"Read the attributes {read}."))
+        if unread := [f"`{key}`" for key in sorted(keys - sources.keys()) if may_record_state(key)]:
+            text = (
+                f"It is assumed that these attributes record no lock or role: {listed(unread, _MAX_LISTED)}. "
+                "A mapping file can name those that do, as in `role = NAME`."
+            )
+            notes.append(AboutSpans(AssumptionKind.READING, text, EVERY_SUBJECT))
+        return tuple(notes)
 
     def _records(self, position: int, span: Span) -> Iterator[Mention]:
         own = self._fields(span.name, span.attributes)
         shared = {name: value for name, value in own.items() if name in ("lock", *GROUP_NAMES)}
         if own:
             yield Mention(span, (position, "start"), (position, "end"), words_in(span.name), own)
-        if "lock" not in own:
-            self._read_without_lock(span.name)
         for number, (_, name, attributes) in enumerate(span.events):
             fields = self._fields(name, attributes)
             words = words_in(name)
             if may_lead(fields.get("role", "")) and _wins_one_term(span, own):
                 fields.setdefault("term", own["term"])  # the span itself sets it only at its end
-            if "lock" not in fields and ("lock" not in own or not (fields or words & (ACQUIRES | RELEASES))):
-                self._read_without_lock(name)
             if fields or (shared and words & (ACQUIRES | RELEASES)):
                 record = Mention(span, (position, number), (position, number), words, shared | fields)
                 is_explicit = "lock" in fields or ("hold" in fields and not (fields["hold"] and is_release(record)))
@@ -179,19 +143,11 @@ class SpanStates:
                     )
                 yield record
 
-    def _read_as(self, reading: str, name: str) -> None:
-        self._readings.setdefault(reading, {}).setdefault(_NUMBERED.sub("", name[:80]), name[:80])
-
-    def _read_without_lock(self, name: str) -> None:
-        if not words_in(name).isdisjoint(("lock", "unlock", "mutex", "lease")):
-            self._read_as(_NO_STEP, name)
-
     def _doubt_once(self, place: Place, problem: str, remedy: str) -> None:
         self.doubts = self.doubts or [SpanDoubt(Cause.AMBIGUOUS, problem, remedy, place)]
 
     def _fields(self, name: str, attributes: Mapping[str, Any]) -> dict[str, Any]:
         fields: dict[str, Any] = {}
-        unread = dict.fromkeys(attributes)
         for _, field, key in sorted(filter(None, map(meaning_of, attributes))):
             value = attribute_value(field, key, attributes[key])
             if value is None and key in self._role_keys and key.endswith("role") and isinstance(attributes[key], str):
@@ -200,22 +156,15 @@ class SpanStates:
             if field not in fields and value is not None:
                 fields[field] = value
                 self._sources[key] = field
-                del unread[key]
-        self._unread |= unread
         if "role" not in fields and announces_leader(name):
             fields["role"] = "leader"
-            self._assumptions[f"{shortened(name)} is read as a leader's role."] = None
-        elif "role" not in fields and "leader" in words_in(name) and not words_in(name).isdisjoint(CHANGES_ROLE):
-            self._without_role = self._without_role or f"{shortened(name)} has no role, so it is assumed to set none."
         return fields
 
     def _set(self, moment: Moment, **fields: Any) -> None:
         self.fields.setdefault(moment, {}).update(fields)
 
     def _read_locks(self, records: Sequence[Mention], spans: Sequence[Span]) -> None:
-        mentions = records
         records = without_repeated_steps(without_vain_steps(records))
-        read: dict[Moment, str] = {}
         released = {record.fields["lock"] for record in records if is_release(record)}
         # A span such as `hold lock` has an end, so it describes a section better than an acquire without a release.
         spanned = {use_of(record) for record in records if record.first != record.last and record.words & HOLDS}
@@ -228,16 +177,10 @@ class SpanStates:
             self._set(record.first, lock=lock)
             if is_release(record):
                 self._set(record.first, hold=False)
-                read[record.first] = (
-                    _FAILED_RELEASE if has_failed(record.span) and record.first != record.last else _RELEASE
-                )
                 explicit.setdefault(use_of(record), []).append((time_of(record.span, record.first), False))
             elif is_acquire(record, is_released=lock in released):
                 if not succeeds(record):
                     continue
-                read[record.first] = _ACQUIRE
-                if record.first != record.last and record.span.end is None:
-                    self._assumptions["It is assumed that an acquire that has no end never got its lock."] = None
                 if lock in released or use_of(record) not in spanned or record.words & HOLDS:
                     self._set(record.last, lock=lock, hold=True)
                     explicit.setdefault(use_of(record), []).append((time_of(record.span, record.last), True))
@@ -251,11 +194,6 @@ class SpanStates:
             changes.sort()
         self._doubt_verb(records, released)
         own = [record for record in sections if _is_own_section(record, explicit.get(use_of(record), ()))]
-        if len(own) < len(sections):
-            self._assumptions["Where a node records acquires or releases, only these say when it holds a lock."] = None
-        read |= {record.first: _SECTION for record in own}
-        for record in mentions:
-            self._read_as(read.get(record.first, _NO_STEP), record.name)
         parents = {span.key: span.causes[0] for span in spans if span.parent and span.causes} if own else {}
         self._doubt_unclear([record for record in unclear if use_of(record) not in explicit], own, parents)
         self._doubt_section(own, parents)
@@ -275,8 +213,7 @@ class SpanStates:
         for section in sorted(sections, key=lambda section: (end_of(section.span), section.span.start)):
             by_use.setdefault(use_of(section), []).append(section)
         roots = {one.last: family[0].last for family in _families(sections, parents) for one in family}
-        if nested := _nested(entries, sections, parents):
-            self._assumptions["It is assumed that an acquire nested in a section or acquire is no second one."] = None
+        nested = _nested(entries, sections, parents)
         entered = set[Moment]()  # the roots whose acquire is known
         closing = set[Moment]()  # the first section to end after each acquire
         passed = Counter[tuple[str, str]]()  # the number of sections that have ended
@@ -305,22 +242,7 @@ class SpanStates:
                 closing.add(of_use[at].last)
             if time < of_use[at].span.start:
                 of_use[at] = of_use[at]._replace(first=entry.last, span=replace(of_use[at].span, start=time))
-        return [section for of_use in by_use.values() for section in self._until_held(of_use, closing)]
-
-    def _until_held(self, sections: Sequence[Mention], closing: Container[Moment]) -> Iterator[Mention]:
-        """Continue an acquire through spans such as `write` to a `hold lock`, unless another acquire comes first."""
-        starts = [at for at, section in enumerate(sections) if at == 0 or section.last in closing]
-        for start, stop in pairwise((*starts, len(sections))):
-            run = sections[start:stop]
-            first = run[0]
-            _, _, at = min((not only_holds(one), one.words.isdisjoint(HOLDS), at) for at, one in enumerate(run))
-            if first.last in closing and not only_holds(run[at]):
-                self._read_as(_ENDS_ACQUIRE, run[at].span.name)  # Its `first` may be an event of another span.
-            if first.last in closing and at and end_of(first.span) < run[at].span.start:
-                first = min(run[:at], key=lambda section: section.span.start)
-                yield run[at]._replace(first=first.first, span=replace(run[at].span, start=first.span.start))
-                run = run[at + 1 :]
-            yield from run
+        return [section for of_use in by_use.values() for section in _until_held(of_use, closing)]
 
     def _doubt_verb(self, records: Sequence[Mention], released: Container[str]) -> None:
         """Report a span such as `publish release` or `try payment`, which may name the work done under the lock.
@@ -412,10 +334,7 @@ class SpanStates:
             if "role" not in state:
                 continue
             elections.setdefault(election, []).append((time, record))
-            if is_change or records_other_roles or record.first == record.last:
-                self._read_as(_ROLE_AT_START if moment == record.first else _ROLE_AT_END, record.name)
-            else:
-                self._read_as(_TENURE, record.name)
+            if not (is_change or records_other_roles or record.first == record.last):
                 tenures.setdefault((record.span.node, election), []).append(record._replace(fields=group))
         self.doubts += filter(None, map(unconfirmed_claim, elections.values()))
         for timed in without_terms(elections, first_terms):
@@ -445,17 +364,17 @@ class SpanStates:
                     return
 
 
-def _loose_parts(records: Sequence[Mention]) -> Iterator[str]:
-    """Describe the first name that may list several locks, and the first span event without a time."""
-    locks = (record.fields.get("lock", "") for record in records)
-    if lock := next((lock for lock in locks if "," in lock or lock.startswith("[")), None):
-        yield f"It is assumed that {shortened(lock)} is the name of one lock, and no list."
-    for record in records:
-        _, part = record.first
-        if isinstance(part, int) and record.span.events[part][0] is None:
-            event = f"The event {shortened(record.name)} ({record.span.place})"
-            yield f"{event} has no time, so it is assumed to follow at once the previous one of its span."
-            return
+def _until_held(sections: Sequence[Mention], closing: Container[Moment]) -> Iterator[Mention]:
+    """Continue an acquire through spans such as `write` to a `hold lock`, unless another acquire comes first."""
+    starts = [at for at, section in enumerate(sections) if at == 0 or section.last in closing]
+    for start, stop in pairwise((*starts, len(sections))):
+        run = sections[start:stop]
+        _, _, at = min((not only_holds(one), one.words.isdisjoint(HOLDS), at) for at, one in enumerate(run))
+        if run[0].last in closing and at and end_of(run[0].span) < run[at].span.start:
+            first = min(run[:at], key=lambda section: section.span.start)
+            yield run[at]._replace(first=first.first, span=replace(run[at].span, start=first.span.start))
+            run = run[at + 1 :]
+        yield from run
 
 
 def _wins_one_term(span: Span, fields: Mapping[str, Any]) -> bool:
@@ -463,10 +382,6 @@ def _wins_one_term(span: Span, fields: Mapping[str, Any]) -> bool:
     if "term" not in fields or not may_lead(fields.get("role", "")) or words_in(span.name).isdisjoint(CHANGES_ROLE):
         return False
     return all(field != "term" for _, _, own in span.events for _, field, _ in filter(None, map(meaning_of, own)))
-
-
-def _is_unrelated(key: str) -> bool:
-    return not (may_record_state(key) or any(field in key.lower() for field in STATE_FIELDS))
 
 
 def _is_own_section(record: Mention, changes: Sequence[tuple[int, bool]]) -> bool:

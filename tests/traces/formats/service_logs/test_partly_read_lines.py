@@ -88,13 +88,12 @@ def test_ambiguous_abbreviation_needs_a_zone_that_uses_it(verified, minute, zone
         ("2025-03-{}\t{}", "rejected"),
         ("2025-03-{} | {} |", "rejected"),
         ("2025-3-{} {}", "rejected"),
-        ("I2503{} {}", "accepted"),
     ],
 )
-def test_day_is_read_or_said_to_be_missing(verified, layout, outcome):
+def test_day_is_read_in_each_layout(verified, layout, outcome):
     times = ((14, "10:00:01"), (15, "10:00:05"), (14, "10:00:10"), (14, "10:00:11"))
     result = verified(sections(layout.format(*time) for time in times))
-    assert (result.outcome, says(result, "without a date")) == (outcome, outcome == "accepted")
+    assert result.outcome == outcome
 
 
 @pytest.mark.parametrize(

@@ -75,9 +75,6 @@ def test_half_of_the_day_with_dots(verified, half):
 def test_error_of_a_fractional_timestamp_has_its_unit(verified):
     log = handover("ts=1000.5 ts_err=50", "ts=2010.5 ts_err=50")
     assert verified(log, time_unit="ms", lease="1s").outcome == "rejected"
-    notes = " ".join(verified(log, lease="1s").notes)
-    assert "`ts_err` is read in ns" in notes
-    assert "read as nanoseconds" not in notes
 
 
 def test_end_of_february_without_a_year(verified):

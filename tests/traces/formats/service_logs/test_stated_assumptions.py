@@ -278,7 +278,7 @@ def test_nanoseconds_that_begin_like_unix_seconds_are_comparable(verified, layou
 
 @pytest.mark.parametrize(
     ("unread", "words"),
-    [({"raftRole": "leader"}, "`raftRole`"), ({"node.role": "active"}, "`node.role`"), ({}, "2 of 3 spans")],
+    [({"raftRole": "leader"}, "`raftRole`"), ({"node.role": "active"}, "`node.role`")],
 )
 def test_spans_and_attributes_that_give_no_role_are_stated(verified, unread, words):
     def resource(node, attributes):
@@ -290,13 +290,4 @@ def test_spans_and_attributes_that_give_no_role_are_stated(verified, unread, wor
 
     roles = {"a": {"role": "leader", "term": "1"}, "b": unread, "c": {"role": "follower", "term": "1"}}
     result = verified([json.dumps({"resourceSpans": [resource(*item) for item in roles.items()]})])
-    assert_assumes(result, "It is assumed that no span is missing")
-    assert words in next((note for note in result.notes if "come from" in note), "")
-
-
-def test_jepsen_history_without_times_names_the_fields_that_may_hold_them(verified):
-    lines = [
-        json.dumps({"process": node, "type": kind, "f": f, "value": None if value == "null" else value, "at": time})
-        for time, node, kind, f, value in CONCATENATED
-    ]
-    assert_assumes(verified(lines), "Fields not read: `at`")
+    assert_assumes(result, words)

@@ -56,7 +56,6 @@ def test_converted_file_states_what_its_timestamps_omit(written):
     assert run(["convert", file, "--to", "native", "-o", "converted.jsonl"]) == 0
     notes = notes_of(dscheck.verify("converted.jsonl"))
     assert "name no time zone" in notes
-    assert "no whole day passes" in notes
     assert "No check reads" not in notes
 
 
@@ -137,31 +136,6 @@ def test_unix_times_keep_their_unit_after_a_small_number(written, others):
     assert dscheck.verify(written(records)).outcome == "unknown"
 
 
-@pytest.mark.parametrize(
-    ("texts", "note"),
-    [
-        ([held("a", 10**9, 15 * 10**8) + held("b", 2 * 10**9, 3 * 10**9)], "read as nanoseconds"),
-        (
-            [
-                section("a", "10:00:00Z", "20:00:00Z") + section("a", "23:59:50Z", "00:00:10Z"),
-                section("b", "00:00:05Z", "00:00:08Z"),
-            ],
-            "begin on the same day",
-        ),
-    ],
-)
-def test_acceptance_names_its_reading_of_times(written, texts, note):
-    report = dscheck.verify(written(*texts))
-    assert report.outcome == "accepted"
-    assert note in notes_of(report)
-
-
-def test_rounding_to_the_unit_of_a_mapping_is_named(written):
-    files = written(held("a", 0.1, 2.9) + held("b", 11.1, 12.1))
-    mapping = "header.unit = s\nnode = node\nlock = lock\nhold = hold\nts = ts\n"
-    assert "rounded down to whole s" in notes_of(dscheck.verify(files, mapping=mapping))
-
-
 def test_zone_option_applies_to_an_ambiguous_day(written):
     files = written(section("a", "03/04/2025 10:00:01 PST", "03/04/2025 10:00:05 PST") + section("b", *OPEN_DAY))
     assert dscheck.verify(files, time_zone="Asia/Manila").outcome == "unknown"
@@ -170,11 +144,6 @@ def test_zone_option_applies_to_an_ambiguous_day(written):
 def test_ambiguous_day_after_an_integer_is_not_read(written):
     lines = (f'time="{time}" node=a role=leader term=1\n' for time in ("03/04/2025", 5, OPEN_DAY[0]))
     assert "is not used" in notes_of(dscheck.verify(written("".join(lines))))
-
-
-def test_unit_of_errors_is_named_beside_dates(written):
-    files = written([{"node": "a", "lc": 1, "ts": f"{DAY}10:00:05Z", "ts_err": 1000}])
-    assert "`ts_err` is read in s," in notes_of(dscheck.verify(files, time_unit="s"))
 
 
 def test_offsets_may_hide_the_leap_day(written):
@@ -308,11 +277,6 @@ def test_plain_integers_are_exact_in_every_format(written, layout, times, bounds
 def test_equal_integers_of_a_log_do_not_show_that_sections_touch(written):
     lines = (f"node={'aabb'[at]} lock=L hold={at % 2 == 0} ts={time}\n" for at, time in enumerate((1, 5, 5, 8)))
     assert dscheck.verify(written("".join(lines)), time_unit="s", skew=0).outcome == "unknown"
-
-
-def test_period_of_integers_that_are_merged_with_finer_ones_is_named(written):
-    files = written("node,kind,msg,ts (us)\na,send,m,2500\n", "node,kind,msg,ts (ms)\nb,recv,m,2\n")
-    assert "of b.log stands for a whole ms" in notes_of(dscheck.verify(files, format="csv", skew=0))
 
 
 @pytest.mark.parametrize(("acquired", "expected"), [("01:05:00 CST", "rejected"), ("01:15:00 CST", "accepted")])

@@ -44,8 +44,6 @@ def span(node, start, attributes, event=None):
     ("attributes", "mapping", "note"),
     [
         ({"r": "boss"}, "role = r\n  leader -> leader", "'boss' match no translation"),
-        ({"role": "replica"}, "role = r", "the attribute `role` is read where this rule gives no value"),
-        ({"name": "x"}, "lock = name", "the attribute `name` is read instead of the name of the span"),
     ],
 )
 def test_merged_spans_say_how_a_mapping_read_them(tmp_path, attributes, mapping, note):
