@@ -14,6 +14,7 @@ IsolationLevel = Literal[
     "read-committed", "read-atomic", "causal", "snapshot-isolation", "serializable", "strict-serializable"
 ]
 ISOLATION_LEVELS: tuple[IsolationLevel, ...] = get_args(IsolationLevel)  # weakest first
+STRICT: IsolationLevel = "strict-serializable"
 WORKLOADS = ("bank", "bank-with-overdrafts", "queue", "unique-ids", "set", "counter", "eventual-counter")
 
 UNSET: Any = object()  # None cannot mean "unset", because null is a valid initial value.

@@ -106,10 +106,7 @@ def assert_consistent(timeline):
                 assert bars.rights[first] < bars.lefts[second]
 
 
-@pytest.mark.parametrize("is_explained", [True, False], ids=["explained", "out of budget"])
-def test_timelines_of_random_histories_agree_with_brute_force(is_explained, monkeypatch):
-    if not is_explained:
-        monkeypatch.setattr("dscheck.traces.histories.linearizability.explanation.expected_results", lambda *_: {})
+def test_timelines_of_random_histories_agree_with_brute_force():
     alternatives = 0
     for seed in range(60):
         lines = register_history(seed, 10, wrong_from=6 if seed % 3 else None)

@@ -142,23 +142,6 @@ def test_a_model_class_receives_each_of_two_equal_arguments():
     assert dscheck.verify(recorder, model=judge(lambda _, number: 2**60 + number > 2**60)).outcome == "rejected"
 
 
-class Owned:
-    def contains(self, element, caller):
-        return element == caller
-
-
-def test_an_acceptance_names_a_caller_that_a_model_class_got_in_another_form():
-    assert examples_in(dscheck.verify(membership_test(0, False, None), model=Owned)) == ["the caller 0, as a string"]
-
-
-def test_an_acceptance_says_that_a_lock_with_the_initial_value_0_is_free():
-    recorder = dscheck.TraceRecorder()
-    recorder.call(1, "acquire").ok()
-    recorder.call(1, "release").ok()
-    (result,) = dscheck.verify(recorder, model="owned-lock", initial=0).traces
-    assert "taken for a free lock" in " ".join(result.assumptions)
-
-
 class Ticket:
     def __init__(self, owner):
         self.owner, self.uses = owner, 0

@@ -431,7 +431,6 @@ def test_a_result_is_not_confused_with_that_of_a_model_class(check, result, outc
     recorder.call(1, "take").ok(result)
     report = dscheck.verify(recorder, model=Slot, checks=[check])
     assert report.outcome == outcome
-    assert not report.ok or "without their class: `Ok`" in " ".join(report.traces[0].assumptions)
 
 
 def test_the_memory_of_a_stream_of_plain_values_is_constant(tmp_path, monkeypatch):

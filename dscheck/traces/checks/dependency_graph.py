@@ -19,7 +19,6 @@ from dscheck.traces.causality.history_order import (
 )
 from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.histories import (
-    DEFAULT_CONVENTIONS,
     MALFORMED,
     ONLY_NULL,
     Conventions,
@@ -58,7 +57,6 @@ from dscheck.traces.finding import (
 from dscheck.traces.histories.isolation.anomalies import UNWRITTEN_VALUE
 from dscheck.traces.histories.isolation.dependencies import Dependencies
 from dscheck.traces.histories.isolation.explanation import anomaly_name, explain
-from dscheck.traces.histories.isolation.levels import STRICT
 from dscheck.traces.histories.isolation.observations import (
     Observations,
     RepeatedValue,
@@ -72,7 +70,7 @@ from dscheck.traces.histories.linearizability.formatting import describe_with_lo
 from dscheck.traces.histories.models.object_type import Assumptions
 from dscheck.traces.histories.models.registers import REGISTER
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER, steps_in, transaction_caveats
-from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
+from dscheck.traces.options import STRICT, IsolationLevel, VerifyOptions
 
 CHECK = "isolation"
 UNTRACEABLE = "no dependency graph"
@@ -91,48 +89,21 @@ _MISSING_WRITER = Doubt(
 _ASSUMED_ORIGINS = "Values repeat, so these reads may have other origins. Every other choice has an anomaly too."
 
 
-def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) -> TraceFinding:
-    """Check the level that the options name, or else strict serializability."""
-    return check(
-        trace,
-        options.isolation or STRICT,
-        session_order=requires_session_order(options),
-        repeated_values=repeated_values,
-        initial=options.initial,
-        conventions=conventions_of(trace, options),
-        seconds=search_seconds(options),
-        with_order=options.with_order,
-    )
-
-
 def requires_session_order(options: VerifyOptions) -> bool:
     """Whether the options ask for session order, which is part of causal consistency."""
     return options.session_order or options.isolation == "causal"
 
 
-def check(
-    trace: Trace,
-    level: IsolationLevel,
-    *,
-    session_order: bool = False,
-    repeated_values: bool = False,
-    initial: Any = UNSET,
-    conventions: Conventions = DEFAULT_CONVENTIONS,
-    seconds: float = 60.0,
-    with_order: bool = False,
-) -> TraceFinding:
-    """Check the transactions of a trace against an isolation level.
+def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) -> TraceFinding:
+    """Check the level that the options name, or else strict serializability. The finding also reports the others.
 
     Args:
         trace: a history of transactions on lists or registers. For `causal`, it may have plain reads and writes.
-        level: the level to decide. The finding also reports the other levels.
-        session_order: require session order at every level. `causal` needs this.
+        options: the level, the initial value, and the CPU time for searching the version order.
         repeated_values: search for the origins of values that are not unique, instead of returning unknown.
-        initial: the initial value of each key. The default is that of the header, or else null.
-        conventions: how the history was recorded.
-        seconds: the CPU time for searching the version order.
-        with_order: list a strictly serial order, if there is one.
     """
+    level, session_order = options.isolation or STRICT, requires_session_order(options)
+    initial, conventions, seconds = options.initial, conventions_of(trace, options), search_seconds(options)
     ordered = in_program_order(trace) if session_order and level != STRICT else trace
     try:
         with gc_paused():
@@ -170,8 +141,8 @@ def check(
     finding = replace(_finding(trace, table, verdicts, level), counts=counts, evidence=evidence)
     if finding.outcome is TraceOutcome.ACCEPTED:
         assumptions = plain.assumptions if plain else _limitations(trace, table, assumed, has_values=has_values)
-        finding = assuming(finding, *assumptions, *(session_assumptions(table) if session_order else ()))
-    if with_order and finding.data["levels"][STRICT]:
+        finding = assuming(finding, *assumptions, *(_session_assumptions(table) if session_order else ()))
+    if options.with_order and finding.data["levels"][STRICT]:
         return replace(finding, order=tuple(describe_with_location(table[number]) for number in verdicts.serial_order))
     return finding
 
@@ -181,7 +152,7 @@ def _limitations(trace: Trace, table: OperationTable, assumed: Assumptions, *, h
     return limitations("" if has_values else ONLY_NULL, *of_header, *transaction_caveats(table, assumed))
 
 
-def session_assumptions(table: OperationTable) -> list[Assumption]:
+def _session_assumptions(table: OperationTable) -> list[Assumption]:
     """Return an assumption if session order leaves some transactions of a process unordered."""
     text = "Some transactions of a process overlap, and are not ordered."
     return [Assumption(AssumptionKind.ORDER, text)] if SessionOrder(table).has_overlaps else []
@@ -251,12 +222,12 @@ def _finding(trace: Trace, table: OperationTable, verdicts: Verdicts, level: Iso
     is_unordered = bool(why_unordered(trace, is_valid=bool(satisfied[STRICT])))
     lacks_real_time = is_unordered or (not satisfied[STRICT] and order_is_uncertain(trace))
     if level != STRICT and satisfied[STRICT]:
-        lacks_real_time = is_unordered or needs_other_orders(trace)
+        lacks_real_time = is_unordered or _needs_other_orders(trace)
     if lacks_real_time and satisfied["serializable"] is not False:
         satisfied[STRICT] = None
     anomaly = verdicts.anomaly if False in satisfied.values() else None
-    data = {**level_data(level, satisfied), "anomaly": None if anomaly is None else anomaly_name(anomaly)}
-    summary = level_summary(satisfied)
+    data = {**_level_data(level, satisfied), "anomaly": None if anomaly is None else anomaly_name(anomaly)}
+    summary = _level_summary(satisfied)
     if satisfied[level]:
         permitted = "" if anomaly is None else f", which permits their {anomaly_name(anomaly)}"
         subject = counted(len(table) - table.count_of(FAILED), "transaction")
@@ -274,17 +245,35 @@ def _finding(trace: Trace, table: OperationTable, verdicts: Verdicts, level: Iso
     return replace(unknown(CHECK, kind, doubt, data=data), reason=f"{doubt}\n{summary}")
 
 
-def needs_other_orders(trace: Trace) -> bool:
+def with_serial_verdict(searched: TraceFinding, trace: Trace, ordered: Trace, options: VerifyOptions) -> TraceFinding:
+    """Add the levels to the verdict of a search for a strictly serial order of `ordered`, the sorted trace."""
+    level, is_accepted = options.isolation or STRICT, searched.outcome is TraceOutcome.ACCEPTED
+    verdicts = Verdicts(session_order=requires_session_order(options))
+    verdicts.record(STRICT, holds=is_accepted)
+    if level != STRICT and _needs_other_orders(trace):
+        verdicts.satisfied[STRICT] = None
+    summary = _level_summary(verdicts.satisfied)
+    data = _level_data(level, verdicts.satisfied)
+    finding = replace(searched, check=CHECK, reason=f"{summary}\n{searched.reason}", data=data)
+    if not is_accepted:
+        return finding
+    finding = replace(finding, unconditional=f"{summary}\n{searched.unconditional}")
+    if requires_session_order(options):
+        return assuming(finding, *_session_assumptions(history_of(ordered.events)))
+    return finding
+
+
+def _needs_other_orders(trace: Trace) -> bool:
     """Whether a strictly serial order of these events proves too little. Only a requested level is confirmed."""
     return bool(why_order_is_refuted(trace)) or any(True for _ in strictest_orders(trace))
 
 
-def level_data(level: IsolationLevel, satisfied: Mapping[IsolationLevel, bool | None]) -> dict[str, Any]:
+def _level_data(level: IsolationLevel, satisfied: Mapping[IsolationLevel, bool | None]) -> dict[str, Any]:
     """Return the verdicts as the data of a finding. They include `causal` exactly if session order is required."""
     return {"level": level, "levels": satisfied, "session_order": "causal" in satisfied}
 
 
-def level_summary(satisfied: Mapping[IsolationLevel, bool | None]) -> str:
+def _level_summary(satisfied: Mapping[IsolationLevel, bool | None]) -> str:
     """List the levels that are satisfied, violated and unknown."""
     sentences = ["With session order."] if "causal" in satisfied else []
     for verdict, label in ((True, "Satisfied"), (False, "Violated"), (None, "Unknown")):

@@ -247,11 +247,15 @@ def prepare(
     if chosen is MULTI_REGISTER and assumed.value is not None and history.failed:
         # As in the dependency graph, even a failed append shows that a key holds a list.
         assumed = replace(assumed, list_keys=appended_keys(history.failed))
-    drain_caveats = ""
+    sentences = []
     try:
         if chosen is QUEUE and functions & DRAIN:
             stored = len(QUEUE.initial(assumed))
-            history, drain_caveats = with_expanded_drains(history, words, stored, in_real_time=in_real_time)
+            if any(
+                one.outcome == "info" and one.function.lower() in DRAIN for one in operations.distinct.representatives
+            ):
+                sentences.append("An indeterminate drain may explain any loss.")
+            history = with_expanded_drains(history, words, stored, in_real_time=in_real_time)
             history = history.changed(lambda operation: without_result(operation, ignored))
             operations = history.effective
         shapes = shapes_of(operations, chosen)
@@ -271,18 +275,11 @@ def prepare(
         reason = "No successful read returned a value, so the history tests nothing."
         remedy = "Check that reads succeed, and that their results are recorded in `value`."
         evidence = replace(evidence, omissions=(Omission("no read", reason, remedy, Cause.VACUOUS),))
-    # A spec matches clients by number, and a result may name one whose operations have all failed.
-    refused = history.failed.grouped_by("process").representatives if chosen.has_variables and history.failed else ()
-    sentences = [chosen.ignored_fields([*groups.representatives, *refused] if refused else groups.representatives)]
+    sentences.append(chosen.ignored_fields(groups.representatives))
     sentences += header_caveats(trace, has_initial=assumed.given, has_variables=chosen.has_variables)
-    if isinstance(chosen, Lock) and frozen(assumed.value) == 0:
-        sentences.append("The initial value 0 is taken for a free lock, not for the name of its holder.")
-    if chosen.is_opaque:
-        unused = sorted((word, name) for word, name in conventions.words.items() if name not in chosen.functions)
-        sentences += [
-            f"`{word}` is not renamed: the model has no `{name}`." for word, name in unused if word in functions
-        ]
-        sentences += islice(_late_arguments(history), 1)
+    for word, name in conventions.words.items() if chosen.is_opaque else ():
+        if word in functions and name not in chosen.functions:
+            sentences.append(f"`{word}` is not renamed: the model has no `{name}`.")
     if echoing:
         meaning = "counts" if chosen is COUNTER else "flags"
         sentences.append(f"The results of {listed_values(echoing)} are taken for echoes, not for {meaning}.")
@@ -293,7 +290,7 @@ def prepare(
     elif len(parts) > 1:
         keys = dict.fromkeys(first.key for first in operations.grouped_by(*chosen.part_aspects).representatives)
         sentences += key_caveats(keys)
-    assumptions = tuple(limitations(*_unchecked_counts(counts), drain_caveats.strip(), *sentences))
+    assumptions = tuple(limitations(*_unchecked_counts(counts), *sentences))
     any_initial = conventions.any_initial and isinstance(chosen, Cell) and not assumed.given
     return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, any_initial, assumptions)
 
@@ -526,14 +523,6 @@ def unannounced_writes(history: OperationTable) -> Iterator[Omission]:
             )
 
 
-def _late_arguments(history: OperationTable) -> Iterator[str]:
-    """Yield a sentence on each `info` event whose value may be meant as the argument of a user's model."""
-    suspects = history.select((history.outcomes == INDETERMINATE) & (history.ends != OPEN))
-    for operation, (invoked, completed) in zip(suspects, suspects.values(), strict=True):
-        if invoked is None and completed is not None and operation.argument is None:
-            yield f"A value that is only in the `info` event at {operation.completed} is not taken for an argument."
-
-
 def _extended_scalars(parts: Sequence[Partition]) -> Iterator[Omission]:
     cells = ((part.initial, part.distinct_calls[0]) for part in parts)
     for initial, calls in cells_of(*next(cells)) if parts[0].object is MULTI_REGISTER else cells:
@@ -623,7 +612,7 @@ def _counts(
             lambda operation: any(value is not None for value in model.observed(operation, assumed))
         )
     if assumed.null_is_wildcard:
-        counts["wildcard reads"] = over_successful(lambda operation: parts[0].object.wildcards(operation, assumed))
+        counts["wildcard reads"] = over_successful(lambda operation: model.wildcards(operation, assumed))
     if ignored:
         counts["ignored results"] = over_successful(
             lambda operation: operation.function.lower() in ignored and operation.result is None
@@ -702,14 +691,10 @@ def with_result_classes(finding: TraceFinding, trace: Trace, model: ObjectType) 
     variable = model.shared_state()  # A change is remembered for later checks, whatever this verdict is.
     if finding.outcome is not TraceOutcome.ACCEPTED:
         return finding
-    if variable:
-        caveat = f"The model has changed {variable}, which all keys, orders and checks share."
-        finding = assuming(finding, *limitations(caveat))
-    finding = with_lossy_value(finding, model.lossy_value)
-    if not model.result_classes:
-        return finding
     if reason := model.confused_result(event.value for event in trace.events if event.kind == "ok"):
         remedy = "Return and record plain values instead, such as an id or the name of the class."
         return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, f"{reason}.", remedy))
-    names = ", ".join(f"`{name}`" for name in sorted(set[str]().union(*model.result_classes.values())))
-    return assuming(finding, *limitations(f"Results of {model.name} were compared without their class: {names}."))
+    if variable:
+        caveat = f"The model has changed {variable}, which all keys, orders and checks share."
+        return assuming(finding, *limitations(caveat))
+    return finding

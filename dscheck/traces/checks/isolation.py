@@ -9,34 +9,26 @@ from dataclasses import replace
 
 from dscheck.base.wording import hint
 from dscheck.traces.causality.history_order import in_program_order
-from dscheck.traces.checks import dependency_graph, linearizability
+from dscheck.traces.checks import linearizability
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
-from dscheck.traces.checks.dependency_graph import (
-    CHECK,
-    UNTRACEABLE,
-    level_data,
-    level_summary,
-    needs_other_orders,
-    requires_session_order,
-    session_assumptions,
-)
 from dscheck.traces.checks.histories import built_in_words, conventions_of, search_seconds
 from dscheck.traces.checks.operation_order import in_possible_orders
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.history import TRANSACTION, history_of, operation_names
-from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
-from dscheck.traces.histories.isolation.levels import STRICT
-from dscheck.traces.histories.isolation.verdicts import Verdicts
+from dscheck.traces.events.history import TRANSACTION, operation_names
+from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.histories.models.registers import REGISTER
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
-from dscheck.traces.options import ISOLATION_LEVELS, VerifyOptions
+from dscheck.traces.options import ISOLATION_LEVELS, STRICT, VerifyOptions
 
+CHECK = "isolation"
 _SHARE_OF_LINEARIZABILITY = 0.25  # of the time limit, where only its acceptance would settle the level
 
 
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    from dscheck.traces.checks import dependency_graph
+
     finding = dependency_graph.run(trace, options)
-    if finding.kind != UNTRACEABLE:
+    if finding.kind != dependency_graph.UNTRACEABLE:
         return finding
     if not finding.data.get("repeated values"):
         return _by_linearizability(trace, options) or finding
@@ -51,6 +43,8 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
 
 def _by_linearizability(trace: Trace, options: VerifyOptions) -> TraceFinding | None:
     """Search for a strictly serial order, and return the finding if that settles the level."""
+    from dscheck.traces.checks.dependency_graph import requires_session_order, with_serial_verdict
+
     level = options.isolation or STRICT
     ordered = in_program_order(trace) if requires_session_order(options) and level != STRICT else trace
     names = operation_names(trace.events, built_in_words(conventions_of(trace, options)))
@@ -65,21 +59,7 @@ def _by_linearizability(trace: Trace, options: VerifyOptions) -> TraceFinding | 
     is_rejected = searched.outcome is TraceOutcome.REJECTED and level == STRICT and not trace.header.gaps
     if not is_accepted and not is_rejected:
         return None
-    verdicts = Verdicts(session_order=requires_session_order(options))
-    verdicts.record(STRICT, holds=is_accepted)
-    if level != STRICT and needs_other_orders(trace):
-        verdicts.satisfied[STRICT] = None
-    summary = level_summary(verdicts.satisfied)
-    data = level_data(level, verdicts.satisfied)
-    finding = replace(searched, check=CHECK, reason=f"{summary}\n{searched.reason}", data=data)
-    if is_rejected:
-        return finding
-    finding = replace(finding, unconditional=f"{summary}\n{searched.unconditional}")
-    return (
-        assuming(finding, *session_assumptions(history_of(ordered.events)))
-        if requires_session_order(options)
-        else finding
-    )
+    return with_serial_verdict(searched, trace, ordered, options)
 
 
 def _validate(options: VerifyOptions) -> None:

@@ -1,24 +1,21 @@
 """The linearizability check: each operation must appear to take effect between its invocation and its return.
 
-The verdict is computed first. Locating, shrinking and explaining a violation each have a work budget, and a rejection
-stands when a budget or a limit runs out.
-
 Herlihy & Wing, *Linearizability: A Correctness Condition for Concurrent Objects* (1990).
 """
 
 import time
 from collections.abc import Sequence
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from typing import Any
 
-from dscheck.base.limits import BudgetExhausted, LimitReached, WorkBudget
+from dscheck.base.limits import LimitReached, WorkBudget
 from dscheck.base.wording import counted, listed
 from dscheck.host.interpreter import gc_paused
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import order_is_uncertain
 from dscheck.traces.causality.known_order import too_close
-from dscheck.traces.checks import dependency_graph, sequential
+from dscheck.traces.checks import sequential
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.checks.histories import (
     DEFAULT_CONVENTIONS,
@@ -44,37 +41,21 @@ from dscheck.traces.events.history import TRANSACTION, operation_names
 from dscheck.traces.finding import TraceFinding, TraceOutcome, accepted, unconfirmed, unknown
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.histories.drains import keeps_drains_in_order
-from dscheck.traces.histories.isolation.levels import STRICT
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
-from dscheck.traces.histories.linearizability.explanation import explain, explain_briefly
-from dscheck.traces.histories.linearizability.first_violation import earlier_violations, with_details
 from dscheck.traces.histories.linearizability.formatting import format_order, key_label
-from dscheck.traces.histories.linearizability.hints import configuration_hint
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult, verdict_of
-from dscheck.traces.histories.linearizability.shrinking import shrink_refutation
-from dscheck.traces.histories.linearizability.timeline import TimelineBuilder, TimelineRequest
 from dscheck.traces.histories.models.catalogue import object_named
-from dscheck.traces.histories.models.containers import DRAIN, QUEUE, READ
+from dscheck.traces.histories.models.containers import QUEUE, READ
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
-from dscheck.traces.options import UNSET, VerifyOptions, names_a_spec
+from dscheck.traces.options import STRICT, UNSET, VerifyOptions, names_a_spec
 
 CHECK = "linearizability"
 
-# Work budgets, in the units of `WorkBudget`. Locating the first violation repeats the check on a few prefixes, so its
-# budget also grows with the history and with the work that the verdict took.
-_WORK_PER_STAGE = 400_000
-_LOCATION_WORK_PER_OPERATION = 250
-_LOCATION_WORK_FACTOR = 3
 _MAX_OBJECTS_SHOWN = 4
 _LONG_HISTORY = 5_000  # events, from which no search repeats what the dependency graph has decided
-_WEAKER_RULES = {
-    "set": "If reads may be stale, --workload set lists only the lost and unexpected elements.",
-    "counter": "If reads may be stale, --workload eventual-counter checks weaker rules.",
-    "queue": "If values may be reordered or duplicated, --workload queue checks only for lost and unexpected ones.",
-}
 
 
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
@@ -99,6 +80,8 @@ def _by_dependency_graph(trace: Trace, options: VerifyOptions) -> TraceFinding |
     """Decide the linearizability of transactions as strict serializability, if possible."""
     if not _has_only_transactions(trace, options):
         return None
+    from dscheck.traces.checks import dependency_graph
+
     finding = dependency_graph.run(trace, replace(options, isolation=STRICT))
     if finding.outcome is TraceOutcome.UNKNOWN or not finding.evidence or finding.evidence.omissions:
         return None
@@ -119,15 +102,18 @@ def _has_only_transactions(trace: Trace, options: VerifyOptions) -> bool:
 
 def by_search(trace: Trace, options: VerifyOptions) -> TraceFinding:
     """Search for a linearization. A verdict that rests on a doubtful order, or ignores a lease, becomes unknown."""
-    finding = check(
-        trace,
-        object_name=model_of(trace, options),
-        initial=options.initial,
-        conventions=conventions_of(trace, options),
-        seconds=search_seconds(options),
-        timeline=TimelineRequest(options.drawn_from) if options.with_order or options.drawn_from else None,
-        with_order=options.with_order,
-    )
+    model = model_of(trace, options)
+    with nullcontext() if isinstance(model, ObjectType) else gc_paused():  # Only a user's model creates cycles.
+        finding = check(
+            trace,
+            object_name=model,
+            initial=options.initial,
+            conventions=conventions_of(trace, options),
+            seconds=search_seconds(options),
+            with_timelines=bool(options.with_order or options.drawn_from),
+            drawn_from=options.drawn_from,
+            with_order=options.with_order,
+        )
     unclear = finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace)
     if unclear and (confirmed := violation_in_known_order(by_search, trace, options)):
         return confirmed
@@ -151,7 +137,8 @@ def check(
     nodes: int = MAX_NODES,
     seconds: float | None = 60.0,
     shortcuts: bool = True,
-    timeline: TimelineRequest | None = None,
+    with_timelines: bool = False,
+    drawn_from: int | None = None,
     native: bool = True,
     with_order: bool = True,
 ) -> TraceFinding:
@@ -165,7 +152,8 @@ def check(
         nodes: the maximum number of search nodes per object.
         seconds: the time limit for reaching the verdict.
         shortcuts: use the polynomial algorithms for special cases.
-        timeline: what to keep for a diagram of the history; None for nothing.
+        with_timelines: keep what a diagram of a violation needs.
+        drawn_from: keep the whole history for a diagram that opens at this line.
         native: search in the C runtime where it is available and can express the model.
         with_order: list the linearization of an accepted history, which can take longer than finding it.
 
@@ -173,8 +161,7 @@ def check(
         ValueError: there is no model of that name.
     """
     start_time = time.monotonic()
-    with gc_paused():
-        prepared = prepare(CHECK, trace, object_name, initial, conventions)
+    prepared = prepare(CHECK, trace, object_name, initial, conventions)
     if isinstance(prepared, TraceFinding):
         return prepared
     work = WorkBudget()
@@ -191,7 +178,11 @@ def check(
         results = results_of(prepared.parts)
     counts = {**prepared.counts, "nodes": sum(result.nodes for result in results)}
     verdict = verdict_of(results)
-    builder = None if timeline is None else TimelineBuilder(trace, prepared.history, prepared.parts, timeline)
+    builder = None
+    if with_timelines:
+        from dscheck.traces.histories.linearizability.timeline import TimelineBuilder
+
+        builder = TimelineBuilder(trace, prepared.history, prepared.parts, drawn_from)
     if verdict is not False:
         finding = _accepted(prepared, results, with_order=with_order) if verdict else _undecided(results, nodes)
         if builder and verdict:
@@ -200,7 +191,11 @@ def check(
     elif prepared.model.exceeded_bounds():
         finding = bounds_exceeded(CHECK, prepared.model, counts)
     else:
-        finding = _rejected(prepared, results, work.spent, builder)
+        from dscheck.traces.histories.linearizability.rejection import rejection
+
+        finding = rejection(
+            CHECK, results, prepared.history, work.spent, builder, allows_wildcards=prepared.allows_wildcards
+        )
         used = {name.lower() for name in prepared.history.functions()}
         if object_name is None and prepared.model is not QUEUE and used <= QUEUE.functions and used - READ:
             guess = f"The model {prepared.model.name} was detected from the names. For a queue, pass --model queue."
@@ -221,52 +216,6 @@ def _accepted(prepared: PreparedHistory, results: Sequence[PartitionResult], *, 
         prepared.model.confirm(result.part.assumed, result.part.calls_at(result.order))
     order = tuple(text for result in results for text in format_order(result.part, result.order)) if with_order else ()
     return accepted(CHECK, prepared.tested, *prepared.assumptions, order=order)
-
-
-def _rejected(
-    prepared: PreparedHistory, results: Sequence[PartitionResult], verdict_work: int, builder: TimelineBuilder | None
-) -> TraceFinding:
-    """Explain a rejection as well as the budgets and the limits allow."""
-    refuted = next(result for result in results if result.linearizable is False)
-    location_work = _LOCATION_WORK_PER_OPERATION * len(prepared.history.effective)
-    location_work += _WORK_PER_STAGE + _LOCATION_WORK_FACTOR * verdict_work
-    is_first = False
-    explanation = None
-    hint = ""
-    limit_reached = True
-    with suppress(LimitReached, MemoryError):
-        with suppress(BudgetExhausted):
-            for earlier in earlier_violations(results, WorkBudget(location_work)):
-                refuted = earlier
-            is_first = True
-        with suppress(BudgetExhausted):
-            refuted = with_details(refuted, WorkBudget(location_work))
-        contradiction = shrink_refutation(refuted, WorkBudget(_WORK_PER_STAGE))
-        if contradiction is not None:
-            explanation = explain(refuted, contradiction, prepared.history.failed, WorkBudget(2 * _WORK_PER_STAGE))
-        with suppress(BudgetExhausted):
-            hint = configuration_hint(refuted, WorkBudget(location_work), allows_wildcards=prepared.allows_wildcards)
-        limit_reached = False
-    explanation = explanation or explain_briefly(refuted)
-    caveat = (
-        "" if is_first else "The budget for locating the violation ran out, so an earlier line may be impossible too."
-    )
-    is_drained = DRAIN & {name.lower() for name in prepared.history.functions()}
-    weaker = _WEAKER_RULES.get(prepared.model.name, "") if is_drained or prepared.model is not QUEUE else ""
-    reason = "\n".join(filter(None, (explanation.reason, hint or weaker, caveat)))
-    data = {
-        "key": refuted.part.name,
-        "orders": list(explanation.orders),
-        "minimal": explanation.minimal,
-        "first": is_first,
-    }
-    finding = TraceFinding(
-        CHECK, TraceOutcome.REJECTED, reason, explanation.events, explanation.core, "no order", data=data
-    )
-    if builder and not limit_reached:
-        with suppress(LimitReached, MemoryError):
-            finding = replace(finding, timelines=builder.rejected(refuted, explanation, WorkBudget(location_work)))
-    return finding
 
 
 def _undecided(results: Sequence[PartitionResult], max_nodes: int) -> TraceFinding:

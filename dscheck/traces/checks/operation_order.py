@@ -16,8 +16,7 @@ from dscheck.traces.checks.definition import RunCheck
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import HistoryError, history_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming, doubted, unconfirmed, unknown
-from dscheck.traces.histories.isolation.levels import STRICT
-from dscheck.traces.options import VerifyOptions
+from dscheck.traces.options import STRICT, VerifyOptions
 
 _CONFIRMATION_SECONDS = 10.0  # the time limit of the search in the known order, without --timeout
 _COARSE_TIMESTAMPS = Doubt(

@@ -10,7 +10,6 @@ import time
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
-from typing import Any
 
 from dscheck.base.limits import LimitReached
 from dscheck.base.record import record
@@ -19,8 +18,6 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.checks.histories import (
-    DEFAULT_CONVENTIONS,
-    Conventions,
     bounds_exceeded,
     conventions_of,
     finish_by_program_order,
@@ -38,9 +35,8 @@ from dscheck.traces.histories.linearizability.formatting import describe_with_lo
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.program_order import ProgramSearch, ProgramStep, programs_of
 from dscheck.traces.histories.linearizability.result import PartitionResult
-from dscheck.traces.histories.linearizability.shrinking import minimize
-from dscheck.traces.histories.models.object_type import Call, ObjectType
-from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.histories.models.object_type import Call
+from dscheck.traces.options import VerifyOptions
 
 CHECK = "sequential-consistency"
 NODES = 200_000
@@ -73,45 +69,37 @@ class _Outcome:
         return True if self.searched is None else self.searched[1].verdict
 
 
-def check(
-    trace: Trace,
-    *,
-    object_name: str | ObjectType | None = None,
-    initial: Any = UNSET,
-    conventions: Conventions = DEFAULT_CONVENTIONS,
-    nodes: int = NODES,
-    seconds: float | None = 60.0,
-) -> TraceFinding:
-    """Check sequential consistency. The arguments are those of the linearizability check."""
-    prepared = prepare(CHECK, trace, object_name, initial, conventions, in_real_time=False)
+def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    """Check the operations of a trace in program order, whatever the order of its lines."""
+    trace = in_program_order(trace)
+    model, conventions = model_of(trace, options), conventions_of(trace, options)
+    prepared = prepare(CHECK, trace, model, options.initial, conventions, in_real_time=False)
     if isinstance(prepared, TraceFinding):
         return prepared
-    deadline = None if seconds is None else time.monotonic() + seconds
-    outcome = _search(prepared.parts, nodes, deadline)
+    deadline = time.monotonic() + search_seconds(options)
+    outcome = _search(prepared.parts, deadline)
     if prepared.any_initial and outcome.verdict is False:
-        prepared = with_initial_values(
-            CHECK, prepared, lambda parts: _search(parts, nodes, deadline).verdict, is_local=False
-        )
+        prepared = with_initial_values(CHECK, prepared, lambda parts: _search(parts, deadline).verdict, is_local=False)
         if isinstance(prepared, TraceFinding):
             return prepared
-        outcome = _search(prepared.parts, nodes, deadline)
+        outcome = _search(prepared.parts, deadline)
     finding = finish_by_program_order(_finding(outcome, prepared.tested, dict(prepared.counts)), prepared)
     return with_result_classes(finding, trace, prepared.model)
 
 
-def _search(parts: Sequence[Partition], nodes: int, deadline: float | None) -> _Outcome:
-    results = decide(parts, nodes=nodes, seconds=None if deadline is None else deadline - time.monotonic())
+def _search(parts: Sequence[Partition], deadline: float) -> _Outcome:
+    results = decide(parts, nodes=NODES, seconds=deadline - time.monotonic())
     if all(result.linearizable for result in results):
         return _Outcome(results)
     for part in parts if len(parts) > 1 else ():
         alone = _programs([part])
         search = alone.search()
-        if search.run(nodes // len(parts) + 1) is False:
+        if search.run(NODES // len(parts) + 1) is False:
             return _Outcome(searched=(alone, search))
     together = _programs(parts)
     search = together.search()
-    while search.verdict is None and search.nodes < nodes and (deadline is None or time.monotonic() < deadline):
-        search.run(min(5_000, nodes - search.nodes))
+    while search.verdict is None and search.nodes < NODES and time.monotonic() < deadline:
+        search.run(min(5_000, NODES - search.nodes))
     return _Outcome(searched=(together, search))
 
 
@@ -154,18 +142,18 @@ def _merged(results: Sequence[PartitionResult]) -> tuple[str, ...]:
 
 
 def _programs(parts: Sequence[Partition]) -> _Programs:
-    steps: list[tuple[int, Operation, int, Partition, int]] = []
-    for number, part in enumerate(parts):
-        for index, operation in enumerate(part.operations):
-            steps.append((operation.call, operation, number, part, index))
-    steps.sort(key=lambda step: step[0])
-    kept = []
-    for position, (_, operation, number, part, index) in enumerate(steps):
-        item = part.items[index]
-        optional = item.returned is None
-        if not (optional and part.object.keeps_state(item.call)):
-            kept.append(ProgramStep(position, number, item.call, optional, operation.process))
-    return _Programs(tuple(parts), tuple(step[1] for step in steps), programs_of(kept))
+    steps = [
+        (operation, number, item)
+        for number, part in enumerate(parts)
+        for operation, item in zip(part.operations, part.items, strict=True)
+    ]
+    steps.sort(key=lambda step: step[0].call)
+    kept = (
+        ProgramStep(position, number, item.call, item.returned is None, operation.process)
+        for position, (operation, number, item) in enumerate(steps)
+        if item.returned is not None or not parts[number].object.keeps_state(item.call)
+    )
+    return _Programs(tuple(parts), tuple(step[0] for step in steps), programs_of(kept))
 
 
 def _relaxed(whole: _Programs, required: set[int]) -> _Programs:
@@ -184,6 +172,8 @@ def _relaxed(whole: _Programs, required: set[int]) -> _Programs:
 
 def _shrink(whole: _Programs) -> list[int]:
     """Shrink the set of required operations greedily, preferring to keep later ones."""
+    from dscheck.traces.histories.linearizability.shrinking import minimize
+
     left = NODES_TO_SHRINK
 
     def suffice(fewer: list[int]) -> bool:
@@ -229,17 +219,6 @@ def _explained_rejection(whole: _Programs, counts: dict[str, int]) -> TraceFindi
     stuck = [witness(whole.operations[step.index]).place for step, _ in search.refused()]
     events = tuple(sorted(core, key=lambda member: member.place not in stuck))
     return TraceFinding(CHECK, TraceOutcome.REJECTED, reason, events, core, "no order", counts, data=data)
-
-
-def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
-    """Check the operations of a trace in program order, whatever the order of its lines."""
-    return check(
-        in_program_order(trace),
-        object_name=model_of(trace, options),
-        initial=options.initial,
-        conventions=conventions_of(trace, options),
-        seconds=search_seconds(options),
-    )
 
 
 DEFINITION = TraceCheck(

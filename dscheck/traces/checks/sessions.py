@@ -10,7 +10,6 @@ from collections import deque
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from graphlib import CycleError, TopologicalSorter
-from typing import Any
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted
@@ -18,8 +17,6 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.checks.histories import (
-    DEFAULT_CONVENTIONS,
-    Conventions,
     conventions_of,
     finish_by_program_order,
     prepare,
@@ -33,7 +30,7 @@ from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.models.object_type import format_value
 from dscheck.traces.histories.models.registers import EMPTY, READ, WRITE
 from dscheck.traces.histories.starting_values import UNSEEN
-from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.options import VerifyOptions
 
 CHECK = "session-guarantees"
 READ_YOUR_WRITES = "read your writes"
@@ -61,15 +58,10 @@ class _Edge:
     newer: Hashable
 
 
-def check(trace: Trace, *, initial: Any = UNSET, conventions: Conventions = DEFAULT_CONVENTIONS) -> TraceFinding:
-    """Check the reads and writes of each key.
-
-    Args:
-        trace: a history of reads and writes.
-        initial: the initial value of every key. The default is that of the header, or else null.
-        conventions: how the history was recorded.
-    """
-    prepared = prepare(CHECK, trace, None, initial, conventions)
+def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
+    """Check the reads and writes of each key in program order, whatever the order of the lines."""
+    trace = in_program_order(trace)
+    prepared = prepare(CHECK, trace, None, options.initial, conventions_of(trace, options))
     if isinstance(prepared, TraceFinding):
         return prepared
     keys: dict[Hashable, list[Operation]] = {}
@@ -228,14 +220,10 @@ def _contradiction(key: Hashable, cycle: Sequence[_Edge], keys: int) -> TraceFin
     return rejected(CHECK, Fault(", ".join(names), "\n".join([opening, *lines]), core), {"keys": keys})
 
 
-def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
-    return check(in_program_order(trace), initial=options.initial, conventions=conventions_of(trace, options))
-
-
 DEFINITION = TraceCheck(
     CHECK,
     "Each process sees its own writes, and never an older value than before.",
-    _run,
+    run,
     options=("initial",),
     header_fields=("words",),
     by_name=True,

@@ -10,20 +10,18 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from itertools import pairwise
 
-from dscheck.base.wording import counted
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.history import OK, Operation, OperationTable, history_of
 from dscheck.traces.histories.models.containers import DRAIN, ENQUEUE, drained_values
-from dscheck.traces.histories.models.object_type import ignored_argument
 
 _STEP = ", step "  # in an operation id, between the drain and the number of the step
 
 
 def with_expanded_drains(
     history: OperationTable, words: Mapping[str, str], stored: int, *, in_real_time: bool
-) -> tuple[OperationTable, str]:
-    """Return the history with an operation `drain` per dequeue, and sentences on what that leaves unchecked.
+) -> OperationTable:
+    """Return the history with an operation `drain` per dequeue.
 
     Args:
         history: the operations on some queues.
@@ -37,7 +35,6 @@ def with_expanded_drains(
     drains = history.effective.select(history.effective.distinct.where(lambda first: first.function.lower() in DRAIN))
     missing = _missing_values(history.effective, stored)
     replacements: dict[int, list[Event]] = {}
-    indeterminate = 0
     for drain in drains:
         invocation = history.events[drain.call]
         if drain.returned is None:
@@ -46,7 +43,6 @@ def with_expanded_drains(
             # A step that stayed open would hinder the pairing of the client's later events.
             ended = (event for step in steps for event in (step, replace(step, kind="info")))
             replacements[drain.call] = [invocation, *ended]
-            indeterminate += 1
             continue
         completion = history.events[drain.returned]
         values = drained_values(drain)
@@ -58,11 +54,7 @@ def with_expanded_drains(
         else:
             replacements[drain.call], replacements[drain.returned] = calls, returns
     events = [new for at, event in enumerate(history.events) for new in replacements.get(at, (event,))]
-    caveats = f" Each step of a drain counts as an operation. {ignored_argument(drains, DRAIN, 'a drain')}".rstrip()
-    if indeterminate:
-        caveats += f" {counted(indeterminate, 'indeterminate drain')} may explain any loss."
-        caveats += " Values in `info` are not checked."
-    return history_of(events, words), caveats
+    return history_of(events, words)
 
 
 def drain_steps(operations: OperationTable) -> list[list[int]]:

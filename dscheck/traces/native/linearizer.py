@@ -47,7 +47,7 @@ class ObjectHistories:
     repeatable: bool = False
 
 
-_ARRAYS = ("starts", "initial_states", "transitions", "kinds", "called", "returned", "results", "order", "states")
+_ARRAYS = ("starts", "initial_states", "transitions", "kinds", "called", "returned", "results", "order")
 
 
 class _Histories(ctypes.Structure):
@@ -69,13 +69,12 @@ class Linearizer:
     Attributes:
         results: a row per object, indexed by `Result`.
         order: the linearization of each object, at its start.
-        states: if requested, the state after each operation in `order`.
 
     Raises:
         MemoryError: the system refused memory.
     """
 
-    def __init__(self, library: ctypes.CDLL, histories: ObjectHistories, workers: int, *, with_states: bool) -> None:
+    def __init__(self, library: ctypes.CDLL, histories: ObjectHistories, workers: int) -> None:
         library.linearizer_new.restype = ctypes.c_void_p
         library.linearizer_run.restype = ctypes.c_uint64
         library.linearizer_begin_turn.restype = library.linearizer_free.restype = None
@@ -84,14 +83,13 @@ class Linearizer:
         self._workers = min(workers, objects)
         self.results = np.zeros((objects, len(Result)), np.int64)
         self.order = np.empty(len(histories.kinds), np.int32)
-        self.states = np.empty(len(histories.kinds) if with_states else 0, np.int64)
         wide = (histories.starts, histories.initial_states, histories.transitions)
         narrow = (histories.kinds, histories.called, histories.returned)
         self._inputs = [
             *(np.ascontiguousarray(array, np.int64) for array in wide),
             *(np.ascontiguousarray(array, np.int32) for array in narrow),
         ]
-        addresses = map(_address, (*self._inputs, self.results, self.order, self.states))
+        addresses = map(_address, (*self._inputs, self.results, self.order))
         struct = _Histories(objects, histories.repeatable, *addresses)
         self._handle = ctypes.c_void_p(library.linearizer_new(ctypes.byref(struct)))
         if not self._handle:

@@ -247,14 +247,11 @@ def test_the_flag_of_a_delete_may_equal_its_argument(deletes, outcome):
         ([("add", 1, None), ("get", "other", 1)], "belongs in `key`", True),
         ([("add", 1, None), ("get", "other", [1])], "belongs in `key`", True),
         ([("add", 1, None), ("contains", 1, True), read([1])], "belongs in `key`", False),
-        ([("enqueue", 1, None), ("drain", "other", [1])], "belongs in `key`", True),
         ([("write", 1, None), read(1), ("delete", 2, None), read(None)], "of a delete is ignored", True),
         ([("write", 1, None), read(1), ("delete", None, True), read(None)], "is ignored", False),
         ([("write", 1, None), read(1), ("delete", "other", "other"), read(None)], "of a delete is ignored", True),
         ([("write", 1, None), read(1), ("delete", "other", None, "info"), read(None)], "of a delete is ignored", True),
         ([("push", 1, None), ("pop", "other", None, "info"), ("pop", None, None)], "is ignored", True),
-        ([("add", 5, None), ("remove", None, None), ("contains", 5, True)], "element null", True),
-        ([("add", 5, None), read([5])], "element null", False),
     ],
 )
 def test_an_acceptance_says_what_it_disregards(calls, sentence, is_said):

@@ -104,7 +104,7 @@ def test_indeterminate_drain_explains_missing_values_and_says_so():
     lines += [("b", "invoke", "drain", None), ("b", "info", "drain", None)]
     found = check(history_trace(*lines, ("b", "invoke", "drain", None), ("b", "ok", "drain", [3])))
     assert found.outcome is ACCEPTED
-    assert "1 indeterminate drain may explain any loss" in found.reason
+    assert "indeterminate drain" in found.reason
 
 
 def test_drain_returns_the_initial_values_first():

@@ -11,7 +11,7 @@ import pytest
 import dscheck
 from dscheck.traces.checks import dependency_graph
 from dscheck.traces.histories.isolation import levels, order_repair, pruning, verdicts, visibility
-from dscheck.traces.options import ISOLATION_LEVELS
+from dscheck.traces.options import ISOLATION_LEVELS, VerifyOptions
 from tests.support.fixtures.history_traces import history_trace
 
 RC, RA, CAUSAL, SI, SERIALIZABLE, STRICT = ISOLATION_LEVELS
@@ -217,8 +217,13 @@ def trace_of(transactions, line=lambda one: ("txn", one.steps)):
     return replace(trace, events=tuple(events))
 
 
+def by_graph(transactions, level, *, repeated_values=False, **options):
+    options = VerifyOptions(isolation=level, **options)
+    return dependency_graph.run(trace_of(transactions), options, repeated_values=repeated_values)
+
+
 def levels_of(transactions, level, **options):
-    return dependency_graph.check(trace_of(transactions), level, **options).data["levels"]
+    return by_graph(transactions, level, **options).data["levels"]
 
 
 def sweep(quick, total):
@@ -392,9 +397,7 @@ def test_canonical_search_gives_every_order_of_the_lines_the_same_cycle():
     transactions = sparse_serial_transactions(chance, 12, 3, 2, 0.5)
     steps = [["w", 0, -1], ["w", 1, -1]], [["r", 0, -1], ["w", 1, -2]], [["r", 1, -1], ["w", 0, -2]]
     transactions += [Transaction(one, "ok", 0, 0, 0) for one in steps]
-    findings = [
-        dependency_graph.check(trace_of(in_shuffled_lines(chance, transactions)), SERIALIZABLE) for _ in range(3)
-    ]
+    findings = [by_graph(in_shuffled_lines(chance, transactions), SERIALIZABLE) for _ in range(3)]
     assert {finding.outcome for finding in findings} == {"rejected"}
     assert len({frozenset(witness.text for witness in finding.core) for finding in findings}) == 1
 
@@ -432,6 +435,6 @@ def test_anomaly_is_not_one_that_a_satisfied_level_forbids(seed):
     transactions = random_transactions(
         chance, size, staleness=staleness, faults=faults, keys="uvxyz", list_share=chance.choice([0, 0, 0.3])
     )
-    data = dependency_graph.check(trace_of(transactions), SERIALIZABLE, session_order=session_order).data
+    data = by_graph(transactions, SERIALIZABLE, session_order=session_order).data
     assert (data["levels"][SI], data["levels"][SERIALIZABLE]) == (True, False)
     assert data["anomaly"].startswith("G2-item")

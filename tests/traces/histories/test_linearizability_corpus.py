@@ -16,6 +16,7 @@ from dscheck.traces.histories.linearizability.partitioning import partition
 from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
+from dscheck.traces.options import VerifyOptions
 from tests.support.oracles.operation_pairing import checked_history
 
 CORPUS = Path(os.environ.get("DSCHECK_TRACE_CORPUS", ""))
@@ -87,4 +88,4 @@ def test_transactions_over_several_registers() -> None:
 
 def test_linearizable_histories_are_sequentially_consistent() -> None:
     for path in sorted((CORPUS / "knossos/cas-register/good").glob("*.edn"))[:10]:
-        assert sequential.check(trace_of(path), initial=0).outcome is ACCEPTED
+        assert sequential.run(trace_of(path), VerifyOptions(initial=0)).outcome is ACCEPTED

@@ -2,6 +2,7 @@
 
 import itertools
 from collections.abc import Sequence
+from copy import copy
 from dataclasses import replace
 from typing import Any
 
@@ -18,8 +19,7 @@ from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide, shortcut_for
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition
-from dscheck.traces.histories.linearizability.problem import Prunings
-from dscheck.traces.histories.linearizability.result import is_linearization
+from dscheck.traces.histories.linearizability.result import PartitionResult, is_linearization
 from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
@@ -120,17 +120,11 @@ def _explained(part: Partition, order: Sequence[int]) -> bool:
     return bool(states)
 
 
-PLAIN = Prunings(unobtrusive=False, interchangeable=False, look_ahead=0, dominated=False, foresight=False)
-PRUNINGS = [
-    PLAIN,
-    replace(PLAIN, unobtrusive=True),
-    replace(PLAIN, interchangeable=True),
-    replace(PLAIN, look_ahead=3),
-    replace(PLAIN, look_ahead=1),
-    replace(PLAIN, dominated=True),
-    replace(PLAIN, foresight=True),
-    Prunings(),
-]
+def plain_search(part: Partition) -> PartitionResult:
+    """Search in Python, without the pruning that a model supplies."""
+    model = copy(part.object)
+    vars(model).update(looks_ahead=False, foresight=lambda *_: None, expiries=lambda *_: {})
+    return decide([replace(part, object=model)], nodes=1_000_000, shortcuts=False, native=False)[0]
 
 
 @pytest.mark.parametrize("name", sorted(CALLS))
@@ -140,9 +134,8 @@ def test_every_algorithm_agrees_with_brute_force(name: str) -> None:
     def agree(trace: Trace) -> None:
         for part in partition(checked_history(trace).effective, object_named(name), Assumptions()):
             expected = has_order(part)
-            for prunings in PRUNINGS:
-                [result] = decide([part], nodes=100_000, prunings=prunings, shortcuts=False)
-                assert result.linearizable is expected, prunings
+            for result in (plain_search(part), *decide([part], nodes=100_000, shortcuts=False)):
+                assert result.linearizable is expected
                 if expected:
                     assert is_linearization(part, result.order)
                 else:
@@ -253,12 +246,7 @@ def test_special_cases_and_looking_ahead_agree_with_the_plain_search(name: str) 
     @settings(max_examples=150, deadline=None)
     def agree(trace: Trace) -> None:
         for part in partition(checked_history(trace).effective, object_named(name), Assumptions()):
-            [plain] = decide(
-                [part],
-                nodes=1_000_000,
-                prunings=Prunings(look_ahead=0, dominated=False, foresight=False),
-                shortcuts=False,
-            )
+            plain = plain_search(part)
             [ahead] = decide([part], nodes=1_000_000, shortcuts=False)
             assert (plain.linearizable, plain.failing) == (ahead.linearizable, first_violation(ahead))
             shortcut = shortcut_for(part)

@@ -27,7 +27,7 @@ from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 from tests.support.oracles.operation_pairing import checked_history
-from tests.traces.histories.test_linearizability_properties import PLAIN, has_order
+from tests.traces.histories.test_linearizability_properties import has_order, plain_search
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 LATE = 0.1  # how often one that crashed takes effect, each time that somebody does something
@@ -133,7 +133,7 @@ def test_distinct_values_agree_with_brute_force(name: str, crash: float, initial
 
     def agree(chance: Random) -> None:
         part = happened(chance, name, operations, crash=crash, initial=initial)
-        [plain] = decide([part], nodes=1_000_000, prunings=replace(PLAIN, unobtrusive=True), shortcuts=False)
+        plain = plain_search(part)
         [pruned] = decide([part], nodes=1_000_000, shortcuts=False)
         assert plain.linearizable is pruned.linearizable
         for refuted in () if plain.linearizable else (pruned, *decide([part])):

@@ -41,7 +41,7 @@ def parts_of(trace, model, initial=None):
     return partition(checked_history(trace).effective, object_named(model), Assumptions(initial))
 
 
-def has_order(part, items):
+def has_order(part, items, *, repeatable=False):
     """Try every order of the operations that returned and any of the others, straight from the definition."""
 
     def extends(state, left, seen):
@@ -49,7 +49,7 @@ def has_order(part, items):
             return True
         for index in left:
             if all(items[other].end > items[index].called for other in left):
-                rest = left if items[index].repeatable else left - {index}
+                rest = left if repeatable and items[index].returned is None else left - {index}
                 for after in part.object.step(state, items[index].call):
                     if (after, rest) not in seen and extends(after, rest, seen | {(after, rest)}):
                         return True
@@ -93,9 +93,11 @@ def test_native_trials_agree_with_brute_force(model, seeds, monkeypatch):
             required = [index for index, item in enumerate(part.items) if item.returned and rng.random() < 0.6]
             relaxed = [index for index in range(len(part.items)) if index not in required]
             for repeatable in (False, True) if required else ():
-                optional = [Item(part.items[at].call, part.items[at].called, None, repeatable) for at in relaxed]
+                optional = [Item(part.items[at].call, part.items[at].called, None) for at in relaxed]
                 refuted = NativeTrials.of(part).refute(required, relaxed, 10**6, WorkBudget(), repeatable=repeatable)
-                assert refuted != has_order(part, [*(part.items[index] for index in required), *optional]), seed
+                assert refuted != has_order(
+                    part, [*(part.items[index] for index in required), *optional], repeatable=repeatable
+                ), seed
 
 
 @seeds(4, 150)

@@ -106,12 +106,6 @@ def test_appended_empty_string_leaves_a_key_unwritten():
     assert dscheck.verify(sequential_trace(("p", "txn", steps, steps)), checks="linearizability").exit_code() == 0
 
 
-def test_transactions_with_different_keys_are_accepted_with_a_caveat():
-    trace = sequential_trace(("p", "txn", *[[["w", "x", 1]]] * 2), ("p", "txn", *[[["r", "x", 1]]] * 2))
-    events = [replace(event, key=position // 2) for position, event in enumerate(trace.events)]
-    assert "assumed to use one database" in check(replace(trace, events=events)).reason
-
-
 @pytest.mark.parametrize(
     ("last", "outcome"), [(("p", "get", None, []), REJECTED), (("p", "cas", ["a", "b"], True), ACCEPTED)]
 )

@@ -1,11 +1,9 @@
 """A plain Python class serves as the sequential specification of a history."""
 
 import random
-import re
 import sys
 import threading
 from collections import Counter, OrderedDict, deque
-from functools import cache, partial, wraps
 from importlib import invalidate_caches
 from types import SimpleNamespace
 
@@ -46,10 +44,6 @@ class Account:
 def finding_of(trace, model, **options):
     [result] = dscheck.verify(trace, checks="linearizability", model=model, **options).traces
     return result.findings[0]
-
-
-def without_callers(reason):
-    return re.sub(r" `caller` is not passed to [^.]*\.", "", reason)
 
 
 PAID = ("a", "deposit", 3, "ok")
@@ -328,7 +322,7 @@ class Fields:
             "",
         ),
         ([("a", "update", [["x", 1]], None), ("a", "get", "x", None)], "unknown", "does not fit"),
-        ([("a", "has", {"entry": 1}, False)], "accepted", "receives the whole object"),
+        ([("a", "has", {"entry": 1}, False)], "accepted", ""),
         ([("a", "limit", None, "Infinity")], "accepted", ""),
     ],
 )
@@ -371,14 +365,6 @@ def test_an_acceptance_says_that_the_header_has_other_initial_values(tmp_path):
     assert "only `value`" in finding_of(tmp_path / "a.jsonl", Account).reason
 
 
-def test_an_acceptance_says_that_a_method_does_not_receive_the_key():
-    class Keyed(Account):
-        def close(self, key): ...
-
-    trace = sequential_trace((*PAID, "x"), ("b", "look", None, 3, "y"))
-    assert "`key` is not passed to `deposit`, `look`. The 2 keys share one instance." in finding_of(trace, Keyed).reason
-
-
 @pytest.mark.parametrize("method", [lambda self, *items, **options: None, lambda self, item=0, /, **options: None])
 def test_an_argument_for_a_positional_parameter_does_not_become_a_keyword(method):
     finding = finding_of(sequential_trace(("a", "add", 1, None)), type("Items", (), {"add": method}))
@@ -391,20 +377,6 @@ def test_a_word_may_name_another_word():
     assert "not renamed" in finding_of(trace, Account, words={"deposit": "take", "take": "take"}).reason
 
 
-@pytest.mark.parametrize(
-    "wrap", [lambda inner: lambda *given, **named: inner(*given, **named), lambda inner: lambda self: inner(self)]
-)
-def test_an_acceptance_says_that_a_decorator_hides_the_caller(wrap):
-    class Door:
-        @wrap
-        def open(self, caller="owner"):
-            return caller == "owner"
-
-    assert (
-        "`caller` is not passed to `open`" in finding_of(sequential_trace(("thief", "open", None, True)), Door).reason
-    )
-
-
 class Tally:
     def add(self, key=None, amount=1) -> None: ...
 
@@ -412,12 +384,8 @@ class Tally:
         yield 1
 
 
-@pytest.mark.parametrize(
-    ("call", "text"),
-    [(("a", "add", 5, None), "its first argument as `key`"), (("a", "scan", None, 1), "without `async`")],
-)
-def test_a_doubtful_call_is_reported(call, text):
-    assert text in finding_of(sequential_trace(call), Tally).reason
+def test_a_method_that_does_not_run_when_called_is_unknown():
+    assert finding_of(sequential_trace(("a", "scan", None, 1)), Tally).outcome == "unknown"
 
 
 @pytest.mark.parametrize("argument", [None, 1])
@@ -438,36 +406,14 @@ def test_a_rejection_is_explained_whatever_arguments_cas_takes(argument: int | N
     assert dscheck.verify(events, model=Ticket).outcome == "rejected"
 
 
-def forwarding(inner):
-    return lambda self, **named: inner(self, **named)
-
-
-class Gate:
-    def enter(self, caller="owner"):
-        return caller == "owner"
-
-    twice = forwarding(forwarding(enter))
-
-
-class LoggedGate(Gate):
-    def enter(self, **named):
-        return super().enter(**named)
-
-
-@pytest.mark.parametrize("function", ["enter", "twice"])
-def test_an_acceptance_says_that_any_wrapper_hides_the_caller(function):
-    trace = sequential_trace(("thief", function, None, True))
-    assert f"`caller` is not passed to `{function}`" in finding_of(trace, LoggedGate).reason
-
-
 @pytest.mark.parametrize(
     ("returned", "recorded", "outcome", "text"),
     [
-        ({"x": 1, "y": 2}.keys(), ["y", "x"], "accepted", "in any order"),
-        ([{"x": 1, "y": 2}.items()], [[["y", 2], ["x", 1]]], "accepted", "in any order"),
-        (OrderedDict(x=1, y=2), OrderedDict(y=2, x=1), "accepted", "in any order"),
-        (deque([{"x": 1, "y": 2}.keys()]), [["y", "x"]], "accepted", "in any order"),
-        ({0: {"x": 1, "y": 2}.keys()}.values(), [["y", "x"]], "accepted", "in any order"),
+        ({"x": 1, "y": 2}.keys(), ["y", "x"], "accepted", ""),
+        ([{"x": 1, "y": 2}.items()], [[["y", 2], ["x", 1]]], "accepted", ""),
+        (OrderedDict(x=1, y=2), OrderedDict(y=2, x=1), "accepted", ""),
+        (deque([{"x": 1, "y": 2}.keys()]), [["y", "x"]], "accepted", ""),
+        ({0: {"x": 1, "y": 2}.keys()}.values(), [["y", "x"]], "accepted", ""),
         ({"x": [1]}.items(), [["x", [1]]], "accepted", ""),
         ({"x": [1]}.items(), None, "rejected", ""),
         ({"x": [1, 2]}.items(), [["x", [2, 1]]], "rejected", ""),
@@ -523,31 +469,6 @@ class Shelf:
 
     def store(self, value=None, ttl=None) -> None:
         pass
-
-
-@pytest.mark.parametrize(
-    ("function", "argument", "text"),
-    [
-        ("checkOut", None, " `checkOut` is taken for `checkout`, not for `check_out`."),
-        ("checkout", None, ""),
-        ("store", [5], " `store` takes [5] for its arguments, not for one value."),
-        ("store", [], " `store` takes [] for its arguments, not for one value."),
-        ("store", {}, " `store` takes {} for its arguments, not for one value."),
-        ("store", [5, 6], ""),
-        ("store", {"value": 5}, ""),
-    ],
-)
-def test_an_acceptance_says_which_reading_of_a_call_it_took(function, argument, text):
-    finding = finding_of(sequential_trace(("a", function, argument, True)), Shelf)
-    assert (finding.outcome, without_callers(" ".join(("", *finding.assumptions)))) == ("accepted", text), (
-        finding.reason
-    )
-
-
-def test_an_acceptance_says_that_the_value_of_an_info_event_is_no_argument():
-    lines = [("a", "invoke", "store", None), ("a", "info", "store", 5)]
-    trace = history_trace(*lines, ("b", "invoke", "store", 1), ("b", "ok", "store", None))
-    assert "only in the `info` event at h.log:2" in finding_of(trace, Shelf).reason
 
 
 def test_an_ignored_result_covers_the_words_for_a_method():
@@ -618,37 +539,6 @@ def test_an_acceptance_says_that_a_constructor_has_changed_its_class():
         assert "has changed `Model.items`" in finding_of(trace, Model, **options).reason
 
 
-@pytest.mark.parametrize(
-    ("call", "text"),
-    [
-        (("put", [1, 2], None, "x"), " `put` takes [1, 2] for its arguments, not for one value."),
-        (("put", {"value": 1, "sync": 2}, None, "x"), ""),
-        (("get", None, None), " Without a recorded `key`, `get` receives None as `key`."),
-        (("get", "x", None), ""),
-    ],
-)
-def test_an_acceptance_names_a_parameter_that_was_filled_by_a_guess(call, text):
-    class Store:
-        def put(self, key, value, *, sync=False) -> None:
-            pass
-
-        def get(self, key):
-            return None
-
-    finding = finding_of(sequential_trace(("a", *call)), Store)
-    assert (finding.outcome, without_callers(" ".join(("", *finding.assumptions)))) == ("accepted", text)
-
-
-@pytest.mark.parametrize(("key", "is_said"), [("x", True), (None, False)])
-def test_an_acceptance_says_that_an_argument_replaces_a_key_that_other_operations_have(key, is_said):
-    class Counters:
-        def add(self, key, amount=1) -> None:
-            pass
-
-    trace = sequential_trace(("a", "add", 5, None, key), ("a", "add", 5, None))
-    assert ("receives its first argument as `key`" in finding_of(trace, Counters).reason) is is_said
-
-
 def test_a_rejection_stands_if_the_state_has_no_text():
     class Mute:
         def __repr__(self):
@@ -695,82 +585,9 @@ def test_a_method_imports_the_same_neighbour_as_its_file_in_every_check(tmp_path
     assert [dscheck.verify(events, model=f"{tmp_path}/cell.py:Cell").outcome for _ in range(3)] == ["accepted"] * 3
 
 
-@pytest.mark.parametrize("other", [staticmethod(bool), classmethod(bool), cache(lambda self: False)])
-def test_a_name_of_a_method_that_is_no_operation_does_not_silently_select_another(other):
-    model = type("Box", (), {"is_empty": lambda self: True, "isEmpty": other})
-    finding = finding_of(sequential_trace(("a", "isEmpty", None, True)), model)
-    assert "`isEmpty` is taken for `is_empty`, not for `isEmpty`." in finding.reason
-
-
-def only_for_a(method):
-    @wraps(method)
-    def guarded(self, *arguments, caller="a", **named):
-        assert caller == "a"
-        return method(self, *arguments, **named)
-
-    return guarded
-
-
-def logged(method):
-    return wraps(method)(lambda *arguments, **named: method(*arguments, **named))
-
-
 class Guarded:
     def enter(self, caller="a") -> None:
         assert caller == "a"
-
-
-@pytest.mark.parametrize(
-    "enter",
-    [
-        only_for_a(lambda self: None),
-        logged(only_for_a(lambda self: None)),
-        forwarding(cache(Guarded.enter)),
-        forwarding(partial(Guarded.enter)),
-        lambda self, inner=Guarded.enter: inner(self),
-    ],
-)
-def test_an_acceptance_says_that_a_layer_of_a_method_does_not_receive_the_caller(enter):
-    finding = finding_of(sequential_trace(("b", "enter", None, None)), type("Door", (), {"enter": enter}))
-    assert "`caller` is not passed to `enter`" in finding.reason
-
-
-def test_an_acceptance_says_that_an_override_with_only_positional_arguments_hides_the_caller():
-    class Door(Guarded):
-        def enter(self, room, *rest):
-            return super().enter(*rest)
-
-    assert "`caller` is not passed to `enter`" in finding_of(sequential_trace(("b", "enter", 1, None)), Door).reason
-
-
-class Shelves:
-    def add(self, key, item, caller) -> None:
-        pass
-
-    def put(self, key, item, days=0) -> None:
-        pass
-
-    def swap(self, key, old, new) -> None:
-        pass
-
-
-@pytest.mark.parametrize(
-    ("function", "argument", "is_said"),
-    [
-        ("add", {"key": "x", "item": 1}, True),
-        ("add", {"caller": "a", "item": 1}, True),
-        ("add", ["x", 1], True),
-        ("add", ["x", 1, "a"], True),
-        ("put", ["x", 1], True),
-        ("add", {"item": 1, "colour": 2}, False),
-        ("add", ["y", 1], False),
-        ("add", ["x", 1, 2], False),
-        ("swap", ["x", 1], False),
-    ],
-)
-def test_an_acceptance_says_that_the_arguments_may_repeat_the_key_or_the_caller(function, argument, is_said):
-    finding = finding_of(sequential_trace(("a", function, argument, None, "x")), Shelves)
-    assert (finding.outcome, "may repeat" in finding.reason) == ("accepted", is_said)
 
 
 class Built:
@@ -782,63 +599,6 @@ class Built:
 
 class BuiltGuarded(Guarded, Built):
     pass
-
-
-class Switching:
-    def close(self) -> None:
-        self.__class__ = Guarded
-
-    def enter(self) -> None: ...
-
-
-class Shadowed:
-    def __init__(self):
-        self.enter = lambda key="x": None
-
-    def enter(self) -> None: ...
-
-
-@pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
-@pytest.mark.parametrize(
-    ("model", "functions", "missed"),
-    [(Built, ["enter"], "caller"), (Switching, ["enter", "close", "enter"], "caller"), (Shadowed, ["enter"], "key")],
-)
-def test_an_acceptance_says_that_an_instances_own_method_misses_a_parameter(model, functions, missed, check):
-    trace = sequential_trace(*(("b", function, None, None, "y") for function in functions))
-    [result] = dscheck.verify(trace, checks=check, model=model).traces
-    assert (result.outcome, f"`{missed}` is not passed to `enter`" in result.assumptions[0]) == ("accepted", True)
-
-
-def test_an_acceptance_says_that_a_hidden_key_of_an_unused_method_leaves_the_keys_independent():
-    class Store(Account):
-        @forwarding
-        def put(self, key): ...
-
-    trace = sequential_trace((*PAID, "x"), ("b", "look", None, None, "y"))
-    assert "Each of the 2 keys has its own instance." in finding_of(trace, Store).reason
-
-
-@pytest.mark.parametrize("seed", range(20))
-def test_an_acceptance_names_exactly_the_methods_that_ran_without_the_key_or_the_caller(seed):
-    chance = random.Random(seed)
-    missed = {"key": set(), "caller": set()}
-
-    def method(name):
-        def run(self, **given):
-            for parameter in missed.keys() - given.keys():
-                missed[parameter].add(name)
-
-        shapes = [lambda self: 0, lambda self, key: 0, lambda self, caller: 0, lambda self, key, caller: 0]
-        return chance.choice([forwarding, logged, logged])(wraps(chance.choice(shapes))(run))
-
-    model = type("Model", (), {name: method(name) for name in "fgh"})
-    calls = [(chance.choice("ab"), chance.choice("fgh"), None, None, key) for key in "xyx"]
-    finding = finding_of(sequential_trace(*calls), model)
-    for parameter, names in missed.items():
-        said = finding.reason.partition(f"`{parameter}` is not passed to ")[2].partition(".")[0]
-        assert set(said.split("`")[1::2]) == names
-    assert ("has its own instance" in finding.reason) is (finding.counts["objects"] == 2)
-    assert ("share one instance" in finding.reason) is (finding.counts["objects"] == 1)
 
 
 @pytest.mark.parametrize(("argument", "size"), [('{1 "a" true "b"}', 1), ("#{0 false}", 1), ("#{[1] [true]}", 2)])

@@ -1,5 +1,6 @@
 """The sequential-consistency check agrees with an enumeration of all interleavings."""
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -7,13 +8,19 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dscheck.traces.checks.linearizability import check as linearizability
-from dscheck.traces.checks.sequential import check
+from dscheck.traces.checks.sequential import run
 from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.options import VerifyOptions
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 from tests.support.oracles.operation_pairing import checked_history
 
 Calls = list[tuple[str, str, Any, Any, str]]
+
+
+def check(trace, **options):
+    """Check a test's history, whose store starts empty."""
+    return run(replace(trace, format="records"), VerifyOptions(**options))
 
 
 def interleaved(programs: list[Calls], registers: dict[str, Any]) -> bool:

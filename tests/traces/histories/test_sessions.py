@@ -1,6 +1,7 @@
 """The session-guarantees check agrees with an enumeration of all version orders."""
 
 import itertools
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -8,8 +9,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dscheck.traces.checks import sessions
-from dscheck.traces.checks.sessions import check
+from dscheck.traces.checks.sessions import run
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.options import VerifyOptions
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 ALL = [sessions.READ_YOUR_WRITES, sessions.MONOTONIC_READS, sessions.MONOTONIC_WRITES, sessions.WRITES_FOLLOW_READS]
@@ -19,6 +21,11 @@ PAIR = {
     ("write", "write"): sessions.MONOTONIC_WRITES,
     ("read", "write"): sessions.WRITES_FOLLOW_READS,
 }
+
+
+def check(trace, **options):
+    """Check a test's history, whose store starts empty."""
+    return run(replace(trace, format="records"), VerifyOptions(**options))
 
 
 def kept(calls: list[tuple[str, str, Any]]) -> bool:

@@ -16,7 +16,7 @@ from dscheck import verify
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.traces.checks import sequential
-from dscheck.traces.checks.linearizability import check
+from dscheck.traces.checks.linearizability import by_search, check
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide
@@ -25,6 +25,7 @@ from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, Unknown
 from dscheck.traces.histories.models.spec_actions import NotAnObject
 from dscheck.traces.histories.models.spec_object import SpecObjects
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.specs import STEPPER, system_as_declared
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 from tests.support.oracles.operation_pairing import checked_history
@@ -195,8 +196,8 @@ UNFIT = {
 @pytest.mark.parametrize("name", UNFIT)
 def test_unreadable_operation_is_reported_with_its_line(name: str) -> None:
     call, message = UNFIT[name]
-    for question in (check, sequential.check):
-        found = question(sequential_trace(call), object_name=REGISTER)
+    for question in (by_search, sequential.run):
+        found = question(sequential_trace(call), VerifyOptions(object=REGISTER))
         assert found.outcome is UNKNOWN
         assert found.reason.startswith(message)
 
@@ -216,9 +217,9 @@ def test_an_object_that_is_too_small_does_not_refute() -> None:
     """Three values go onto a stack of two."""
     calls = [("a", "push", value, None) for value in (1, 2, 3)]
     small = made((SPECS / "stack_object.dsc").read_text("utf-8").replace("        require len(items) < DEPTH\n", ""))
-    for question in (check, sequential.check):
+    for question in (by_search, sequential.run):
         trace = sequential_trace(*calls, ("a", "push", 1, None))
-        found = question(trace, object_name=small.object({}))
+        found = question(trace, VerifyOptions(object=small.object({})))
         assert (found.outcome, found.kind) == (UNKNOWN, "bounds")
         assert "--set CONST=VALUE" in found.reason
     assert check(sequential_trace(*calls), object_name=small.object({})).outcome is ACCEPTED
@@ -396,32 +397,20 @@ def test_a_result_names_a_process(result: str, outcome: TraceOutcome) -> None:
     assert (finding.outcome, "by its number" in finding.reason) == (outcome, False)
 
 
-def test_a_name_that_matches_only_by_its_number_is_reported() -> None:
-    trace = sequential_trace(("client-1", "acquire", None, None), ("client-2", "holder", None, "server-1"))
-    assert "`server-1` is taken for Client[1]" in check(trace, object_name=made(HOLDER).object({})).reason
-
-
 @pytest.mark.parametrize(
-    ("variable", "initial", "outcome", "is_noted"),
+    ("variable", "initial", "outcome"),
     [
-        ("set[0..3] = {1}", {}, REJECTED, False),
-        ("map[0..3, 0..3] = {1: 1}", {}, REJECTED, False),
-        ("map[0..3, 0..3] = {}", {"1": 2}, ACCEPTED, False),
-        ("set[0..3] = {}", {"held": [1]}, ACCEPTED, False),
-        ("set[0..3] = {1}", None, ACCEPTED, True),
+        ("set[0..3] = {1}", {}, REJECTED),
+        ("map[0..3, 0..3] = {1: 1}", {}, REJECTED),
+        ("map[0..3, 0..3] = {}", {"1": 2}, ACCEPTED),
+        ("set[0..3] = {}", {"held": [1]}, ACCEPTED),
+        ("set[0..3] = {1}", None, ACCEPTED),
     ],
 )
-def test_the_initial_value_applies_or_is_reported(variable: str, initial: Any, outcome: Any, is_noted: bool) -> None:
+def test_the_initial_value_applies(variable: str, initial: Any, outcome: Any) -> None:
     text = f"protocol P\nprocess S:\n    var held: {variable}\n    action has(result in {{1 in held}}):\n        pass\n"
     finding = check(sequential_trace(("a", "has", None, True)), object_name=made(text).object({}), initial=initial)
-    assert (finding.outcome, "sets no variable" in finding.reason) == (outcome, is_noted)
-
-
-def test_a_caller_of_another_process_set_is_reported() -> None:
-    text = f"{HOLDER}    action ping(caller in Server):\n        pass\nprocess Server[2]:\n    var up: bool = true\n"
-    calls = [("client-1", "acquire", None, None), ("server-1", "ping", None, None), ("c2", "holder", None, "server-1")]
-    finding = check(sequential_trace(*calls), object_name=made(text).object({}))
-    assert "`server-1` is taken for Client[1]" in finding.reason
+    assert finding.outcome == outcome
 
 
 MODES = """protocol Modes
@@ -440,7 +429,6 @@ process Store:
 @pytest.mark.parametrize(
     ("initial", "argument", "text"),
     [
-        ({"owner": "server-1"}, ["idle", "busy"], "`server-1` is taken for Client[1]"),
         ({"items": 1}, ["idle", "busy"], "by its length"),
         ({"mode": {"busy": 3}}, ["idle", "busy"], "not a valid initial value"),
         ({"mode": "busy"}, {"busy": None}, "takes before, after"),
@@ -535,12 +523,6 @@ def test_processes_of_two_sets_may_have_the_same_number() -> None:
     assert check(trace, object_name=made(text).object({})).outcome is ACCEPTED
 
 
-@pytest.mark.parametrize("result", ["Client[-1]", "<1", "(-1)", "1?"])
-def test_other_text_around_the_number_of_a_process_is_reported(result: str) -> None:
-    trace = sequential_trace(("c1", "acquire", None, None), ("c2", "holder", None, result))
-    assert f"`{result}` is taken for Client[1]" in check(trace, object_name=made(HOLDER).object({})).reason
-
-
 def test_the_only_collection_may_be_named_with_its_process() -> None:
     text = (
         "protocol P\nprocess S:\n    var held: set[0..3] = {}\n    action has(result in {1 in held}):\n        pass\n"
@@ -603,52 +585,13 @@ def test_the_option_replaces_every_spelling_of_a_word_in_the_header(tmp_path):
     ("variables", "text"),
     [
         ("value: R = R(0)", "1 accepted"),
-        ("value: R = R(1)\n    var n: 0..3 = 0", "sets variables, not the entries of `value`"),
+        ("value: R = R(1)\n    var n: 0..3 = 0", "1 accepted"),
     ],
 )
 def test_an_initial_object_gives_the_fields_of_a_record_or_else_variables(variables, text, tmp_path):
     spec = f"protocol V\nrecord R(n: 0..3)\nprocess P:\n    var {variables}\n    action read(result in {{value.n}}):\n"
     header = {"model": "m.dsc", "init": {"value": {"n": 1}}}
     assert text in verified(tmp_path, f"{spec}        pass\n", [("a", "read", None, 1)], header)[1]
-
-
-def test_an_acceptance_says_which_of_two_actions_a_name_is_taken_for(tmp_path):
-    text = f"{ONCE}    action check_out when false:\n        pass\n    action checkout:\n        pass\n"
-    report = verified(tmp_path, text, [("a", "checkOut", None, None)], {}, model="m.dsc")[1]
-    assert "`checkOut` is taken for `checkout`, not for `check_out`." in report
-
-
-@pytest.mark.parametrize(
-    ("reader", "result", "is_said"),
-    [("client-1", "client-1", True), ("c2", "client-1", True), ("1", "1", True), ("c2", "1", False)],
-)
-def test_the_name_of_another_client_is_not_silently_a_caller(reader: str, result: str, is_said: bool) -> None:
-    trace = sequential_trace(("east-1", "acquire", None, None), (reader, "holder", None, result))
-    assert ("is taken for Client[1]" in check(trace, object_name=made(HOLDER).object({})).reason) is is_said
-
-
-@pytest.mark.parametrize(
-    ("parameter", "first", "is_said"),
-    [
-        ("caller in 0..2", ("east-1", "acquire", None), True),
-        ("caller in 0..2", ("client-1", "acquire", None), False),
-        ("to in Client", ("1", "acquire", "1"), True),
-        ("to in Client", ("client-1", "acquire", "1"), False),
-    ],
-)
-def test_two_clients_are_not_silently_one_process(parameter: str, first: Any, is_said: bool) -> None:
-    owner = "to" if parameter.startswith("to") else "Client[caller]"
-    text = HOLDER.replace("[3]", "[3] ordered").replace("caller in Client", parameter).replace("= caller", f"= {owner}")
-    trace = sequential_trace((*first, None), ("client-1", "holder", None, "client-1"))
-    finding = check(trace, object_name=made(text).object({}))
-    assert (finding.outcome, "is taken for Client[1]" in finding.reason) == (ACCEPTED, is_said)
-
-
-@pytest.mark.parametrize(("initial", "is_said"), [({"value": 2}, True), ({"value": 2, "limit": 3}, False)])
-def test_an_acceptance_says_that_on_start_does_not_see_the_initial_value(initial, is_said, tmp_path):
-    text = f"{ONCE}    on start:\n        limit = 3 - value\n"
-    code, report = verified(tmp_path, text, WRITES[:1], {}, model="m.dsc", initial=initial)
-    assert (code, "`limit` starts as in the spec" in report) == (0, is_said), report
 
 
 def test_an_acceptance_says_that_a_bound_is_not_checked(tmp_path):
@@ -662,35 +605,12 @@ def test_an_acceptance_says_that_the_settings_of_an_unused_spec_do_not_apply(opt
     assert "have no effect" in verified(tmp_path, ONCE, WRITES[:1], {"spec": "m.dsc"}, **options)[1]
 
 
-def test_an_acceptance_says_which_of_two_names_of_a_variable_gives_its_initial_value(tmp_path):
-    report = verified(tmp_path, ONCE, WRITES[:1], {}, model="m.dsc", initial={"limit": 0, "P.limit": 1})[1]
-    assert "`P.limit` replaces `limit` in the initial value." in report
-
-
-def test_a_client_whose_operations_all_failed_is_not_silently_a_caller(tmp_path):
-    (tmp_path / "m.dsc").write_text(HOLDER)
-    calls = [("1", "other", "fail", None), ("east-1", "acquire", "ok", None), ("c2", "holder", "ok", "1")]
-    records = [
-        {"node": node, "f": function, **fields}
-        for node, function, kind, value in calls
-        for fields in ({"kind": "invoke"}, {"kind": kind, "value": value})
-    ]
-    assert "`1` is taken for Client[1]" in " ".join(str(verify(records, model=str(tmp_path / "m.dsc"))).split())
-
-
 def test_the_check_of_a_saved_simulation_configures_its_model_too(tmp_path):
     text = ONCE.replace("value < limit", "value < N") + "check loose: N = 3 expect holds\n"
     (tmp_path / "old.dsc").write_text(text.replace("Once", "Old"))
     header = {"spec": "old.dsc", "sends_only": True, "hidden": [], "check": "loose", "model": "m.dsc"}
     code, report = verified(tmp_path, text, WRITES[:2], header, checks="linearizability")
     assert code == 0, report
-
-
-@pytest.mark.parametrize(("result", "is_said"), [("client-01", True), ("client-1", False), ("Client[1]", False)])
-def test_two_names_in_values_are_not_silently_one_process(result: str, is_said: bool) -> None:
-    text = HOLDER.replace("caller", "to")
-    trace = sequential_trace(("a", "acquire", "client-1", None), ("a", "holder", None, result))
-    assert ("is taken for Client[1]" in check(trace, object_name=made(text).object({})).reason) is is_said
 
 
 VARIANTS = """protocol Variants

@@ -460,12 +460,6 @@ def test_long_id_is_the_same_with_a_fraction_or_an_exponent(tmp_path, ids, outco
     assert dscheck.verify(tmp_path / "a.jsonl").outcome == outcome
 
 
-@pytest.mark.parametrize(("amount", "count", "is_noted"), [(1e16, 10**16, True), (10**16, 10**16 + 1, False)])
-def test_counter_says_that_it_rounds(amount, count, is_noted):
-    finding = findings([("add", amount), ("add", 1), ("read", count)])["linearizability"]
-    assert (finding.outcome, "doubles" in finding.reason) == ("accepted", is_noted)
-
-
 def test_balances_may_be_numpy_numbers():
     reads = [("read", [np.float64(balance)]) for balance in (1.5, 1.5, 2.5)]
     assert observed(findings(reads, workload="bank")["workload"]) == {"wrong total": [2.5]}

@@ -11,6 +11,7 @@ import dscheck
 from dscheck.base.limits import OutOfTime
 from dscheck.traces.checks import linearizability
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.histories.linearizability import rejection
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 STALE = [("p", "write", 1, None), ("p", "write", 2, None), ("p", "read", None, 1)]
@@ -55,14 +56,16 @@ def test_a_history_that_cannot_be_shrunk_shows_the_last_state():
 
 
 def test_the_verdict_survives_an_empty_budget(monkeypatch):
-    monkeypatch.setattr(linearizability, "_WORK_PER_STAGE", 0)
-    monkeypatch.setattr(linearizability, "_LOCATION_WORK_PER_OPERATION", 0)
+    monkeypatch.setattr(rejection, "_WORK_PER_STAGE", 0)
+    monkeypatch.setattr(rejection, "_LOCATION_WORK_PER_OPERATION", 0)
     finding = linearizability.check(sequential_trace(*STALE))
     assert finding.outcome is TraceOutcome.REJECTED
     assert "an earlier line may be impossible" in finding.reason
 
 
-@pytest.mark.parametrize("stage", ["checks.linearizability.shrink_refutation", "runner.verification.with_diagrams"])
+@pytest.mark.parametrize(
+    "stage", ["histories.linearizability.rejection.shrink_refutation", "runner.verification.with_diagrams"]
+)
 def test_the_verdict_survives_the_timeout(stage, monkeypatch):
     monkeypatch.setattr(f"dscheck.traces.{stage}", runs_out_of_time)
     assert dscheck.verify(sequential_trace(*STALE), checks="linearizability", timeout=1000).exit_code() == 1

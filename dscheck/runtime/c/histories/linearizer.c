@@ -46,8 +46,8 @@ static struct object_history history_of(const struct object_histories *histories
     };
 }
 
-/* Check an order against the definition of linearizability, independently of the search, and record its states. */
-static enum decision replay(const struct object_history *history, const int32_t *order, int64_t length, int64_t *states)
+/* Check an order against the definition of linearizability, independently of the search. */
+static enum decision replay(const struct object_history *history, const int32_t *order, int64_t length)
 {
     bool *is_placed = calloc((size_t)history->operations + 1, sizeof *is_placed);
     if (!is_placed)
@@ -63,8 +63,6 @@ static enum decision replay(const struct object_history *history, const int32_t 
         if (history->called[operation] > latest_call)
             latest_call = history->called[operation];
         state = state_after(transition, state);
-        if (states)
-            states[position] = state;
     }
     for (int32_t operation = 0; operation < history->operations; operation++)
         is_valid &= is_placed[operation] || history->returned[operation] == NEVER;
@@ -114,9 +112,8 @@ static bool search_object(struct worker *worker)
     worker->steps += 1 + order_search_run(*search, limit, steps < quantum ? steps : quantum, result);
     if (result->decision == LINEARIZABLE && !history.repeatable) {
         int32_t *order = histories->order + histories->starts[worker->object];
-        int64_t *states = histories->states ? histories->states + histories->starts[worker->object] : NULL;
         result->order_length = order_search_order(*search, order);
-        result->decision = replay(&history, order, result->order_length, states);
+        result->decision = replay(&history, order, result->order_length);
     }
     if (result->decision != UNDECIDED || (uint64_t)result->nodes >= linearizer->max_nodes) {
         order_search_free(*search);

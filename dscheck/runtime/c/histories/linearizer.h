@@ -41,8 +41,7 @@ struct object_histories {
     const int32_t *called;
     const int32_t *returned;
     struct object_result *results; /* output, zeroed by the caller */
-    int32_t *order;  /* output, at `starts`: a linearization, whose operations are numbered within their object */
-    int64_t *states; /* output, unless NULL: the state after each operation in `order` */
+    int32_t *order; /* output, at `starts`: a linearization, whose operations are numbered within their object */
 };
 
 struct linearizer;

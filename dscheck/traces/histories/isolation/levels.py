@@ -17,9 +17,7 @@ from dscheck.traces.histories.isolation.pruning import Pruning
 from dscheck.traces.histories.isolation.session_order import SessionOrder
 from dscheck.traces.histories.isolation.version_order import VersionOrderSearch
 from dscheck.traces.histories.isolation.visibility import CausalVisibility, DirectVisibility, Visibility
-from dscheck.traces.options import IsolationLevel
-
-STRICT: IsolationLevel = "strict-serializable"
+from dscheck.traces.options import STRICT, IsolationLevel
 
 _MAX_CYCLES_COMPARED = 40
 _MIN_TRIAL_WORK = 20_000  # in the units of `WorkBudget`

@@ -13,10 +13,9 @@ from dscheck.base import smt
 from dscheck.base.limits import BudgetExhausted, Deadline, DeadlineExceeded
 from dscheck.traces.events.history import FAILED, NEVER, OK, OperationTable
 from dscheck.traces.histories.isolation.anomalies import NOBODY
-from dscheck.traces.histories.isolation.levels import STRICT
 from dscheck.traces.histories.isolation.origins import Attribution, Origins, Read
 from dscheck.traces.histories.isolation.session_order import SessionOrder
-from dscheck.traces.options import IsolationLevel
+from dscheck.traces.options import STRICT, IsolationLevel
 
 MAX_TRANSACTIONS = 500
 _MAX_STATEMENTS = 300_000

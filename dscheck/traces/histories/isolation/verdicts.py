@@ -4,14 +4,16 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from dscheck.base.limits import BudgetExhausted, LimitReached, WorkBudget
+from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.history import OperationTable
+from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.histories.isolation.anomalies import Anomaly, InvalidRead, MissedWrite
-from dscheck.traces.histories.isolation.canonical_order import canonical_order, renumbered
 from dscheck.traces.histories.isolation.dependencies import Dependencies
-from dscheck.traces.histories.isolation.levels import LEVELS, STRICT, Level, level_forbidding
+from dscheck.traces.histories.isolation.levels import LEVELS, Level, level_forbidding
+from dscheck.traces.histories.isolation.observations import transactions_of
 from dscheck.traces.histories.isolation.session_order import SessionOrder
 from dscheck.traces.histories.isolation.version_order import VersionOrderSearch
-from dscheck.traces.options import ISOLATION_LEVELS, IsolationLevel
+from dscheck.traces.options import ISOLATION_LEVELS, STRICT, IsolationLevel
 
 # The budget for each level that was not requested, in the units of `WorkBudget`.
 _WORK_PER_LEVEL = 1_000_000
@@ -129,7 +131,7 @@ class Verdicts:
                 return
             is_required = with_sessions == self._session_order
             budget = WorkBudget(work, min_seconds=seconds * (1 if is_required else _SHARE_OF_SESSIONS))
-            order = canonical_order(table, by_session=with_sessions)
+            order = _canonical_order(table, by_session=with_sessions)
             ordered = table.select(order)
             sessions = SessionOrder(ordered) if with_sessions else None
             level = LEVELS[name](infer(ordered), ordered, sessions, budget, ignore_lines=True)
@@ -140,7 +142,9 @@ class Verdicts:
                     self._commit_order = order[level.graph.commit_order()].tolist()
                 elif is_required:
                     assert isinstance(cycle, tuple)  # These levels have no other violations.
-                    self.anomaly = renumbered(cycle, order)
+                    self.anomaly = tuple(
+                        edge._replace(source=order.item(edge.source), target=order.item(edge.target)) for edge in cycle
+                    )
                     self.record(name, holds=False)
 
     def _decide_level(
@@ -160,3 +164,13 @@ class Verdicts:
                 self.record(name, holds=False)
             if self.satisfied[name] is None:
                 self._accept(name, level, known)
+
+
+def _canonical_order(table: OperationTable, *, by_session: bool) -> Numbers:
+    """Return the numbers of the transactions, sorted by session and position in it, or else by their contents."""
+    if by_session:
+        keys = [operation.process for operation in table]
+    else:
+        contents = zip(table.outcomes.tolist(), transactions_of(table), strict=True)
+        keys = [text_of((outcome, *(steps or ()))) for outcome, steps in contents]
+    return np.array(sorted(range(len(table)), key=keys.__getitem__))

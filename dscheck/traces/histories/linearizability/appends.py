@@ -10,6 +10,7 @@ This requires that each value read can be split into a written value and appende
 from collections.abc import Callable, Hashable, Iterator
 from heapq import heappop, heappush
 from math import inf
+from operator import itemgetter
 from typing import Any
 
 from dscheck.base.record import record
@@ -86,26 +87,29 @@ def unique_appends(part: Partition) -> PartitionResult | None:
 def _texts(part: Partition) -> _Texts | None:
     """Index the operations by value. Return None unless all values are strings, or all are lists, and unique."""
     calls = list(map(part.calls.__getitem__, part.kinds.tolist()))
-    functions = {call.function for call in calls} - {"read", "write"}
+    functions = set(map(itemgetter(0), calls)) - {"read", "write"}
     if functions not in ({"concat"}, {"append"}):
         return None
-    values: list[Any] = [result if function == "read" else argument for function, argument, result in calls]
-    initial = part.initial
-    if functions == {"append"}:
-        spell = _list_speller()
-        values = [spell((one,) if call.function == "append" else one) for call, one in zip(calls, values, strict=True)]
-        initial = spell(initial)
+    spell = _list_speller() if functions == {"append"} else None
+    initial = spell(part.initial) if spell else part.initial
     if not isinstance(initial, str) and part.initial is not None:
         return None
     texts = _Texts({initial or "": INITIAL}, {}, {})
     reads, writes, appends = texts.reads, texts.writes, texts.appends
-    for index, (call, text, end) in enumerate(zip(calls, values, part.intervals[1], strict=True)):
-        if call.function == "read":
-            if end == inf or not (isinstance(text, str) or call.result in EMPTY):
+    returned = part.intervals[1]
+    for index, (function, argument, result) in enumerate(calls):
+        if function == "read":
+            text = spell(result) if spell else result
+            if not isinstance(text, str):
+                if result not in EMPTY:
+                    return None
+                text = ""
+            if returned[index] == inf:
                 return None
-            reads.setdefault(text or "", []).append(index)
+            reads.setdefault(text, []).append(index)
             continue
-        updates = writes if call.function == "write" else appends
+        text = spell((argument,) if function == "append" else argument) if spell else argument
+        updates = writes if function == "write" else appends
         if not text or not isinstance(text, str) or updates.setdefault(text, index) != index:
             return None
     return texts

@@ -16,7 +16,7 @@ from dscheck.traces.histories.linearizability.appends import unique_appends
 from dscheck.traces.histories.linearizability.growing_sets import growing_set
 from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.problem import EncodedHistory, Prunings
+from dscheck.traces.histories.linearizability.problem import EncodedHistory
 from dscheck.traces.histories.linearizability.queues import distinct_queue
 from dscheck.traces.histories.linearizability.refutations import refute_by_values
 from dscheck.traces.histories.linearizability.result import PartitionResult
@@ -44,7 +44,6 @@ def decide(
     *,
     nodes: int = MAX_NODES,
     seconds: float | None = None,
-    prunings: Prunings = Prunings(),  # noqa: B008  (it is frozen)
     shortcuts: bool = True,
     budget: WorkBudget | None = None,
     native: bool = True,
@@ -55,17 +54,16 @@ def decide(
         parts: the independent objects of a history.
         nodes: the maximum number of search nodes per partition.
         seconds: the time limit for all partitions together.
-        prunings: the pruning rules of the search.
         shortcuts: try the polynomial special cases before searching.
         budget: is charged for the work of the searches.
-        native: use the runtime where it applies, unless `prunings` differ from the default.
+        native: use the runtime where it applies.
 
     Raises:
         BudgetExhausted: the work budget ran out.
     """
     deadline = inf if seconds is None else time.monotonic() + seconds
     results = [PartitionResult(part, None, "search") for part in parts]
-    native = native and prunings == Prunings() and any(part.object.is_native for part in parts)
+    native = native and any(part.object.is_native for part in parts)
     is_long = sum(len(part) for part in parts) >= NATIVE_FROM
     if native and is_long and shortcuts:
         first_turn = search_natively(parts, nodes, deadline=deadline, budget=budget, first_turn_only=True)
@@ -73,7 +71,7 @@ def decide(
         results = first_turn or results
     if shortcuts:
         _try_shortcuts(results)
-    searches = _PythonSearches(results, prunings, budget, deadline)
+    searches = _PythonSearches(results, budget, deadline)
     if native and not is_long:
         searches.run(min(NODES_BEFORE_NATIVE, nodes))
     if native and (undecided := _undecided(results)):
@@ -119,11 +117,8 @@ def _try_shortcuts(results: list[PartitionResult]) -> None:
 class _PythonSearches:
     """Resumable searches of the undecided partitions, which update a list of results."""
 
-    def __init__(
-        self, results: list[PartitionResult], prunings: Prunings, budget: WorkBudget | None, deadline: float
-    ) -> None:
+    def __init__(self, results: list[PartitionResult], budget: WorkBudget | None, deadline: float) -> None:
         self._results = results
-        self._prunings = prunings
         self._budget = budget
         self._deadline = deadline
         self._searches: dict[int, LinearizationSearch] = {}
@@ -141,9 +136,7 @@ class _PythonSearches:
         """Search one partition up to a number of nodes, and return whether to continue with the others."""
         part = self._results[number].part
         search = self._searches.pop(number, None)
-        search = search or LinearizationSearch(
-            EncodedHistory(part.object, part.initial, part.items, self._prunings, self._budget)
-        )
+        search = search or LinearizationSearch(EncodedHistory(part.object, part.initial, part.items, self._budget))
         while search.verdict is None and search.nodes < limit and time.monotonic() < self._deadline:
             before = search.nodes
             search.run(min(NODES_BETWEEN_CLOCK_READS, limit - search.nodes))
@@ -166,9 +159,8 @@ def _search_result(part: Partition, search: LinearizationSearch) -> PartitionRes
         part,
         search.verdict,
         "search",
-        order=tuple(step.item for step in search.witness()),
+        order=search.witness(),
         failing=None if last is None else windows[last].item,
-        states=tuple(search.problem.states[state] for passed, state, _ in search.stuck if passed == last),
         nodes=search.nodes,
         explained=len(windows) if search.verdict else max(search.deepest, 0),
     )

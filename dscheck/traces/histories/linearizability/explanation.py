@@ -1,6 +1,6 @@
 """Explains in a few lines why a history is not linearizable."""
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterator, Sequence
 from itertools import groupby, islice
 
 from dscheck.base.limits import WorkBudget
@@ -16,16 +16,18 @@ from dscheck.traces.histories.linearizability.formatting import (
     location,
     witness,
 )
+from dscheck.traces.histories.linearizability.order_replay import final_states
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
-from dscheck.traces.histories.linearizability.shrinking import Attempt, Contradiction
+from dscheck.traces.histories.linearizability.shrinking import Contradiction
 from dscheck.traces.histories.models.object_type import Call, format_value
 from dscheck.traces.histories.models.registers import Cell
 
-MAX_ORDERS = 3
+_MAX_STATES = 3
 MAX_ORDER_LENGTH = 6
 MAX_OPERATIONS = 8
 _MAX_FAILED = 3
+_WORK_FOR_REPLAY = 400_000
 _IMPOSSIBLE = "illegal in every order"
 
 
@@ -35,7 +37,7 @@ class Explanation:
 
     Attributes:
         events: the impossible operation, followed by the other operations involved.
-        orders: the legal sequences that get furthest, each with its final state.
+        orders: a legal sequence before the impossible operation, with its final state, if one was found.
         core: the contradictory operations in return order. Of many, only the last ones and the deciding one.
         minimal: shrinking ran to completion.
         alternatives: some results that the impossible operation could have returned.
@@ -49,13 +51,13 @@ class Explanation:
     alternatives: tuple[str, ...] = ()
 
 
-def explain_briefly(refuted: PartitionResult) -> Explanation:
-    """Explain a refutation without any further search."""
+def explain_briefly(refuted: PartitionResult, order: Sequence[int] | None, budget: WorkBudget) -> Explanation:
+    """Explain a refutation that was not shrunk. `order` is a linearization up to the impossible return, if known."""
     part = refuted.part
     last = refuted.culprit
     reason = refuted.reason or "no order explains the operations up to this return"
-    if refuted.states:
-        reason += f". After one legal order of the earlier operations, {_state_before(refuted)}"
+    for state in final_states(part, order, budget) if order is not None and not refuted.reason else ():
+        reason += f". After one legal order of the earlier operations, {_state_refusing(part, state, last)}"
     indices = sorted(set(refuted.conflicting) - {last}, key=lambda index: part.item(index).end)[-MAX_OPERATIONS:]
     others = [witness(part.operations[index], _role(part, index, None, last)) for index in indices]
     culprit = witness(part.operations[last], _IMPOSSIBLE)
@@ -64,31 +66,37 @@ def explain_briefly(refuted: PartitionResult) -> Explanation:
 
 
 def explain(
-    refuted: PartitionResult, contradiction: Contradiction, failed: OperationTable, budget: WorkBudget
+    refuted: PartitionResult,
+    contradiction: Contradiction,
+    order: Sequence[int] | None,
+    failed: OperationTable,
+    budget: WorkBudget,
 ) -> Explanation:
     """Explain a refutation in detail.
 
     Args:
         refuted: the result to explain.
         contradiction: the few operations to which it was shrunk.
+        order: a linearization up to the impossible return, if one is known.
         failed: the operations of the history that had no effect.
         budget: limits the search for results that would have been valid.
     """
     part = refuted.part
-    last = contradiction.operations[-1]
+    last = refuted.culprit
     operation = part.operations[last]
-    expected = expected_results(part, contradiction, budget)
+    states = [] if order is None else final_states(part, order, budget, _MAX_STATES)
+    expected = expected_results(part, last, states, budget)
     # The shortest order relies on the fewest indeterminate operations.
-    results = sorted(expected, key=lambda result: len(expected[result].order))
-    attempts = [expected[results[0]]] if results else contradiction.attempts[:MAX_ORDERS]
-    orders = tuple(_attempt(part, attempt, contradiction) for attempt in attempts)
+    results = sorted(expected, key=lambda result: len(expected[result]))
+    if results:
+        order = expected[results[0]]
+        states = final_states(part, order, WorkBudget(_WORK_FOR_REPLAY))
+    orders = tuple(f"{_sequence(part, order or ())}, {_state_refusing(part, state, last)}" for state in states[:1])
     instead = f"expected {' or '.join(map(format_value, results))}" if results else "which is impossible"
     heading = f"{key_prefix(part.name)}{describe_with_location(operation)}, {instead}: {_summary(part, contradiction)}"
     details = list(_ruled_out(part, last, failed))
-    if refuted.reason and not details and last == refuted.culprit:
+    if refuted.reason and not details:
         details.append(refuted.reason)
-    if refuted.states and not orders and last == refuted.culprit:
-        details.append(f"after one legal order of the earlier operations, {_state_before(refuted)}")
     deciding = _deciding(part, contradiction)
     shown = sorted(contradiction.operations, key=lambda index: index in (deciding, last))[-MAX_OPERATIONS:]
     others = [
@@ -101,10 +109,6 @@ def explain(
     core = (*others, witness(operation, instead) if results else culprit)
     reason = "\n".join([heading, *orders, *details])
     return Explanation(reason, events, orders, core, contradiction.minimal, tuple(map(format_value, results)))
-
-
-def _state_before(refuted: PartitionResult) -> str:
-    return _state_refusing(refuted.part, refuted.states[0], refuted.culprit)
 
 
 def _state_refusing(part: Partition, state: Hashable, index: int) -> str:
@@ -122,21 +126,15 @@ def _summary(part: Partition, contradiction: Contradiction) -> str:
     return text + ("." if contradiction.minimal else " (fewer may suffice).")
 
 
-def _attempt(part: Partition, tried: Attempt, contradiction: Contradiction) -> str:
-    """Describe a legal sequence, folding repetitions. Name the illegal operation unless it is the blamed one."""
-    backwards = groupby((part.operations[index] for index in reversed(tried.order)), describe_operation)
+def _sequence(part: Partition, order: Sequence[int]) -> str:
+    """Describe the end of a legal sequence, folding repetitions."""
+    backwards = groupby((part.operations[index] for index in reversed(order)), describe_operation)
     names: list[str] = []
     for text, same in islice(backwards, MAX_ORDER_LENGTH + 1):
         lines = [f":{location(operation).line}" for operation in islice(same, MAX_OPERATIONS)]
         names.insert(0, f"{text} ({' '.join(reversed(lines))})")
     skipped = "… " if len(names) > MAX_ORDER_LENGTH else ""
-    before = f"after {skipped}{', '.join(names[-MAX_ORDER_LENGTH:])}" if names else "at the beginning"
-    refused = (
-        ""
-        if tried.refused == contradiction.operations[-1]
-        else f"; illegal next: {describe_with_location(part.operations[tried.refused])}"
-    )
-    return f"{before}, {_state_refusing(part, tried.state, tried.refused)}{refused}"
+    return f"after {skipped}{', '.join(names[-MAX_ORDER_LENGTH:])}" if names else "at the beginning"
 
 
 def _deciding(part: Partition, contradiction: Contradiction) -> int | None:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.histories.linearizability import native_search
-from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide, shortcut_for
+from dscheck.traces.histories.linearizability.checker import decide, shortcut_for
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 
@@ -35,28 +35,13 @@ def earlier_violations(results: Sequence[PartitionResult], budget: WorkBudget) -
         results = _decide_prefixes(others, _end_of_culprit(best), budget)
 
 
-def with_details(refuted: PartitionResult, budget: WorkBudget) -> PartitionResult:
-    """Add to a refutation by the native search the reason that a special case gives, or else a state before it.
-
-    Raises:
-        BudgetExhausted: the budget ran out.
-    """
+def with_reason(refuted: PartitionResult) -> PartitionResult:
+    """Replace a refutation by the native search with that of a special case, which says more."""
     if refuted.method != native_search.METHOD:
         return refuted
     prefix, indices = refuted.part.prefix(_end_of_culprit(refuted))
     result = shortcut_for(prefix) if len(indices) <= _MAX_OPERATIONS_FOR_REASON else None
-    if result is not None and result.linearizable is False:
-        return _reindex(result, refuted.part, indices)
-    valid, _ = valid_prefix(refuted)
-    results = native_search.search_natively([valid], MAX_NODES, budget=budget, first_turn_only=True, with_states=True)
-    return replace(refuted, states=results[0].states[-1:]) if results else refuted
-
-
-def valid_prefix(refuted: PartitionResult) -> tuple[Partition, Numbers]:
-    """Return the history before the impossible return, without that operation, and the indices of its operations."""
-    prefix, indices = refuted.part.prefix(_end_of_culprit(refuted))
-    others = np.flatnonzero(indices != refuted.culprit)
-    return prefix.select(others), indices[others]
+    return _reindex(result, refuted.part, indices) if result and result.linearizable is False else refuted
 
 
 def _end_of_culprit(refuted: PartitionResult) -> float:

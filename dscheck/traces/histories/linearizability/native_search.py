@@ -44,7 +44,6 @@ def search_natively(
     deadline: float = inf,
     budget: WorkBudget | None = None,
     first_turn_only: bool = False,
-    with_states: bool = False,
 ) -> list[PartitionResult] | None:
     """Search the partitions in turns with growing limits, until all are decided or a turn refutes one.
 
@@ -54,7 +53,6 @@ def search_natively(
         deadline: the `time.monotonic` at which to stop.
         budget: is charged for the work.
         first_turn_only: stop after a turn whose cost is linear in the size of each partition.
-        with_states: return the state after each operation of a linearization.
 
     Returns:
         None if the runtime is missing, or cannot express a call.
@@ -63,18 +61,15 @@ def search_natively(
         BudgetExhausted: the work budget ran out.
         MemoryError: the system refused memory.
     """
-    encoded = _encode(parts)
-    library = None if encoded is None else native_library()
-    if encoded is None or library is None:
+    if (histories := _encode(parts)) is None or (library := native_library()) is None:
         return None
-    histories, numbering = encoded
     is_large = len(parts) > 1 and (not first_turn_only or len(histories.kinds) >= _THREADS_FROM)
-    with Linearizer(library, histories, usable_cores() if is_large else 1, with_states=with_states) as search:
+    with Linearizer(library, histories, usable_cores() if is_large else 1) as search:
         sizes = np.diff(histories.starts)
         nodes_per_operation = _NODES_PER_OPERATION
         while _run_turn(search, nodes_per_operation, max_nodes, sizes, deadline, budget) and not first_turn_only:
             nodes_per_operation = min(nodes_per_operation * _GROWTH_PER_TURN, max_nodes)
-        return _results(parts, search, histories.starts, numbering)
+        return _results(parts, search, histories.starts)
 
 
 class NativeTrials:
@@ -87,9 +82,9 @@ class NativeTrials:
     @staticmethod
     def of(part: Partition) -> "NativeTrials | None":
         """Return None if the history is very short, or if the native search does not apply."""
-        encoded = _encode([part]) if len(part) >= NATIVE_FROM else None
-        library = None if encoded is None else native_library()
-        return None if encoded is None or library is None else NativeTrials(library, encoded[0])
+        if len(part) < NATIVE_FROM or (histories := _encode([part])) is None or (library := native_library()) is None:
+            return None
+        return NativeTrials(library, histories)
 
     def refute(
         self, required: Sequence[int], relaxed: Sequence[int], max_nodes: int, budget: WorkBudget, *, repeatable: bool
@@ -114,7 +109,7 @@ class NativeTrials:
             returned[order],
             repeatable,
         )
-        with Linearizer(self._library, histories, 1, with_states=False) as search:
+        with Linearizer(self._library, histories, 1) as search:
             search.begin_turn(max_nodes, max_nodes)
             while steps := search.run(_QUANTUM):
                 budget.spend(steps // _STEPS_PER_WORK_UNIT)
@@ -146,22 +141,12 @@ class _StateNumbering:
     def __init__(self, *, are_counts: bool) -> None:
         self._are_counts = are_counts
         self._numbers: dict[Hashable, int] = {}
-        self._states: list[State] = []
 
     def number(self, state: State) -> int:
         """Return the number of a state. Raise OverflowError for a count that is not a moderate integer."""
         if self._are_counts:
             return linearizer.UNSET_COUNT if state is None else _bounded(state, _MAX_COUNT)
-        number = self._numbers.setdefault(state, len(self._states))
-        if number == len(self._states):
-            self._states.append(state)
-        return number
-
-    def states(self, numbers: Numbers) -> list[State]:
-        """Return the states that some numbers stand for."""
-        if self._are_counts:
-            return [None if number == linearizer.UNSET_COUNT else number for number in numbers.data]
-        return list(map(self._states.__getitem__, numbers.data))
+        return self._numbers.setdefault(state, len(self._numbers))
 
     def row(self, transition: Transition) -> tuple[int, ...]:
         """Return the fields of a `struct transition`."""
@@ -180,16 +165,22 @@ def _bounded(value: object, limit: int) -> int:
     raise OverflowError
 
 
-def _encode(parts: Sequence[Partition]) -> tuple[ObjectHistories, _StateNumbering] | None:
+def _encode(parts: Sequence[Partition]) -> ObjectHistories | None:
     if not parts or not parts[0].object.is_native:
         return None
-    to_transition = parts[0].object.transition
-    calls, kinds = _shared_calls(parts)
-    transitions = []
-    for call in calls:
-        if (transition := to_transition(call, parts[0].initial)) is None:
-            return None
-        transitions.append(transition)
+    assert all(part.calls is parts[0].calls for part in parts)
+    kinds = np.concatenate([part.kinds for part in parts])
+    codes, firsts = dense_codes([kinds])
+    numbers: dict[Call, int] = {}  # The search prunes more if equal calls have one number.
+    transitions: list[Transition] = []
+    renumbered = []
+    for call in map(parts[0].calls.__getitem__, kinds[firsts].data):
+        if call not in numbers:
+            if (transition := parts[0].object.transition(call, parts[0].initial)) is None:
+                return None
+            numbers[call] = len(transitions)
+            transitions.append(transition)
+        renumbered.append(numbers[call])
     numbering = _StateNumbering(are_counts=any(transition.effect == "add" for transition in transitions))
     try:
         rows = np.array(list(map(numbering.row, transitions)), np.int64)
@@ -199,20 +190,10 @@ def _encode(parts: Sequence[Partition]) -> tuple[ObjectHistories, _StateNumberin
     starts = np.cumsum([0, *map(len, parts)])
     called = np.concatenate([part.called for part in parts])
     returned = np.concatenate([part.ends for part in parts])
-    return ObjectHistories(starts, initial_states, rows, kinds, called, returned), numbering
+    return ObjectHistories(starts, initial_states, rows, np.array(renumbered, np.int32)[codes], called, returned)
 
 
-def _shared_calls(parts: Sequence[Partition]) -> tuple[Sequence[Call], Numbers]:
-    """Return the calls that some objects of one history use, and the index of each operation's call."""
-    assert all(part.calls is parts[0].calls for part in parts)
-    kinds = np.concatenate([part.kinds for part in parts])
-    codes, firsts = dense_codes([kinds])
-    return [parts[0].calls[kind] for kind in kinds[firsts].tolist()], codes
-
-
-def _results(
-    parts: Sequence[Partition], search: Linearizer, starts: Numbers, numbering: _StateNumbering
-) -> list[PartitionResult]:
+def _results(parts: Sequence[Partition], search: Linearizer, starts: Numbers) -> list[PartitionResult]:
     results = []
     for part, start, row in zip(parts, starts.tolist(), search.results.tolist(), strict=False):
         decision, nodes, _, explained, failing, order_length = row
@@ -229,7 +210,6 @@ def _results(
             failing=failing if verdict is False else None,
             nodes=nodes,
             explained=explained,
-            states=numbering.states(search.states[start : start + order_length]),
         )
         results.append(result)
     return results

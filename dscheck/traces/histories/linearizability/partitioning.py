@@ -26,7 +26,7 @@ class Partition:
         initial: its initial state.
         assumed: the assumptions under which the operations were converted to calls.
         operations: the operations that constrain a linearization, in invocation order.
-        calls: a table of different calls, which several objects may share.
+        calls: a table of calls, which several objects may share.
         kinds: the index of each operation's call in that table.
         ends: the position by which each operation must take effect, or `NEVER`. In a prefix, this is not its return.
     """
@@ -71,9 +71,16 @@ class Partition:
 
     @cached_property
     def distinct_calls(self) -> tuple[list[Call], Numbers]:
-        """The calls that this object uses, in order of appearance, and each operation's index into them."""
+        """The different calls of this object, in order of appearance, and each operation's index into them."""
         codes, firsts = dense_codes([self.kinds])
-        return [self.calls[kind] for kind in self.kinds[firsts].tolist()], codes
+        calls, numbers = _numbered(map(self.calls.__getitem__, self.kinds[firsts].data))
+        return calls, numbers[codes]
+
+    def after(self, states: Sequence[State], call: Call) -> tuple[State, ...]:
+        """Return the states that a call leads to from any of the given ones."""
+        if len(states) == 1:
+            return self.object.step(states[0], call)
+        return tuple(dict.fromkeys(after for state in states for after in self.object.step(state, call)))
 
     def where(self, predicate: Callable[[Call], bool]) -> Marks:
         """Return a mask of the operations whose call satisfies a predicate."""
@@ -131,8 +138,9 @@ def partition(
     assumed = model.infer(shapes.groups.representatives, assumed)
     calls = shapes.calls([model.call(operation, assumed) for operation in shapes.groups.representatives])
     initial = model.initial(assumed)
-    [_, *table], kind_of_variant = _numbered([None, *calls])
-    kinds = kind_of_variant[1:][shapes.variants] - 1
+    is_call = np.fromiter(map(bool, calls), bool, len(calls))
+    table = list(filter(None, calls))
+    kinds = np.where(is_call, is_call.cumsum(dtype=np.int32) - 1, -1)[shapes.variants]
     names, objects = objects_of(operations, model)
     kept = np.flatnonzero(kinds >= 0)
     kept = kept[grouped_order(objects[kept], len(names))]

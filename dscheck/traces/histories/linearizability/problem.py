@@ -13,31 +13,9 @@ from dscheck.base.limits import WorkBudget
 from dscheck.base.record import record
 from dscheck.traces.histories.models.object_type import Call, Item, ObjectType, State
 
+_LOOK_AHEAD = 3  # the number of upcoming reads that must stay reachable
 _WORK_PER_ITEM = 8
 _WORK_PER_STEP = 3
-
-
-@record
-class Prunings:
-    """The pruning rules of the search. Tests disable them individually to compare results.
-
-    Attributes:
-        unobtrusive: linearize a read-only operation as soon as it is legal (Horn & Kroening 2015).
-        interchangeable: among pending operations with equal calls, try only the one that returns first. Swapping
-            it with another preserves any linearization. Indeterminate operations count as returning last.
-        look_ahead: discard a state from which one of this many upcoming reads is unreachable. With 1, only the
-            returning operation is considered.
-        dominated: discard a node that differs from a visited one only by having used more indeterminate
-            operations.
-        foresight: discard a state that the model knows cannot lead to a linearization, and stop trying an
-            indeterminate operation once the model knows that it is pointless.
-    """
-
-    unobtrusive: bool = True
-    interchangeable: bool = True
-    look_ahead: int = 3
-    dominated: bool = True
-    foresight: bool = True
 
 
 @record
@@ -49,7 +27,7 @@ class Window:
         bit: its slot.
         kind: the number of its call.
         choices: each pending call with the slots of its operations, earliest return first. The most urgent call
-            comes last, so that depth-first search tries it first. A repeatable call has no slots.
+            comes last, so that depth-first search tries it first.
         unobtrusive: the pending read-only calls, each with its slot.
         optional: the mask of pending operations that need not take effect.
     """
@@ -66,26 +44,20 @@ class EncodedHistory:
     """The history of one object, with numbered calls and states and a memoized transition function."""
 
     def __init__(
-        self,
-        kind: ObjectType,
-        initial: State,
-        items: Sequence[Item],
-        prunings: Prunings,
-        budget: WorkBudget | None = None,
+        self, kind: ObjectType, initial: State, items: Sequence[Item], budget: WorkBudget | None = None
     ) -> None:
         self.budget = budget or WorkBudget()
         self.budget.spend(_WORK_PER_ITEM * len(items))
         self.object = kind
         self.items = items = tuple(items)
-        self.prunings = prunings
         self.calls: list[Call] = []
         self.states: list[State] = [initial]
         self.windows: list[Window] = []
         self.slots: list[int] = [0] * len(items)
         self._state_number: dict[State, int] = {initial: 0}
         self._next: list[dict[int, tuple[int, ...]]] = []
-        self._possible = kind.foresight(items, initial) if prunings.foresight else None
-        self._expiries = kind.expiries(items, initial) if prunings.foresight else {}
+        self._possible = kind.foresight(items, initial)
+        self._expiries = kind.expiries(items, initial)
         self._kinds = self._number_calls()
         self._by_call = sorted(range(len(items)), key=lambda index: items[index].called)
         self._calls = [items[index].called for index in self._by_call]
@@ -98,7 +70,7 @@ class EncodedHistory:
     @property
     def foresees(self) -> bool:
         """Whether pruning may discard a state before the search reaches the return that it contradicts."""
-        return self._possible is not None or (self.prunings.look_ahead > 0 and self.object.looks_ahead)
+        return self._possible is not None or self.object.looks_ahead
 
     def next_states(self, kind: int, state: int) -> tuple[int, ...]:
         """Return the states after a call; none if the call is illegal or its states are pruned."""
@@ -141,9 +113,7 @@ class EncodedHistory:
             now = self.items[here.item].end
             if self._keeps[here.kind]:
                 ahead.append(number)
-            nearest = ahead[: -self.prunings.look_ahead - 1 : -1]
-            if self.prunings.look_ahead == 1 and nearest != [number]:
-                nearest = []
+            nearest = ahead[: -_LOOK_AHEAD - 1 : -1]
             ends = [self.windows[target] for target in nearest]
             bits = [target.bit if self.items[target.item].called < now else 0 for target in ends]
             targets.append(tuple(zip(nearest, bits, strict=True)))
@@ -183,11 +153,10 @@ class EncodedHistory:
                 following += 1
                 if self.items[entering].returned is None and self._keeps[self._kinds[entering]]:
                     continue  # An optional read-only operation constrains nothing.
-                if not self.items[entering].repeatable:
-                    if not free:
-                        free.append(1 << taken)
-                        taken += 1
-                    self.slots[entering] = free.pop()
+                if not free:
+                    free.append(1 << taken)
+                    taken += 1
+                self.slots[entering] = free.pop()
                 pending[entering] = None
                 optional |= self.slots[entering] if self.items[entering].returned is None else 0
             if self._expiries:  # An expired operation keeps its slot, because nodes record whether it took effect.
@@ -200,23 +169,11 @@ class EncodedHistory:
     def _window(self, index: int, pending: Iterable[int], optional: int) -> Window:
         groups: dict[int, list[int]] = {}
         unobtrusive: list[tuple[int, int]] = []
-        alone: list[list[int]] = []
-        for operation in pending:
+        for operation in sorted(pending, key=lambda operation: self.items[operation].end):
             kind = self._kinds[operation]
-            if self.prunings.unobtrusive and self._keeps[kind]:
+            if self._keeps[kind]:
                 unobtrusive.append((kind, self.slots[operation]))
-            elif self.prunings.interchangeable:
-                groups.setdefault(kind, []).append(operation)
             else:
-                alone.append([operation])
-        choices: list[tuple[float, int, tuple[int, ...]]] = []
-        for group in [*groups.values(), *alone]:
-            group.sort(key=lambda operation: self.items[operation].end)
-            bits = tuple(self.slots[operation] for operation in group)
-            kind = self._kinds[group[0]]
-            # A repeatable call needs no slot, unless one of its operations is required.
-            repeatable = all(self.items[operation].repeatable for operation in group)
-            choices.append((-self.items[group[0]].end, kind, () if repeatable else bits))
-        choices.sort(key=lambda choice: choice[0])
-        shown = tuple((kind, bits) for _, kind, bits in choices)
-        return Window(index, self.slots[index], self._kinds[index], shown, tuple(unobtrusive), optional)
+                groups.setdefault(kind, []).append(self.slots[operation])
+        choices = tuple((kind, tuple(bits)) for kind, bits in reversed(groups.items()))
+        return Window(index, self.slots[index], self._kinds[index], choices, tuple(unobtrusive), optional)

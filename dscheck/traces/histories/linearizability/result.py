@@ -1,12 +1,11 @@
 """The result for one object, and independent validation of a proposed linearization."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 
 from dscheck.base.record import record
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.models.object_type import State
 
 
 @record
@@ -22,8 +21,6 @@ class PartitionResult:
         nodes: the number of search nodes visited.
         explained: the number of returns up to which the history is known to be linearizable.
         reason: a sentence that justifies a refutation, if the method provides one.
-        states: some states in which the search found the failing operation illegal. On request, the native search
-            gives the state after each operation of `order` instead.
     """
 
     part: Partition
@@ -35,7 +32,6 @@ class PartitionResult:
     nodes: int = 0
     explained: int = 0
     reason: str = ""
-    states: Sequence[State] = ()
 
     @property
     def culprit(self) -> int:
@@ -43,17 +39,12 @@ class PartitionResult:
         if self.failing is not None:
             return self.failing
         returned = [index for index in self.conflicting if self.part.item(index).returned is not None]
-        return last_to_return(self.part, returned or range(len(self.part)))
+        return max(returned or range(len(self.part)), key=lambda index: self.part.item(index).returned or -1)
 
     @property
     def returns(self) -> int:
         """The number of operations that returned."""
         return int((self.part.ends != NEVER).sum())
-
-
-def last_to_return(part: Partition, indices: Iterable[int]) -> int:
-    """Return the index of the operation that returned last among the given ones."""
-    return max(indices, key=lambda index: part.item(index).returned or -1)
 
 
 def is_linearization(part: Partition, order: Sequence[int]) -> bool:

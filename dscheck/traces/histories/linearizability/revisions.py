@@ -39,11 +39,11 @@ def _replayed(part: Partition, indices: Sequence[int], spare: dict[Call, list[in
     order: list[int] = []
     for index in indices:
         call = part.items[index].call
-        after = _after(part, states, call)
+        after = part.after(states, call)
         if not after:
             for other, waiting in spare.items():
-                between = _after(part, states, other) if waiting else ()
-                after = _after(part, between, call)
+                between = part.after(states, other) if waiting else ()
+                after = part.after(between, call)
                 if after:
                     order.append(waiting.pop(0))
                     break
@@ -52,7 +52,3 @@ def _replayed(part: Partition, indices: Sequence[int], spare: dict[Call, list[in
         order.append(index)
         states = after
     return tuple(order)
-
-
-def _after(part: Partition, states: Sequence[State], call: Call) -> tuple[State, ...]:
-    return tuple(dict.fromkeys(after for state in states for after in part.object.step(state, call)))

@@ -3,24 +3,21 @@
 A node holds the number of returns passed, the state, and the mask of pending operations that have taken effect. A
 failed search visits every node. Unless pruning looks ahead, the deepest return that it reaches is therefore the
 first impossible one.
+
+These rules prune the search:
+
+- A read-only operation is linearized as soon as it is legal (Horn & Kroening 2015).
+- Among pending operations with equal calls, only the one that returns first is tried. Swapping it with another
+  preserves any linearization. Indeterminate operations count as returning last.
+- A node is discarded if it differs from a visited one only by having used more indeterminate operations.
+- A state is discarded if the model knows that it cannot lead to an upcoming read, or to any linearization.
 """
 
 from collections.abc import Iterator
 
-from dscheck.base.record import record
 from dscheck.traces.histories.linearizability.problem import EncodedHistory
 
 Node = tuple[int, int, int]  # returns passed, state, mask
-
-MAX_STUCK = 64  # the number of deepest nodes that are kept for the explanation
-
-
-@record
-class LinearizationStep:
-    """One step of a linearization: the index of an operation, and the number of the state after it."""
-
-    item: int
-    state: int
 
 
 class LinearizationSearch:
@@ -30,9 +27,8 @@ class LinearizationSearch:
         self.problem = problem
         self.nodes = 0
         self.deepest = -1
-        self.stuck: list[Node] = []
         self.verdict: bool | None = None
-        self._from: dict[Node, tuple[Node, int] | None] = {}
+        self._from: dict[Node, tuple[Node, Node] | None] = {}  # the parent, and the node before it settled
         self._unobtrusive: list[dict[int, int]] = [{} for _ in problem.windows]
         self._in_reach: dict[tuple[int, int, int], bool] = {}
         self._least: dict[Node, list[int]] = {}
@@ -52,34 +48,29 @@ class LinearizationSearch:
         come_from = self._from
         next_states = problem.next_states
         last = len(problem.windows)
-        dominates = problem.prunings.dominated
         is_dominated = self._is_dominated
-        looks_ahead = problem.prunings.look_ahead > 0 and problem.object.looks_ahead
+        looks_ahead = problem.object.looks_ahead
         budget = nodes
         while opened and self.verdict is None and budget > 0:
             node = opened.pop()
             passed, state, mask = node
             budget -= 1
             problem.budget.spend(2 + len(windows[passed].choices))
-            if passed >= self.deepest:
-                self._note(node)
+            self.deepest = max(self.deepest, passed)
             if looks_ahead and not self._may_return(node):
                 continue
             for kind, bits in windows[passed].choices:
-                bit = 0  # A repeatable call has no slot.
                 for bit in bits:
                     if not mask & bit:
                         break
                 else:
-                    if bits:
-                        continue
+                    continue
                 for after in next_states(kind, state):
-                    if not bit and after == state:
+                    moved = passed, after, mask | bit
+                    reached = self._settled(moved)
+                    if reached in come_from or is_dominated(reached):
                         continue
-                    reached = self._settled((passed, after, mask | bit))
-                    if reached in come_from or (dominates and is_dominated(reached)):
-                        continue
-                    come_from[reached] = (node, bit or -kind - 1)
+                    come_from[reached] = (node, moved)
                     if reached[0] == last:
                         self._end = reached
                         self.verdict = True
@@ -92,45 +83,16 @@ class LinearizationSearch:
             self.verdict = False
         return self.verdict
 
-    def witness(self) -> list[LinearizationStep]:
+    def witness(self) -> list[int]:
         """Return the linearization that was found. It omits the optional operations that did not take effect."""
-        return self.order_to(self._end) if self._end is not None else []
-
-    def order_to(self, node: Node) -> list[LinearizationStep]:
-        """Return the operations on the path to a node, in the order in which they took effect."""
-        chain: list[tuple[Node, Node, int]] = []
-        here = node
+        if self._end is None:
+            return []
+        backwards: list[int] = []
+        here = self._end
         while (came := self._from[here]) is not None:
-            chain.append((came[0], here, came[1]))
-            here = came[0]
-        steps = list(self._settling((0, 0, 0)))
-        for before, after, bit in reversed(chain):
-            yielded = self._between(before, after, bit)
-            steps += yielded
-        return steps
-
-    def _between(self, before: Node, after: Node, bit: int) -> list[LinearizationStep]:
-        passed, state, mask = before
-        if bit < 0:
-            kind = -bit - 1
-            item = self._repeated(passed, -bit - 1)
-            bit = 0
-        else:
-            item = self.problem.item_in(passed, bit)
-            kind = next(kind for kind, bits in self.problem.windows[passed].choices if bit in bits)
-        for reached in self.problem.next_states(kind, state):
-            if self._settled((passed, reached, mask | bit)) == after:
-                return [LinearizationStep(item, reached), *self._settling((passed, reached, mask | bit))]
-        raise LookupError("a search node is not a successor of its recorded parent")
-
-    def _repeated(self, passed: int, kind: int) -> int:
-        call = self.problem.calls[kind]
-        now = self.problem.items[self.problem.windows[passed].item].returned
-        return next(
-            index
-            for index, item in enumerate(self.problem.items)
-            if item.repeatable and item.call == call and now is not None and item.called < now
-        )
+            here, moved = came
+            backwards += reversed([self.problem.item_in(here[0], here[2] ^ moved[2]), *self._settling(moved)])
+        return [*self._settling((0, 0, 0)), *reversed(backwards)]
 
     def _settled(self, node: Node) -> Node:
         """Linearize all legal read-only operations, and advance past the returns of linearized operations."""
@@ -156,7 +118,7 @@ class LinearizationSearch:
                 legal |= bit
         return legal
 
-    def _settling(self, node: Node) -> Iterator[LinearizationStep]:
+    def _settling(self, node: Node) -> Iterator[int]:
         """Yield the operations that `_settled` linearizes."""
         passed, state, mask = node
         windows = self.problem.windows
@@ -166,7 +128,7 @@ class LinearizationSearch:
             while new:
                 bit = new & -new
                 new ^= bit
-                yield LinearizationStep(self.problem.item_in(passed, bit), state)
+                yield self.problem.item_in(passed, bit)
             if not mask & windows[passed].bit:
                 return
             mask ^= windows[passed].bit
@@ -197,10 +159,3 @@ class LinearizationSearch:
             if not reachable:
                 return False
         return True
-
-    def _note(self, node: Node) -> None:
-        if node[0] > self.deepest:
-            self.deepest = node[0]
-            self.stuck.clear()
-        if len(self.stuck) < MAX_STUCK:
-            self.stuck.append(node)

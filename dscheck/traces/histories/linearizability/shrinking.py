@@ -2,13 +2,14 @@
 
 Deleting operations is unsound: without a write, its readers become invalid. Only read-only and irrelevant
 operations are therefore dropped. Any other is relaxed: it may take effect at any time after its invocation, or
-never, and in a finite model repeatedly. Relaxation only adds linearizations, so the operations that remain
+never, and in the native search repeatedly. Relaxation only adds linearizations, so the operations that remain
 required refute the real history too.
 """
 
 from bisect import bisect_left
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from itertools import filterfalse, islice
 
 from dscheck.base.limits import BudgetExhausted, WorkBudget
@@ -16,32 +17,15 @@ from dscheck.base.record import record
 from dscheck.traces.events.arrays import grouped_order, np
 from dscheck.traces.histories.linearizability.native_search import NativeTrials
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.problem import EncodedHistory, Prunings
+from dscheck.traces.histories.linearizability.problem import EncodedHistory
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.search import LinearizationSearch
-from dscheck.traces.histories.models.object_type import Item, State
 
 NODES_PER_TRIAL = 2_000
 NODES_FOR_FULL_HISTORY = 50_000
 _NATIVE_NODE_FACTOR = 10  # The native search counts more of its nodes, and they are far cheaper.
 _WORK_PER_NATIVE_TRIAL = 100
-_WORK_FOR_ATTEMPTS = 100_000
 _SHORT_HISTORY = 6  # operations, few enough to try all their orders
-
-
-@record
-class Attempt:
-    """A legal sequence of operations after which a required operation is illegal.
-
-    Attributes:
-        order: the indices of the operations.
-        state: the state after them.
-        refused: the index of the operation that must take effect next but cannot.
-    """
-
-    order: Sequence[int]
-    state: State
-    refused: int
 
 
 @record
@@ -51,13 +35,11 @@ class Contradiction:
     Attributes:
         operations: their indices, in the order of their returns.
         helpers: the relaxed operations that may have taken effect before the last return.
-        attempts: the longest legal sequences, one per final state.
         minimal: shrinking ran to completion within its budget.
     """
 
     operations: tuple[int, ...]
     helpers: tuple[int, ...]
-    attempts: tuple[Attempt, ...]
     minimal: bool
 
 
@@ -87,8 +69,11 @@ def shrink(part: Partition, candidates: Sequence[int], budget: WorkBudget | None
     budget = budget or WorkBudget()
     indices = np.asarray(candidates, np.int64)
     by_return = indices[np.argsort(part.ends[indices], kind="stable")].data
-    contradiction = _Shrinking(part, budget, repeatable=True).shrink(by_return) if part.object.finite else None
-    return contradiction or _Shrinking(part, budget, repeatable=False).shrink(by_return)
+    native = NativeTrials.of(part)
+    contradiction = (
+        native and part.object.finite and _Shrinking(part, budget, native, repeatable=True).shrink(by_return)
+    )
+    return contradiction or _Shrinking(part, budget, native, repeatable=False).shrink(by_return)
 
 
 def minimize(kept: list[int], suffice: Callable[[list[int]], bool]) -> list[int]:
@@ -108,13 +93,13 @@ def minimize(kept: list[int], suffice: Callable[[list[int]], bool]) -> list[int]
 
 
 class _Shrinking:
-    def __init__(self, part: Partition, budget: WorkBudget, *, repeatable: bool) -> None:
+    def __init__(self, part: Partition, budget: WorkBudget, native: NativeTrials | None, *, repeatable: bool) -> None:
         self._part = part
         self._budget = budget
         self._repeatable = repeatable
         self._smallest: list[int] = []
         self._helpers: tuple[int, ...] = ()
-        self._native = NativeTrials.of(part)
+        self._native = native
         calls, kinds = part.distinct_calls
         ends = np.bincount(kinds).cumsum().tolist()
         by_kind = grouped_order(kinds, len(calls)).data
@@ -130,31 +115,7 @@ class _Shrinking:
             if (suffix := self._latest(candidates)) is not None:
                 minimize(suffix, self._is_impossible)
                 minimal = True
-        if not self._smallest:
-            return None
-        attempts: tuple[Attempt, ...] = ()
-        self._budget = WorkBudget(_WORK_FOR_ATTEMPTS)
-        with suppress(BudgetExhausted):
-            attempts = self._attempts(self._smallest)
-        return Contradiction(tuple(self._smallest), self._helpers, attempts, minimal)
-
-    def _attempts(self, kept: list[int]) -> tuple[Attempt, ...]:
-        """Find the longest legal sequences without look-ahead, or else one sequence of all but the last operation."""
-        search, indices = self._search(kept, Prunings(look_ahead=1, foresight=False), NODES_PER_TRIAL)
-        problem = search.problem
-        if search.verdict is None and search.deepest < len(problem.windows) - 1 and len(kept) > 1:
-            without, indices = self._search(kept[:-1], Prunings(), NODES_PER_TRIAL)
-            if without.verdict:
-                steps = without.witness()
-                order = tuple(indices[step.item] for step in steps)
-                return (Attempt(order, without.problem.states[steps[-1].state], kept[-1]),)
-        refused = indices[problem.windows[search.deepest].item]
-        attempts: dict[int, Attempt] = {}
-        for node in search.stuck:
-            if node[1] not in attempts:
-                order = tuple(indices[step.item] for step in search.order_to(node))
-                attempts[node[1]] = Attempt(order, problem.states[node[1]], refused)
-        return tuple(attempts.values())
+        return Contradiction(tuple(self._smallest), self._helpers, minimal) if self._smallest else None
 
     def _latest(self, candidates: Sequence[int]) -> list[int] | None:
         """Return the shortest contradictory suffix of the candidates, among lengths that are powers of two."""
@@ -169,12 +130,13 @@ class _Shrinking:
 
     def _is_impossible(self, required: Sequence[int], *, last_chance: bool = False) -> bool:
         nodes = NODES_FOR_FULL_HISTORY if last_chance else NODES_PER_TRIAL
+        helpers = self._relaxed(required)
         if self._native is None:
-            search, indices = self._search(required, Prunings(), nodes)
-            helpers = sorted(set(indices) - set(required))
-            is_refuted = search.verdict is False
+            part = self._part
+            items = [*map(part.item, required), *(replace(part.item(index), returned=None) for index in helpers)]
+            search = LinearizationSearch(EncodedHistory(part.object, part.initial, items, self._budget))
+            is_refuted = search.run(nodes) is False
         else:
-            helpers = self._relaxed(required)
             self._budget.spend(_WORK_PER_NATIVE_TRIAL + len(required))
             nodes *= _NATIVE_NODE_FACTOR
             is_refuted = self._native.refute(required, helpers, nodes, self._budget, repeatable=self._repeatable)
@@ -182,21 +144,6 @@ class _Shrinking:
             self._smallest = list(required)
             self._helpers = tuple(helpers)
         return is_refuted
-
-    def _search(
-        self, required: Sequence[int], prunings: Prunings, nodes: int
-    ) -> tuple[LinearizationSearch, tuple[int, ...]]:
-        """Search with only some operations required. Also return the indices of the operations that take part."""
-        part = self._part
-        items = {index: part.item(index) for index in required}
-        for index in self._relaxed(required):
-            items[index] = Item(part.calls[part.kinds.item(index)], part.called.item(index), None, self._repeatable)
-        indices = sorted(items)
-        search = LinearizationSearch(
-            EncodedHistory(part.object, part.initial, [items[index] for index in indices], prunings, self._budget)
-        )
-        search.run(nodes)
-        return search, tuple(indices)
 
     def _relaxed(self, required: Sequence[int]) -> list[int]:
         """Return the other updates that may take effect before the last required operation returns."""

@@ -3,10 +3,7 @@
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
-from itertools import chain
 
-from dscheck.base.limits import WorkBudget
-from dscheck.base.record import record
 from dscheck.results.timeline import OperationEnd, Timeline, TimelineOperation
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Place, Trace
@@ -14,8 +11,6 @@ from dscheck.traces.events.history import FAILED, NEVER, Operation, OperationTab
 from dscheck.traces.histories.linearizability.explanation import Explanation
 from dscheck.traces.histories.linearizability.formatting import describe_operation, key_label, location, witness
 from dscheck.traces.histories.linearizability.order_replay import (
-    prefix_order,
-    readable_results,
     state_texts,
     without_needless_updates,
 )
@@ -28,44 +23,37 @@ WINDOW = 500  # Operations that a result keeps around a violation, unless a diag
 MAX_OPERATIONS = 200_000  # Operations that a requested diagram keeps.
 _MAX_OBJECTS = 1_000
 _MAX_EARLIER_PENDING = 50  # Indeterminate updates kept from before a window.
-_MAX_SCAN = 2_000  # Events searched for the completion of a failed or indeterminate operation.
-
-
-@record
-class TimelineRequest:
-    """Which part of a history to keep for its diagram.
-
-    Attributes:
-        from_line: the line at which the diagram of an accepted history opens. If None, no diagram was requested, so
-            only a window around a violation is kept.
-    """
-
-    from_line: int | None = None
 
 
 class TimelineBuilder:
-    """Builds the timelines of one history. Only the operations that a timeline keeps are unpacked."""
+    """Builds the timelines of one history. Only the operations that a timeline keeps are unpacked.
+
+    The diagram of an accepted history opens at `from_line`. If that is None, no diagram was requested, so only a window
+    around a violation is kept.
+    """
 
     def __init__(
-        self, trace: Trace, history: OperationTable, parts: Sequence[Partition], request: TimelineRequest
+        self, trace: Trace, history: OperationTable, parts: Sequence[Partition], from_line: int | None
     ) -> None:
         self._events = history.events
         self._units_per_second = UNITS_PER_SECOND[trace.header.unit]
         self._first_event = trace.events[0]
         self._history = history
         self._parts = parts
-        self._from_line = request.from_line
+        self._from_line = from_line
 
-    def rejected(self, refuted: PartitionResult, explanation: Explanation, budget: WorkBudget) -> tuple[Timeline, ...]:
-        """Return the timeline of the refuted object. `budget` limits the search for the longest valid prefix."""
+    def rejected(
+        self, refuted: PartitionResult, explanation: Explanation, order: Sequence[int] | None
+    ) -> tuple[Timeline, ...]:
+        """Return the timeline of the refuted object. `order` linearizes it up to the impossible return, if known."""
         part = refuted.part
         culprit = part.operations[refuted.culprit]
         limit = WINDOW if self._from_line is None else MAX_OPERATIONS
-        order = prefix_order(refuted, budget)
         timeline = self._timeline(part, self._operations_of(part), order, culprit, limit, explanation)
-        alternatives = explanation.alternatives or (() if order is None else readable_results(refuted, order))
         others = len(self._parts) - 1
-        return (replace(timeline, impossible=timeline.focus, alternatives=alternatives, other_objects=others),)
+        return (
+            replace(timeline, impossible=timeline.focus, alternatives=explanation.alternatives, other_objects=others),
+        )
 
     def accepted(self, results: Sequence[PartitionResult]) -> tuple[Timeline, ...]:
         """Return a timeline per object if a diagram was requested, in the order of their first operations to draw."""
@@ -77,7 +65,8 @@ class TimelineBuilder:
         for focus in self._first_operations(self._from_line):
             result = by_name[self._parts[0].object.part(focus)]
             operations = self._operations_of(result.part)
-            timelines.append(self._timeline(result.part, operations, result.order, focus, room))
+            order = without_needless_updates(result.part, result.order)
+            timelines.append(self._timeline(result.part, operations, order, focus, room))
             room -= len(timelines[-1].operations)
             if room <= 0 or len(timelines) == _MAX_OBJECTS:
                 break
@@ -123,7 +112,7 @@ class TimelineBuilder:
         kept = np.concatenate([window, operations.calls[overlaps], [focus.call]])
 
         # The states are right only for a contiguous part of the order, so keep all operations of that part.
-        needed = without_needless_updates(part, () if order is None else order)
+        needed = order or ()
         linearized = part.called[np.asarray(needed, int)]
         end = _first_true(linearized > window[-1])
         skipped = _first_true(np.isin(linearized[:end], kept))
@@ -135,15 +124,16 @@ class TimelineBuilder:
         pending = np.setdiff1d(part.called[(part.ends == NEVER) & is_update], linearized)
         kept = np.unique(np.concatenate([kept, shown, pending[pending < window[0]][-_MAX_EARLIER_PENDING:]]))
 
-        calls = list(operations.select(np.searchsorted(operations.calls, kept)))
+        table = operations.select(np.searchsorted(operations.calls, kept))
+        calls = list(table)
         indices = {call.call: index for index, call in enumerate(calls)}
         roles = _roles(calls, explanation)
         unused = set(pending.tolist())
         described = (
             self._operation(
-                call, part, state_after.get(call.call, ""), roles.get(call.call, ""), pending=call.call in unused
+                call, end, part, state_after.get(call.call, ""), roles.get(call.call, ""), pending=call.call in unused
             )
-            for call in calls
+            for call, end in zip(calls, table.ends.tolist(), strict=True)
         )
         later = int((operations.calls > window[-1]).sum())
         return Timeline(
@@ -159,15 +149,12 @@ class TimelineBuilder:
         )
 
     def _operation(
-        self, operation: Operation, part: Partition, state: str, role: str, *, pending: bool
+        self, operation: Operation, end: int, part: Partition, state: str, role: str, *, pending: bool
     ) -> TimelineOperation:
         text = describe_operation(operation)
         if operation.key is not None and operation.key == part.name:
             text = text.replace(f"{operation.function} {format_value(operation.key)}", operation.function, 1)
-        position = self._completion_position(operation)
-        completion = (
-            None if position is None or operation.completed is None else self._end(position, operation.completed)
-        )
+        completion = None if operation.completed is None else self._end(end, operation.completed)
         invocation = self._end(operation.call, operation.invoked)
         return TimelineOperation(
             operation.process, text, operation.outcome, invocation, completion, state, role, pending
@@ -181,19 +168,6 @@ class TimelineBuilder:
             microseconds = int((time - origin) * 10**6 // self._units_per_second)
         file = "" if place.file == self._first_event.place.file else place.file
         return OperationEnd(position, place.line, file, microseconds)
-
-    def _completion_position(self, operation: Operation) -> int | None:
-        """Return the position of the completion, which an operation records only if it succeeded."""
-        place = operation.completed
-        if place is None or operation.returned is not None:
-            return operation.returned
-        likely = operation.call + max(1, place.line - operation.invoked.line)  # Most logs have one event per line.
-        for position in chain([likely], range(operation.call + 1, operation.call + _MAX_SCAN)):
-            if position < len(self._events):
-                event = self._events[position]
-                if (event.place, event.node, event.kind) == (place, operation.process, operation.outcome):
-                    return position
-        return min(likely, len(self._events))
 
 
 def _first_true(marks: Marks) -> int:

@@ -192,14 +192,16 @@ def order_chains(
     zones = []
     for chain in chains:
         first = last = chain[0]
+        earliest, latest = returned[first], called[last]
         for operation in chain:
-            if returned[operation] < called[last]:
+            end = returned[operation]
+            if end < latest:
                 return refuted(operation, last)
-            if called[operation] > called[last]:
-                last = operation
-            if returned[operation] < returned[first]:
-                first = operation
-        zones.append(_Zone(returned[first], called[last], first, last, chain))
+            if end < earliest:
+                first, earliest = operation, end
+            if called[operation] > latest:
+                last, latest = operation, called[operation]
+        zones.append(_Zone(earliest, latest, first, last, chain))
     forward = sorted(zone for zone in zones if zone.returned < zone.called)
     for one, next_one in pairwise(forward):
         if next_one.returned < one.called:
@@ -217,5 +219,5 @@ def order_chains(
             point = forward[before].called
         placed.append((point, 1, zone.operations))
     placed.sort(key=itemgetter(0, 1))
-    order = tuple(index for _, _, chain in placed for index in chain if index != INITIAL)
+    order = [index for _, _, chain in placed for index in chain if index != INITIAL]
     return PartitionResult(part, True, method, order=order) if is_linearization(part, order) else None

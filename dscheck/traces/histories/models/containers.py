@@ -135,11 +135,6 @@ class Counter(_CountingContainer):
             return has_numeric_result(operation, assumed)
         return is_acknowledgement(operation)
 
-    def ignored_fields(self, operations: Sequence[Operation]) -> str:
-        double = next((one.argument for one in operations if isinstance(one.argument, float)), None)
-        rounding = f"Amounts with a fraction or an exponent ({double}) give sums that are doubles, which may round."
-        return f"{super().ignored_fields(operations)} {'' if double is None else rounding}".strip()
-
     def fits(self, operations: Sequence[Operation]) -> bool:
         """Whether a history of adds and reads belongs to a counter rather than a set."""
         if not {operation.function.lower() for operation in operations} <= SET.functions:
@@ -265,11 +260,6 @@ class _Set(_CountingContainer):
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         return operation.function.lower() in READ or is_flag_or_acknowledgement(operation, assumed)
 
-    def ignored_fields(self, operations: Sequence[Operation]) -> str:
-        lacks_element = any(one.argument is None and one.function.lower() not in READ for one in operations)
-        meaning = "An invocation without `value` is taken to name the element null." if lacks_element else ""
-        return f"{super().ignored_fields(operations)} {meaning}".strip()
-
     def observed(self, operation: Operation, assumed: Assumptions) -> list[Any]:
         return [operation.result] if isinstance(operation.result, Truth) else super().observed(operation, assumed)
 
@@ -310,7 +300,7 @@ class WholeSet(_Set):
         excluded = set(initial)
         for item in items:
             function, element, result = item.call
-            is_repeated = function == "add" and (adds.setdefault(element, item) is not item or item.repeatable)
+            is_repeated = function == "add" and adds.setdefault(element, item) is not item
             if is_repeated or (function in ("add", "remove") and result is not None):
                 excluded.add(element)
         reads = [item for item in items if item.returned is not None and item.call.function in ("read", "contains")]
@@ -465,13 +455,13 @@ class Buffer(_Container):
         first_indeterminate_take = inf
         for item in items:
             if item.call.function == "put":
-                if item.call.argument in values or item.repeatable:
+                if item.call.argument in values:
                     return None
                 values.add(item.call.argument)
             elif item.call.result is Unknown.RESULT:
                 first_indeterminate_take = min(first_indeterminate_take, item.called)
             elif item.call.result is not None:
-                if item.call.result in take_called or item.repeatable:
+                if item.call.result in take_called:
                     return None
                 take_called[item.call.result] = item.called
                 take_returned[item.call.result] = item.end

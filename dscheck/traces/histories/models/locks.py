@@ -61,7 +61,7 @@ def unmatched_release(operations: Sequence[Operation]) -> Operation | None:
 class Lock(ObjectType):
     """A lock that any process may release. Its state is `FREE` or its holder."""
 
-    name = "lock"
+    name = noun = "lock"
     functions = updates = ACQUIRE | RELEASE
     finite = True
     is_native = True

@@ -64,13 +64,11 @@ class Item:
     Attributes:
         called: the position of the invocation in the trace.
         returned: the position of the return; None if the call may take effect arbitrarily late, or never.
-        repeatable: the call may take effect any number of times. Shrinking uses this over-approximation.
     """
 
     call: Call
     called: int
     returned: int | None
-    repeatable: bool = False
 
     @property
     def end(self) -> float:
@@ -290,13 +288,6 @@ def spellings(operations: Mapping[str, _Defined], words: Mapping[str, str]) -> d
     for _ in renamed:  # A word may name another word.
         renamed = {word: name if name in targets else renamed.get(name, name) for word, name in renamed.items()}
     return named | {word: targets[name] for word, name in renamed.items() if name in targets}
-
-
-def doubtful_name(recorded: str, chosen: str, names: Iterable[str]) -> str:
-    """Return a sentence if a recorded name may mean another operation of a user's model than the chosen one."""
-    letters = chosen.lower().replace("_", "")
-    other = next((name for name in names if name != chosen and name.lower().replace("_", "") == letters), None)
-    return "" if other is None or recorded == chosen else f"`{recorded}` is taken for `{chosen}`, not for `{other}`."
 
 
 def result_of(operation: Operation) -> Hashable:

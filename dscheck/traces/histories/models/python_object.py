@@ -23,14 +23,13 @@ from dscheck.traces.histories.models.object_type import (
     ObjectType,
     State,
     Unknown,
-    doubtful_name,
     is_acknowledgement,
     spellings,
 )
-from dscheck.traces.histories.models.python_methods import binding_caveats, call_of, context_caveats, methods_of
+from dscheck.traces.histories.models.python_methods import call_of, methods_of
 from dscheck.traces.histories.models.python_states import InstanceStates
 from dscheck.traces.histories.models.python_surroundings import Surroundings
-from dscheck.traces.histories.models.python_values import matches, thawed, unordered_example
+from dscheck.traces.histories.models.python_values import matches, thawed
 
 _REFUSALS = (AssertionError, LookupError, ValueError)  # Raising one means that a call is impossible in this state.
 _MAX_DESCRIPTION_LENGTH = 200
@@ -52,7 +51,6 @@ class PythonObject(ObjectType):
         self.functions = frozenset(self._named)
         self.updates = frozenset(name for name, method in self._named.items() if method.is_void)
         self.result_classes: dict[object, set[str]] = {}  # of the data classes and enum members that matched, by form
-        self.lossy_value: str | None = None  # describes something that the class receives or returns in another form
         self._model = model
         self._states = InstanceStates(model)
         self._surroundings: Surroundings | None = None
@@ -127,8 +125,6 @@ class PythonObject(ObjectType):
         if not is_legal and isinstance(returned, Iterator):
             raise ModelError(f"{name} returned an iterator, which equals no recorded result.", "Return a list.")
         if is_legal and call.result is not Unknown.RESULT:
-            if self.lossy_value is None and (example := unordered_example(returned)):
-                self.lossy_value = f"the result {example}, in any order"
             for form, class_name in classes_in(returned):
                 self.result_classes.setdefault(form, set()).add(class_name)
         return is_legal
@@ -149,27 +145,13 @@ class PythonObject(ObjectType):
         method = self._named[operation.function.lower()]
         if len({getattr(self._model, name) for name in self._methods if name.lower() == method.name.lower()}) > 1:
             raise ValueError(f"{operation.invoked}: {method.name} differs from another method only in case. Rename one")
-        if "caller" in method.signature.parameters and operation.process.lstrip("-").isdigit():
-            self.lossy_value = f"the caller {operation.process}, as a string"
         return call_of(method, operation)
 
     def checks_result(self, operation: Operation, assumed: Assumptions) -> bool:
         return not self._named[operation.function.lower()].is_void or is_acknowledgement(operation)
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
-        return " ".join(dict.fromkeys(self._caveats(operations)))
-
-    def _caveats(self, operations: Sequence[Operation]) -> Iterator[str]:
-        if sys.flags.optimize:
-            yield "Python runs with -O, so the `assert` statements of imported code are skipped."
-        # A static or cached method is no operation, but a history may still mean it.
-        public = (name for name in dir(self._model) if not name.startswith("_"))
-        methods = [name for name in public if inspect.isroutine(inspect.getattr_static(self._model, name))]
-        for name in dict.fromkeys(operation.function for operation in operations):
-            if doubt := doubtful_name(name, self._named[name.lower()].name, methods):
-                yield doubt
-        yield from context_caveats(self._named, operations, is_keyed=self._is_keyed)
-        yield from binding_caveats(self._named, operations)
+        return "Python runs with -O, so the `assert` statements of the model are skipped." if sys.flags.optimize else ""
 
     def describe(self, state: State, call: Call) -> str:
         instance = self._states.unpickled(state)

@@ -2,14 +2,12 @@
 
 import json
 import re
-from collections import OrderedDict
 from collections.abc import Hashable, Sized, ValuesView
-from collections.abc import Set as AbstractSet
 from decimal import Decimal
 from typing import Any, NoReturn
 
-from dscheck.traces.events.lossy_values import NOT_FINITE, equal_copy, lossy_example
-from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, parts_of, plain, text_of
+from dscheck.traces.events.lossy_values import NOT_FINITE, equal_copy
+from dscheck.traces.events.recorded_values import Map, Truth, Unserializable, frozen, plain, text_of
 from dscheck.traces.events.typed_values import first_unpaired
 from dscheck.traces.histories.models.object_type import ModelError
 
@@ -102,18 +100,3 @@ def matches(returned: Any, recorded: Hashable) -> bool:
     if isinstance(value, Map) and isinstance(recorded, Map) and value.keys() == recorded.keys():
         return all(matches(entry, recorded[frozen(key)]) for key, entry in parts.items())
     return False
-
-
-def unordered_example(returned: object) -> str | None:
-    """Return the text of a part of a result whose order `matches` ignores, if there is one."""
-    for part, _ in parts_of(returned):
-        if isinstance(part, ValuesView) and (example := unordered_example(list(part))):
-            return example
-        if _loses_order(part):
-            return lossy_example([part], _loses_order)
-    return None
-
-
-def _loses_order(part: object) -> bool:
-    """Whether a collection may have an order that `matches` ignores, like the keys of a dict or a sorted set."""
-    return isinstance(part, OrderedDict | AbstractSet) and not isinstance(part, set | frozenset) and len(part) > 1

@@ -167,14 +167,16 @@ class Cell(ObjectType):
         previous = ""
         rest: list[Any] = []  # After the first append of a run, the others are applied with one copy.
         for call in calls:
-            function = call.function
+            function, argument, result = call
             if function == previous and function in ("append", "concat"):
-                rest.append(call.argument)
+                rest.append(argument)
                 continue
             if rest:
                 state = state + tuple(rest) if isinstance(state, tuple) else appended(state, previous, "".join(rest))
                 rest.clear()
             previous = function
+            if function == "read" and state == result:  # the most frequent case, which `step` makes twice as slow
+                continue
             if not (after := self.step(state, call)):
                 return False
             [state] = after

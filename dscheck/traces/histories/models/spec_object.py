@@ -5,14 +5,12 @@ calling process. All other parameters are arguments, matched by name or by posit
 """
 
 import re
-from collections.abc import Container, Hashable, Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from dscheck.base.record import record
-from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Bag, Bool, Domain, Enum, Id, Int, List, Map, Optional, Record, Set, Value
-from dscheck.model.expressions import Invoke, Read
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Parameter, System
 from dscheck.model.values import show
@@ -27,7 +25,6 @@ from dscheck.traces.histories.models.object_type import (
     ObjectType,
     State,
     Unknown,
-    doubtful_name,
     invalid_initial_value,
     is_acknowledgement,
     spellings,
@@ -46,7 +43,6 @@ class _Numbered:
         self._sizes = system.processes
         unordered = {*system.singletons, *system.symmetric, *system.rings, *system.asymmetric}
         self._ordered = system.processes.keys() - unordered
-        self._matched: set[tuple[str, str, int]] = set()  # each name with a process that has its number
         self.unread: list[str] = []  # the parts of matching values that the spec lacks
         self.partial: set[str] = set()  # the ways in which values are recorded only in part
         self.typed = TypedValues(self, report_unread=self.unread.append, report_partial=self.partial.add)
@@ -63,29 +59,12 @@ class _Numbered:
             return self._sizes[process] == 1
         if _number_of(recorded) != index:
             return False
-        self._matched.add((str(recorded), process, index))
         stem = "".join(filter(str.isalpha, str(recorded))).casefold()
         if stem and stem != process.casefold():
             first, its_stem = self._names.setdefault((process, index), (recorded, stem))
             if its_stem != stem:
                 raise ValueError(_same_number(first, recorded, index))
         return True
-
-    def guess(self, clients: Container[str]) -> str:
-        """Return a sentence on a value that was taken for a process, but has another name or is one of two names."""
-        named: dict[tuple[str, int], set[str]] = {}  # the names of each process, except the spec's own
-        for name, process, index in self._matched:
-            own = named.setdefault((process, index), set())
-            if name in clients or name not in (str(index), f"{process}[{index}]"):
-                own.add(name)
-        for name, process, index in sorted(self._matched):
-            caller = self._callers.get((process, index))
-            as_integer = self._callers.get((None, index)) if process in self._ordered else None
-            others = {caller, as_integer, *named[process, index]} - {None, name}
-            is_of_spec = re.fullmatch(rf"({process}[-_ ]?)?(\d+|\[\d+\])", name, re.IGNORECASE)
-            if name != caller and (not is_of_spec or (others and name in named[process, index])):
-                return f"`{name}` is taken for {process}[{index}] by its number."
-        return ""
 
     def require_one_client(self, operation: Operation, domain: Domain, caller: Value) -> None:
         """Raise `ValueError` if another client has become the same `caller`."""
@@ -178,7 +157,6 @@ class _SpecObject(ObjectType):
         self._named = spellings(actions, words)
         self._is_keyed = any(parameter.name == KEY for action in actions.values() for parameter in action.parameters)
         self._clients = _Numbered(system)
-        self._initial_note = self._omitted_note = ""
         self._outside: list[Failed] = []
         self.name = system.protocol
         self.functions = frozenset(self._named)
@@ -225,11 +203,7 @@ class _SpecObject(ObjectType):
 
     def ignored_fields(self, operations: Sequence[Operation]) -> str:
         ways = " and ".join(sorted(self._clients.partial))
-        partial = ways and f"The history gives {ways}, so the rest of that value is not checked."
-        guess = self._clients.guess({operation.process for operation in operations})
-        names = dict.fromkeys(operation.function for operation in operations if operation.outcome != "fail")
-        doubts = (doubtful_name(name, self._named[name.lower()].name, self._actions) for name in names)
-        return " ".join(filter(None, (partial, guess, *doubts, self._initial_note, self._omitted_note)))
+        return ways and f"The history gives {ways}, so the rest of that value is not checked."
 
     def keeps_state(self, call: Call) -> bool:
         if len(self._first) > 1:
@@ -239,17 +213,12 @@ class _SpecObject(ObjectType):
 
     def initial(self, assumed: Assumptions) -> State:
         if assumed.value is None and assumed.given and [type(domain) for domain in self._domains] == [Optional]:
-            self._initial_note = "The initial value null replaces the header's `init`." if self._initial else ""
             return (None,)
         kinds = Set | Bag | List | Map | Record if assumed.value else Set | Bag | List | Map
         is_collection = len(self._slots) == 1 and isinstance(self._domains[0], kinds)
         names = {*self._slots, *self._full_names}
         if is_collection and isinstance(assumed.value, Mapping) and names.isdisjoint(assumed.value):
             assumed = replace(assumed, value={self._slots[0]: assumed.value or []})  # Its keys are not variables.
-        elif isinstance(assumed.value, Mapping) and "value" not in assumed.value and self._has_entries("value"):
-            self._initial_note = "The initial value sets variables, not the entries of `value`."
-        if assumed.given and frozen(assumed.value) in (None, {}):
-            self._initial_note = f"The initial value {text_of(assumed.value)} sets no variable."
         if assumed.value is None and self._initial:
             assumed = replace(assumed, value=self._initial)
         if assumed.value is None:
@@ -261,26 +230,11 @@ class _SpecObject(ObjectType):
             given = self._initial  # In the header, `value` is one of several variables.
         if given is None or not set(given) <= names:
             raise invalid_initial_value(assumed, self._system.protocol, f"a value for each of {', '.join(self._slots)}")
-        self._note_omitted(given)
-        for name, full_name in zip(self._slots, self._full_names, strict=True):
-            if name != full_name and name in given and full_name in given:
-                self._initial_note = f"`{full_name}` replaces `{name}` in the initial value."
         states: dict[State, None] = {}
         for first in self._first:
             values = [self._given(assumed, given, slot, value) for slot, value in enumerate(first)]
             states[tuple(values)] = None
         return next(iter(states)) if len(states) == 1 else _AnyOf(tuple(states))
-
-    def _note_omitted(self, given: Mapping[str, Any]) -> None:
-        """Name a variable that `on start` may have derived from those that an initial value replaces."""
-        slots = zip(self._slots, self._full_names, strict=True)
-        omitted = next((name for name, full_name in slots if name not in given and full_name not in given), None)
-        reads = (isinstance(part, Read | Invoke) for part in parts_of(self._system.initial))
-        if given and omitted and (len(self._first) > 1 or any(reads)):
-            self._omitted_note = f"`{omitted}` starts as in the spec, regardless of the initial value."
-
-    def _has_entries(self, name: str) -> bool:
-        return name in self._slots and isinstance(_inner(self._domains[self._slots.index(name)]), Map | Record)
 
     def _given(self, assumed: Assumptions, given: Mapping[str, Any], slot: int, value: Value) -> Value:
         name = self._full_names[slot] if self._full_names[slot] in given else self._slots[slot]

@@ -4,12 +4,12 @@ A transaction is a list of micro-operations `[function, key, value]`, as in Jeps
 history is linearizable exactly if it is strictly serializable.
 """
 
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.events.event import Event, Place
-from dscheck.traces.events.history import FAULT_INJECTOR, OK, TRANSACTION, Operation, OperationTable
+from dscheck.traces.events.history import FAULT_INJECTOR, TRANSACTION, Operation, OperationTable
 from dscheck.traces.events.packed_events import kinds_of, packed
 from dscheck.traces.events.recorded_values import SCALAR_TYPES, frozen, text_of
 from dscheck.traces.histories.models.object_type import (
@@ -208,36 +208,23 @@ def _spelling(key: Hashable) -> str:
 
 
 def transaction_caveats(transactions: OperationTable, assumed: Assumptions) -> Iterator[str]:
-    """Yield a sentence on each doubtful way in which valid transactions are interpreted."""
-    if len({first.key for first in transactions.grouped_by("key").representatives}) > 1:
-        yield "The transactions differ in `key`, but are assumed to use one database."
-    if any(
-        not isinstance(result, list | tuple) and any(step[0] == "read" for step in steps_in(frozen(argument)))
-        for argument, result in transactions.select(transactions.outcomes == OK).values()
-    ):
-        yield "Where a result lacks the micro-operations, the values read are taken from the invocation."
-    yield from _key_caveats(transactions, assumed)
-
-
-def _key_caveats(transactions: OperationTable, assumed: Assumptions) -> Iterator[str]:
     """Yield a sentence on keys that are spelled alike, and one on an initial value that may have missed its key."""
     recorded = (result if isinstance(result, list | tuple) else argument for argument, result in transactions.values())
     steps = (step for value in recorded if isinstance(value, list | tuple) for step in value)
     keys = dict.fromkeys(frozen(step[1]) for step in steps if isinstance(step, list | tuple) and len(step) == 3)
-    yield from similar_keys(keys, _register)
+    yield from similar_keys(map(_register, keys))
     given = {_spelling(key) for key, _ in _initial(assumed)}
     used = set(map(_spelling, keys)) if given else given
     if (unused := given - used) and (lacking := used - given):
         yield f"The initial value of `{min(unused)}` belongs to no key that is used, and `{min(lacking)}` has none."
 
 
-def similar_keys(keys: Iterable[Hashable], identity: Callable[[Hashable], Hashable] = frozen) -> Iterator[str]:
-    """Yield a sentence on the first two keys that are spelled alike. `identity` returns the object that a key names."""
+def similar_keys(keys: Iterable[Hashable]) -> Iterator[str]:
+    """Yield a sentence on the first two keys that are spelled alike."""
     spellings: dict[str, Hashable] = {}
     for key in keys:
         if (first := spellings.setdefault(_spelling(key), key)) != key:
-            meaning = "one key" if identity(first) == identity(key) else "two keys"
-            yield f"{text_of(first)} and {text_of(key)} are taken to be {meaning}."
+            yield f"{text_of(first)} and {text_of(key)} are taken to be two keys."
             return
 
 
