@@ -1,5 +1,6 @@
 """Differential tests of the table-driven parser against Lark."""
 
+import marshal
 from collections.abc import Iterator
 from functools import cache
 from itertools import pairwise
@@ -138,23 +139,25 @@ def test_the_saved_tables_are_those_of_the_grammar() -> None:
     assert {word.upper() for word in KEYWORDS} <= set(made.terminals.values())
 
 
-@pytest.mark.parametrize("content", [None, "", "{}", "[]", '{"sources": []}'], ids=repr)
+@pytest.mark.parametrize(
+    "content", [None, b"", b"junk", marshal.dumps(()), marshal.dumps(([], 0, 0, [], [], {}))], ids=repr
+)
 def test_a_corrupt_or_stale_file_is_regenerated(
-    content: str | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    content: bytes | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setattr("dscheck.language.grammar.table_file._IN_PACKAGE", tmp_path / "none")
-    file = tmp_path / "dscheck" / "grammar.json"
+    file = tmp_path / "dscheck" / "grammar.tables"
     if content is not None:
         file.parent.mkdir()
-        file.write_text(content)
+        file.write_bytes(content)
     tables.cache_clear()
     made = tables()
     saved = file.read_bytes()
     tables.cache_clear()
     assert tables() == made
     assert file.read_bytes() == saved
-    assert [name.name for name in file.parent.glob("*.json*")] == ["grammar.json"]
+    assert [name.name for name in file.parent.glob("grammar*")] == ["grammar.tables"]
 
 
 def test_an_unwritable_cache_is_tolerated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

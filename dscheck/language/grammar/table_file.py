@@ -4,29 +4,31 @@ Wheels include the file. It records the sources it was generated from; if they c
 user's cache folder.
 """
 
-import json
+import marshal
 import os
 from contextlib import suppress
-from dataclasses import fields
+from dataclasses import astuple
 from functools import cache
 from pathlib import Path
-from typing import Any
 
 from dscheck.host.cache_folder import made_cache_folder
 from dscheck.language.grammar.tables import GRAMMAR, Rule, Tables
 
 _SOURCES = (GRAMMAR, GRAMMAR.with_name("tables.py"), GRAMMAR.with_name("lark_grammar.py"))
-_IN_PACKAGE = GRAMMAR.with_suffix(".json")
+_IN_PACKAGE = GRAMMAR.with_suffix(".tables")
+_MARSHAL_VERSION = 4  # Every supported Python reads it, and three times as fast as JSON.
 
 
 @cache
 def tables() -> Tables:
     """The tables of `grammar.lark`."""
     folder = made_cache_folder()
-    cached = folder / "grammar.json" if folder is not None else None
+    cached = folder / _IN_PACKAGE.name if folder is not None else None
     for file in filter(None, (_IN_PACKAGE, cached)):
-        with suppress(OSError, ValueError, TypeError, KeyError):  # missing, outdated or corrupt
-            return _deserialise(json.loads(file.read_bytes()))
+        with suppress(OSError, EOFError, ValueError, TypeError):  # missing or corrupt
+            sources, start, end, actions, rules, terminals = marshal.loads(file.read_bytes())  # noqa: S302  (our own)
+            if sources == _sources():
+                return Tables(start, end, actions, [Rule(*rule) for rule in rules], terminals)
     return _generate(cached)
 
 
@@ -40,41 +42,15 @@ def _generate(file: Path | None) -> Tables:
     from dscheck.language.grammar.lark_grammar import generate_tables
 
     sources = _sources()
-    generated = generate_tables()
+    made = generate_tables()
     if file is not None:
-        _save(
-            file,
-            {
-                "sources": sources,
-                **_fields(generated),
-                "rules": [[*_fields(rule).values()] for rule in generated.rules],
-            },
-        )
-    return generated
+        content = sources, made.start, made.end, made.actions, list(map(astuple, made.rules)), made.terminals
+        draft = file.with_name(f"{file.name}.{os.getpid()}")  # Several processes may write concurrently.
+        with suppress(OSError):
+            draft.write_bytes(marshal.dumps(content, _MARSHAL_VERSION))
+            draft.replace(file)
+    return made
 
 
 def _sources() -> list[str]:
     return [path.read_text(encoding="utf-8") for path in _SOURCES]
-
-
-def _fields(of: Tables | Rule) -> dict[str, Any]:
-    """A shallow `asdict`. The deep copy would take a tenth of a second."""
-    return {definition.name: getattr(of, definition.name) for definition in fields(of)}
-
-
-def _deserialise(saved: dict[str, Any]) -> Tables:
-    if saved.pop("sources") != _sources():
-        raise ValueError
-    saved["rules"] = [
-        Rule(origin, size, name, inline_single_child, absent, is_unit, tuple(map(tuple, kept)))
-        for origin, size, name, inline_single_child, absent, is_unit, kept in saved["rules"]
-    ]
-    return Tables(**saved)
-
-
-def _save(file: Path, content: dict[str, Any]) -> None:
-    """Write the file atomically, since several processes may do so concurrently."""
-    draft = file.with_name(f"{file.name}.{os.getpid()}")
-    with suppress(OSError):
-        draft.write_text(json.dumps(content, separators=(",", ":")), encoding="utf-8")
-        draft.replace(file)
