@@ -10,7 +10,7 @@ from typing import NoReturn
 from dscheck.host.terminal import command_line_arguments
 from dscheck.report.text import columns
 
-_GC_THRESHOLD = 100_000
+_GC_THRESHOLD = 300_000
 """Python's default of 700 triggers repeated collections during import, costing a seventh of a small check."""
 
 

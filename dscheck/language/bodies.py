@@ -12,7 +12,6 @@ from dscheck.language.typechecking.bounds import check_bound, check_mean
 from dscheck.language.typechecking.builtin_calls import timer_index_type
 from dscheck.language.typechecking.calls import check_count, expand_with
 from dscheck.language.typechecking.expectations import bind_all, check, check_condition
-from dscheck.language.typechecking.operations import check_linearizable
 from dscheck.language.typechecking.referenced_specs import check_refines
 from dscheck.language.typechecking.statements import check_block, report_unknown_message, timer_owner
 from dscheck.language.typechecking.temporal import check_leads_to, check_temporal_property
@@ -121,6 +120,8 @@ def check_properties(ctx: Context) -> None:
             case syntax.Refines():
                 check_refines(ctx.at(PROPERTY), node)
             case syntax.Linearizable():
+                from dscheck.language.typechecking.operations import check_linearizable
+
                 check_linearizable(ctx, node)
             case syntax.Bound():
                 check_bound(ctx.at(replace(PROPERTY, kind="bound")), node)

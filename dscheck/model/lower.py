@@ -24,8 +24,7 @@ from dscheck.model.lowering.byzantine import (
 )
 from dscheck.model.lowering.changes import with_retries
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction
-from dscheck.model.lowering.deliveries import delivery_steps, tally_steps
-from dscheck.model.lowering.embedding import match_process_sets
+from dscheck.model.lowering.deliveries import delivery_steps, tally_only_deliveries, tally_steps
 from dscheck.model.lowering.enabled import enabled_definitions
 from dscheck.model.lowering.event_tracking import tracking_of
 from dscheck.model.lowering.expressions import lower_expression
@@ -39,12 +38,10 @@ from dscheck.model.lowering.faults import (
     validate_connection_resets,
 )
 from dscheck.model.lowering.happens_before import comparisons, initial_knowledge, knowledge_variables
-from dscheck.model.lowering.linearizability import monitor_of
 from dscheck.model.lowering.pauses import pause_variables, unless_paused, with_pauses
 from dscheck.model.lowering.persistent_messages import all_mailboxes, validate_persistent_messages
 from dscheck.model.lowering.properties import comparisons_of, counters_of, properties_of, with_initial_counts
 from dscheck.model.lowering.quiescence import quiet, refuse_inexact_guards, silence
-from dscheck.model.lowering.quorums import quorum_steps, tally_only_deliveries
 from dscheck.model.lowering.refinement import check_initial_state, initial_flags
 from dscheck.model.lowering.rules import ProcessStep, action_step, own_scope, timeout_step
 from dscheck.model.lowering.scope import LoweringScope
@@ -167,6 +164,8 @@ def lower(
 
 
 def _lower_referenced(lowering: Lowering, item: syntax.Refines | syntax.Linearizable) -> System:
+    from dscheck.model.lowering.embedding import match_process_sets
+
     spec = lowering.checked.referenced[item.name.name]
     try:
         system = lower(spec, referenced_configuration(spec, item.settings, lowering.configuration.constants))
@@ -183,7 +182,12 @@ def _steps(lowering: Lowering, info: ProcessInfo) -> list[ProcessStep]:
     """Lower the actions, then the handlers, then the timeouts of a process set, each in source order."""
     steps = [action_step(lowering, info, action) for action in info.actions.values()]
     for handler in info.handlers:
-        steps.extend((delivery_steps if handler.threshold is None else quorum_steps)(lowering, info, handler))
+        if handler.threshold is None:
+            steps.extend(delivery_steps(lowering, info, handler))
+        else:
+            from dscheck.model.lowering.quorums import quorum_steps
+
+            steps.extend(quorum_steps(lowering, info, handler))
     steps.extend(tally_steps(lowering, info, searched=True))
     return steps + [timeout_step(lowering, info, timeout) for timeout in info.timeouts]
 
@@ -221,8 +225,10 @@ def _variables(lowering: Lowering) -> list[Variable]:
     variables.extend(pause_variables(lowering))
     variables.extend(knowledge_variables(lowering))
     variables.extend(initial_flags(lowering))
-    if monitor := monitor_of(lowering):
-        variables.extend(monitor.variables())
+    if lowering.linearizable:
+        from dscheck.model.lowering.linearizability import MonitorBuilder
+
+        variables.extend(MonitorBuilder(lowering, lowering.linearizable).variables())
     return [*variables, *lowering.expired.values()]
 
 
@@ -244,8 +250,10 @@ def _initial_values(lowering: Lowering) -> Effects:
     for name, info in checked.processes.items():
         effects.append(ForEach("self", lowering.all_ids(name), _initial_process(lowering, info)))
     effects.extend(initial_knowledge(lowering))
-    if monitor := monitor_of(lowering):
-        effects.extend(monitor.initial())
+    if lowering.linearizable:
+        from dscheck.model.lowering.linearizability import MonitorBuilder
+
+        effects.extend(MonitorBuilder(lowering, lowering.linearizable).initial())
     return tuple(effects)
 
 

@@ -19,9 +19,10 @@ from dscheck.host.memory import peak_resident_bytes, resident_bytes
 from dscheck.model.layout import State
 from dscheck.results.verdict import Statistics
 from dscheck.search.bounds import Graph, PendingBounds, Rounds
+from dscheck.search.cycle_schedule import CycleSchedule, grace_seconds
 from dscheck.search.exploration import Exploration, PartialResults
 from dscheck.search.graph_recording import FairGraphBuilder
-from dscheck.search.liveness import CycleSchedule, check_liveness, grace_seconds
+from dscheck.search.liveness import check_liveness
 from dscheck.search.queries import DEADLOCK, Queries, decisive_cycles
 from dscheck.search.stepper import Edge, Stepper
 from dscheck.search.store import Store

@@ -29,27 +29,6 @@ _MAX_STARTS = 16  # The number of start states to try in each component.
 Poll = Callable[[], None]  # Called periodically. It may raise to stop the search.
 
 
-def with_exit(
-    sets: Sequence[tuple[int, ...]], enabled: Sequence[int], inside: Sequence[int], obligation: int
-) -> tuple[list[tuple[int, ...]], list[int]]:
-    """Make an execution fair only if it is outside a set of states infinitely often.
-
-    This adds a weak obligation that is enabled exactly in those states and is never taken.
-
-    Args:
-        sets: The sets of obligations.
-        enabled: The index of the set that is enabled in each state.
-        inside: Whether each state belongs to the set of states.
-        obligation: The number of the new obligation, which must exceed all others.
-
-    Returns:
-        The new values of `sets` and `enabled`.
-    """
-    grown = {number: len(sets) + place for place, number in enumerate(sorted(set(enabled)))}
-    more = [(*sets[number], obligation) for number in grown]
-    return [*sets, *more], [grown[number] if within else number for number, within in zip(enabled, inside, strict=True)]
-
-
 @mutable
 class StepGraph:
     """The transitions of the expanded states, in compressed sparse row form.

@@ -1,6 +1,6 @@
 """Numbers fairness obligations, and sets of them, in the order in which an engine finds them."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from dscheck.search.queries import Fairness
 from dscheck.semantics.fairness import Identity, KeyedObligation, clocks_of_key
@@ -56,3 +56,24 @@ class ObligationNumbers:
         self.identities.append(("", ()))
         self.strong.append(False)
         self.clocks.append(0)
+
+
+def with_exit(
+    sets: Sequence[tuple[int, ...]], enabled: Sequence[int], inside: Sequence[int], obligation: int
+) -> tuple[list[tuple[int, ...]], list[int]]:
+    """Make an execution fair only if it is outside a set of states infinitely often.
+
+    This adds a weak obligation that is enabled exactly in those states and is never taken.
+
+    Args:
+        sets: The sets of obligations.
+        enabled: The index of the set that is enabled in each state.
+        inside: Whether each state belongs to the set of states.
+        obligation: The number of the new obligation, which must exceed all others.
+
+    Returns:
+        The new values of `sets` and `enabled`.
+    """
+    grown = {number: len(sets) + place for place, number in enumerate(sorted(set(enabled)))}
+    more = [(*sets[number], obligation) for number in grown]
+    return [*sets, *more], [grown[number] if within else number for number, within in zip(enabled, inside, strict=True)]

@@ -7,7 +7,6 @@ from time import perf_counter
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import CheckOptions
 from dscheck.base.progress import Observer, Progress
-from dscheck.base.smt import discard_thread_context
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
@@ -131,6 +130,8 @@ def proofs_of(
 
 
 def _evaluate(checked: CheckedSpec, block: Block, constants: Mapping[str, int], options: CheckOptions) -> BlockResult:
+    from dscheck.base.smt import discard_thread_context
+
     discard_thread_context()  # A block's witnesses must not depend on the blocks before it.
     match block:
         case syntax.Schedule():

@@ -23,8 +23,7 @@ from dscheck.engines.native.model import NativeModel
 from dscheck.engines.native.product import MarkedGraph
 from dscheck.engines.native.queries import progress_formulas
 from dscheck.model.values import show
-from dscheck.search.fair_cycles import with_exit
-from dscheck.search.obligation_numbers import ObligationNumbers, ObligationSets
+from dscheck.search.obligation_numbers import ObligationNumbers, ObligationSets, with_exit
 from dscheck.search.queries import LivenessQuery
 from dscheck.semantics.fairness import KeyedObligation
 

@@ -26,8 +26,8 @@ from dscheck.engines.request import Request
 from dscheck.model.domains import Id
 from dscheck.model.layout import State
 from dscheck.model.system import System
+from dscheck.search.cycle_schedule import CycleSchedule, grace_seconds
 from dscheck.search.exploration import Loop, PartialResults
-from dscheck.search.liveness import CycleSchedule, grace_seconds
 from dscheck.search.queries import LivenessQuery, decisive_cycles
 from dscheck.semantics.fairness import identity
 from dscheck.semantics.replay import Schedule, ScheduledStep

@@ -16,7 +16,6 @@ from dscheck.engines.native.ffi import (
 )
 from dscheck.engines.native.library import NativeSearch
 from dscheck.model.temporal import Formula
-from dscheck.search.automaton import Automaton
 
 
 @record
@@ -48,6 +47,8 @@ class ProductSearch:
     """One search for a fair run that violates a formula. `run` and `cancel` are called from different threads."""
 
     def __init__(self, search: NativeSearch, graph: MarkedGraph, formula: Formula) -> None:
+        from dscheck.search.automaton import Automaton
+
         self._search = search
         self._graph = graph
         self._automaton = Automaton(formula, self._poll)

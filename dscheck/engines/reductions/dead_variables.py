@@ -105,6 +105,7 @@ def _classify(system: System, variable: Variable, first: Expression) -> DeadVari
     anywhere = _Liveness(system, variable.name, "", (_UNKNOWN,))
     if anywhere.dead(rules):
         return DeadVariable(variable, first, TRUE, description)
+    rules.sort(key=lambda rule: rule.name != anywhere.reader)  # It reads the value in most phases, which ends them.
     conditions = [
         _phase_condition(control, phase)
         for control in system.variables

@@ -22,7 +22,6 @@ from dscheck.language.typechecking.derived_forms import (
     refuse_counting_values,
     refuse_named_argument,
 )
-from dscheck.language.typechecking.events import infer_event_order, refuse_outside_blocks
 from dscheck.language.typechecking.expectations import bind_all, check
 from dscheck.language.typechecking.names import infer_name
 from dscheck.language.typechecking.operators import infer_binary, infer_if_else
@@ -77,8 +76,12 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
         case syntax.Comparison():
             return infer_comparison(ctx, node)
         case syntax.EventOrder():
+            from dscheck.language.typechecking.events import infer_event_order
+
             return infer_event_order(ctx, node)
         case syntax.Decimal() | syntax.Placeholder() | syntax.EventQuantifier():
+            from dscheck.language.typechecking.events import refuse_outside_blocks
+
             return refuse_outside_blocks(ctx, node)
         case syntax.Quantity():
             raise AssertionError("only a rule file has quantities")

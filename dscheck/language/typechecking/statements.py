@@ -20,7 +20,6 @@ from dscheck.language.typechecking.expectations import (
     infer_unwrapped,
     report_wrong_type,
 )
-from dscheck.language.typechecking.operations import check_invoke, check_respond
 from dscheck.language.typechecking.type_rules import plain
 from dscheck.language.types import Id, Int, List, Map, Set, Unknown
 
@@ -80,9 +79,13 @@ def check_statement(ctx: Context, node: syntax.Statement) -> None:
             refuse_in_crash(ctx, node.span, "emits an event")
             ctx.usage.events.setdefault((ctx.scope.process, label.name), label.span)
         case syntax.InvokeOperation():
+            from dscheck.language.typechecking.operations import check_invoke
+
             refuse_in_crash(ctx, node.span, "invokes an operation")
             check_invoke(ctx.with_ghosts(), node)
         case syntax.Respond():
+            from dscheck.language.typechecking.operations import check_respond
+
             refuse_in_crash(ctx, node.span, "completes an operation")
             check_respond(ctx.with_ghosts(), node)
         case syntax.Assert(condition):

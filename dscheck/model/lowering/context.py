@@ -291,6 +291,11 @@ class Lowering:
         return {name: item for name, item in self.checked.properties.items() if only is None or name in only}
 
     @cached_property
+    def linearizable(self) -> syntax.Linearizable | None:
+        """The `linearizable` property, if this check selects one."""
+        return next((item for item in self.selected_properties.values() if isinstance(item, syntax.Linearizable)), None)
+
+    @cached_property
     def checks_liveness(self) -> bool:
         """Whether a selected property depends on fairness."""
         has_fairness = not self._methods.isdisjoint({Method.FAIR_CYCLES, Method.PROBABILITIES})

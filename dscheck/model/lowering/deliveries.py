@@ -10,13 +10,13 @@ from dscheck.model.domains import element_of
 from dscheck.model.effects import Effects, If, Note, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read
 from dscheck.model.lowering.byzantine import bare, every_message, payload, record_byzantine_message
-from dscheck.model.lowering.calls import is_linked
+from dscheck.model.lowering.calls import cut_variable, is_linked
 from dscheck.model.lowering.changes import changes
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, conjunction, negation
 from dscheck.model.lowering.expressions import lower_condition
 from dscheck.model.lowering.failure_conditions import true_or_failing
 from dscheck.model.lowering.happens_before import receive_knowledge
-from dscheck.model.lowering.persistent_messages import count, handlers_of, mailbox_of, may_repeat
+from dscheck.model.lowering.persistent_messages import all_mailboxes, count, handlers_of, mailbox_of, may_repeat
 from dscheck.model.lowering.rules import (
     ProcessStep,
     bodies,
@@ -28,7 +28,7 @@ from dscheck.model.lowering.rules import (
 )
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import channel
-from dscheck.model.system import Parameter, Rule
+from dscheck.model.system import TALLY, Parameter, Rule
 
 
 def delivery_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler) -> Iterator[ProcessStep]:
@@ -73,6 +73,35 @@ def tally_steps(lowering: Lowering, info: ProcessInfo, *, searched: bool) -> Ite
                 for step in _honest_deliveries(lowering, info, idle, pair[0]):
                     if searched == (forgets or not step.rule.fault_variant):
                         yield replace(step, rule=replace(step.rule, span=None))
+
+
+def tally_only_deliveries(lowering: Lowering) -> Iterator[Rule]:
+    """Yield the deliveries that only add to a tally. Trace validation needs them, but the search does not.
+
+    A quorum step needs neither an ordinary handler to have run nor all its links to be intact. Where that differs
+    from a delivery just before the step, a `TALLY` rule lets a trace record such a vote.
+    """
+    for info in lowering.checked.processes.values():
+        yield from (step.rule for step in tally_steps(lowering, info, searched=False))
+    for mail in (mailbox for mailbox in all_mailboxes(lowering) if mailbox.quorums):
+        sender, own = ends = ends_of(lowering, mail.pair)
+        sources: list[tuple[Expression, Expression]] = [(mail.kept.at(ends), TRUE)] if mail.kept.stored else []
+        if mail.pair[0] in lowering.configuration.byzantine:
+            sources.append((every_message(lowering, mail.kind), negation(lowering.is_honest(sender))))
+        for over, possible in sources:
+            body = (Note("received", Bound("message", lowering.kind_domain(mail.kind)), sender, own),)
+            guard = conjunction(lowering.is_honest(own), lowering.is_up(mail.pair[1], own), possible)
+            parameters = delivery_parameters(lowering, mail.pair, over)
+            rule = Rule(TALLY + mail.kind, "arrival", mail.pair[1], parameters, guard, body, about=mail.kind)
+            rule = replace(rule, fault_variant="repeat")
+            yield replace(rule, name=f"on {mail.kind}", guard=conjunction(guard, is_linked(lowering, sender, own)))
+            if has_ordinary_handler(lowering, mail.kind, mail.pair) or cut_variable(lowering, *mail.pair):
+                yield rule
+
+
+def has_ordinary_handler(lowering: Lowering, kind: str, pair: tuple[str, str]) -> bool:
+    """Return whether a handler without a threshold receives this kind of message between the process sets."""
+    return any(one.message.name == kind and not one.threshold for one in handlers_of(lowering, pair))
 
 
 def _honest_deliveries(

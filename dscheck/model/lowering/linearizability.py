@@ -54,12 +54,6 @@ _COUNT = Int(1, MAX_ABANDONED)
 _ONE = Literal(1, _COUNT)
 
 
-def monitor_of(lowering: Lowering) -> "MonitorBuilder | None":
-    """Return the builder for the `linearizable` property, if the check selects one."""
-    item = next((item for item in lowering.selected_properties.values() if isinstance(item, syntax.Linearizable)), None)
-    return None if item is None else MonitorBuilder(lowering, item)
-
-
 def lower_operation(
     lowering: Lowering, statement: syntax.InvokeOperation | syntax.Respond, scope: LoweringScope
 ) -> Effects:
@@ -67,13 +61,13 @@ def lower_operation(
     nodes = statement.arguments if isinstance(statement, syntax.InvokeOperation) else (statement.result,)
     # Reading `now` advances the clock in every check. In a referenced spec, the operands may have no types.
     values = [lower_expression(lowering, node, scope) for node in nodes if node and id(node) in scope.tables.type_of]
-    monitor = monitor_of(lowering)
-    if monitor is None:
+    if lowering.linearizable is None:
         lowering.approximate("`invoke` and `respond` do not fail (only a check of `linearizable` runs them)")
         return ()
     if scope.process in lowering.configuration.byzantine:
         message = f"a Byzantine `{scope.process}` could act without `invoke`, so its history would be incomplete"
         raise lowering.refuse("DS0508", message, statement.span, "make the clients a separate, honest process set")
+    monitor = MonitorBuilder(lowering, lowering.linearizable)
     if isinstance(statement, syntax.InvokeOperation):
         return (monitor.invoke(statement, values, scope),)
     return (monitor.respond(statement, values, scope),)

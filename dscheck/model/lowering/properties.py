@@ -18,7 +18,6 @@ from dscheck.model.lowering.assumptions import assumption_properties
 from dscheck.model.lowering.context import BOOL, TRUE, Lowering, disjunction
 from dscheck.model.lowering.event_tracking import Comparison
 from dscheck.model.lowering.expressions import lower_expression
-from dscheck.model.lowering.linearizability import MonitorBuilder
 from dscheck.model.lowering.liveness import liveness_property, temporal_property
 from dscheck.model.lowering.persistent_messages import expiry_conditions
 from dscheck.model.lowering.quiescence import default_final
@@ -84,6 +83,8 @@ def properties_of(lowering: Lowering) -> tuple[Property, ...]:
             case syntax.Refines():
                 properties.extend(refinement_properties(lowering, item))
             case syntax.Linearizable():
+                from dscheck.model.lowering.linearizability import MonitorBuilder
+
                 properties.append(MonitorBuilder(lowering, item).invariant())
             case syntax.Invariant() | syntax.StepProperty() | syntax.Reachable() | syntax.Chance():
                 condition = lower_expression(lowering, item.condition, scope)

@@ -26,10 +26,14 @@ from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expr
 from dscheck.model.lowering.byzantine import every_message, message_of, payload, record_byzantine_message
 from dscheck.model.lowering.calls import cut_variable, is_linked
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, implication, negation
-from dscheck.model.lowering.deliveries import delivery_parameters, ends_of, handler_scope, if_effective, tally_steps
+from dscheck.model.lowering.deliveries import (
+    handler_scope,
+    has_ordinary_handler,
+    if_effective,
+)
 from dscheck.model.lowering.expressions import lower_condition, lower_expression
 from dscheck.model.lowering.failure_conditions import compare, failure_condition
-from dscheck.model.lowering.persistent_messages import Ends, all_mailboxes, handlers_of, mailbox_of, may_repeat
+from dscheck.model.lowering.persistent_messages import Ends, mailbox_of, may_repeat
 from dscheck.model.lowering.rules import (
     ProcessStep,
     bodies,
@@ -39,7 +43,7 @@ from dscheck.model.lowering.rules import (
     self_parameter,
 )
 from dscheck.model.range_checks import fit
-from dscheck.model.system import TALLY, Parameter, Rule
+from dscheck.model.system import Parameter, Rule
 
 MAX_SENDERS = 12
 """The limit for a quorum that binds its senders, because every subset is enumerated."""
@@ -59,34 +63,6 @@ def quorum_steps(lowering: Lowering, info: ProcessInfo, handler: syntax.Handler)
         text = f"a quorum needs persistent messages, but `{kind}` is not persistent"
         raise lowering.refuse("DS0507", text, handler.message.span, advice)
     return _Quorum(lowering, info, handler).steps()
-
-
-def tally_only_deliveries(lowering: Lowering) -> Iterator[Rule]:
-    """Yield the deliveries that only add to a tally. Trace validation needs them, but the search does not.
-
-    A quorum step needs neither an ordinary handler to have run nor all its links to be intact. Where that differs
-    from a delivery just before the step, a `TALLY` rule lets a trace record such a vote.
-    """
-    for info in lowering.checked.processes.values():
-        yield from (step.rule for step in tally_steps(lowering, info, searched=False))
-    for mail in (mailbox for mailbox in all_mailboxes(lowering) if mailbox.quorums):
-        sender, own = ends = ends_of(lowering, mail.pair)
-        sources: list[tuple[Expression, Expression]] = [(mail.kept.at(ends), TRUE)] if mail.kept.stored else []
-        if mail.pair[0] in lowering.configuration.byzantine:
-            sources.append((every_message(lowering, mail.kind), negation(lowering.is_honest(sender))))
-        for over, possible in sources:
-            body = (Note("received", Bound("message", lowering.kind_domain(mail.kind)), sender, own),)
-            guard = conjunction(lowering.is_honest(own), lowering.is_up(mail.pair[1], own), possible)
-            parameters = delivery_parameters(lowering, mail.pair, over)
-            rule = Rule(TALLY + mail.kind, "arrival", mail.pair[1], parameters, guard, body, about=mail.kind)
-            rule = replace(rule, fault_variant="repeat")
-            yield replace(rule, name=f"on {mail.kind}", guard=conjunction(guard, is_linked(lowering, sender, own)))
-            if _has_ordinary_handler(lowering, mail.kind, mail.pair) or cut_variable(lowering, *mail.pair):
-                yield rule
-
-
-def _has_ordinary_handler(lowering: Lowering, kind: str, pair: tuple[str, str]) -> bool:
-    return any(one.message.name == kind and not one.threshold for one in handlers_of(lowering, pair))
 
 
 class _Quorum:
@@ -345,7 +321,7 @@ class _Quorum:
             lowering.approximate(f"{claim} its link has been down since the receiver recovered")
         if lowering.checks_traps and cut_variable(lowering, *self.mail.pair) and settings.heal is not None:
             lowering.approximate(f"{claim} its link has failed for good")
-        if not self.mail.kept.stored and _has_ordinary_handler(lowering, self.kind, self.mail.pair):
+        if not self.mail.kept.stored and has_ordinary_handler(lowering, self.kind, self.mail.pair):
             lowering.approximate(f"{claim} the ordinary handler would not accept it")
 
     def _byzantine_steps(self, steps: list[ProcessStep]) -> Iterator[ProcessStep]:

@@ -13,7 +13,6 @@ from dscheck.model import domains
 from dscheck.model.effects import Write
 from dscheck.model.expressions import Apply, Bound, Collected, Expression, Let, Read, fields_of, tuple_of
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction, disjunction, negation
-from dscheck.model.lowering.embedding import Embedding
 from dscheck.model.lowering.expressions import lower_expression
 from dscheck.model.lowering.failure_conditions import failure_condition
 from dscheck.model.lowering.scope import LoweringScope, internal
@@ -37,6 +36,8 @@ def initial_flags(lowering: Lowering) -> list[Variable]:
 def check_initial_state(lowering: Lowering) -> Iterator[Write]:
     """Yield the last effects of the initialisation, which set the `initial_flags`."""
     for item in _refinements(lowering):
+        from dscheck.model.lowering.embedding import Embedding
+
         embedding = Embedding(lowering, lowering.referenced[item.name.name], item.target.span)
         state = internal("abstract state", embedding.domain)
         is_initial = Apply("in", (state, embedding.initial_states()), BOOL)
@@ -45,6 +46,8 @@ def check_initial_state(lowering: Lowering) -> Iterator[Write]:
 
 def refinement_properties(lowering: Lowering, item: syntax.Refines) -> tuple[Property, Property]:
     """Return the step property and the invariant that together state a refinement."""
+    from dscheck.model.lowering.embedding import Embedding
+
     abstract = lowering.referenced[item.name.name]
     embedding = Embedding(lowering, abstract, item.target.span)
     before = internal("before", embedding.domain)

@@ -14,13 +14,10 @@ from dscheck.model.domains import Int, element_of
 from dscheck.model.effects import Assert, Choose, Effect, Effects, ForEach, If, LetIn, Require, Write
 from dscheck.model.expressions import Apply, Expression, Failure, Literal, Narrow, Read
 from dscheck.model.lowering.context import FALSE, Lowering
-from dscheck.model.lowering.events import lower_event
 from dscheck.model.lowering.expressions import inside, lower_additive, lower_expression
-from dscheck.model.lowering.linearizability import lower_operation
 from dscheck.model.lowering.probabilistic_choice import validate_probabilistic_choices, weighted_choice, with_key_checks
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import lower_send
-from dscheck.model.lowering.starts import lower_timer_statement
 from dscheck.model.lowering.symmetry_whitelist import audit_loop
 from dscheck.model.range_checks import fit, unwrap
 
@@ -126,10 +123,16 @@ class _Body:
             case syntax.Send():
                 return lower_send(lowering, statement, scope, torn=self.torn)
             case syntax.StartTimer() | syntax.StopTimer():
+                from dscheck.model.lowering.starts import lower_timer_statement
+
                 return lower_timer_statement(lowering, statement, scope)
             case syntax.EmitEvent(label):
+                from dscheck.model.lowering.events import lower_event
+
                 return lower_event(lowering, label.name, scope)
             case syntax.InvokeOperation() | syntax.Respond():
+                from dscheck.model.lowering.linearizability import lower_operation
+
                 return lower_operation(lowering, statement, scope)
             case syntax.Assert(condition, message):
                 text = message or f"assertion failed: {lowering.checked.source.slice(condition.span)}"

@@ -14,7 +14,7 @@ from dscheck.engines.strategy import explore_system, restarts
 from dscheck.host.memory import resident_bytes
 from dscheck.pipeline import check_text
 from dscheck.results.verdict import Outcome
-from dscheck.search import liveness
+from dscheck.search import cycle_schedule
 from dscheck.verdicts.counterexamples import counterexample_of
 from tests.support.oracles.unreduced_search import systems
 
@@ -60,7 +60,7 @@ final: true
 
 @pytest.fixture
 def early(monkeypatch):
-    monkeypatch.setattr(liveness, "FIRST_CYCLE_CHECK", 2_000)
+    monkeypatch.setattr(cycle_schedule, "FIRST_CYCLE_CHECK", 2_000)
 
 
 def searched(text, engine="native", reduce="none", stop_at=lambda _: True, **how):
@@ -111,7 +111,7 @@ def test_cycle_is_found_after_a_limit(engine, end, monkeypatch):
     monkeypatch.setattr("dscheck.engines.native.supervisor._REPORT_INTERVAL", 0)
     monkeypatch.setattr("dscheck.search.breadth_first._REPORT_INTERVAL", 0)
     for name in ("_MIN_GRACE_SECONDS", "_INTERRUPT_GRACE_SECONDS"):
-        monkeypatch.setattr(liveness, name, 600)
+        monkeypatch.setattr(cycle_schedule, name, 600)
     stops = [LimitReached(end)]
 
     def stop_once(progress):
@@ -141,7 +141,7 @@ def test_guided_search_finds_deep_cycle(claim, reduce):
 
 @pytest.mark.second_tier
 def test_deep_cycle_ends_breadth_first_search_at_repeatable_counts(monkeypatch):
-    monkeypatch.setattr(liveness, "FIRST_CYCLE_CHECK", 30_000)
+    monkeypatch.setattr(cycle_schedule, "FIRST_CYCLE_CHECK", 30_000)
     text = DEEP.format(claim=DEEP_CLAIMS[0])
     how = {"limits": Limits(max_states=200_000), "search": SearchMode("auto")}
     one, three = (searched(text, native=NativeOptions(workers=count), **how) for count in (1, 3))
