@@ -27,24 +27,30 @@ _SAMPLES = 600
 _MAX_WALK = 100  # steps
 _MAX_LISTED = 4
 _TIME_BUDGET = Limits(timeout=1)
-_LIMIT_CHANNELS = "bound the channels, as in `network.capacity = 2 block`"  # Without `block`, overflow is a violation.
+_CAPACITY = 2  # messages
+_LIMIT_CHANNELS = (
+    f"bound the channels, as in `network.capacity = {_CAPACITY} block`"  # A plain overflow is a violation.
+)
 
 
 def breakdown_notes(system: System, depth: int, *, was_guided: bool) -> tuple[str, ...]:
     """Return a note on the largest contributors and one on what to try next; none if no sample could be taken."""
     states = _sample(replace(system, rules=restricted_rules(system)), min(depth + 1, _MAX_WALK))
     bits: dict[Variable, float] = defaultdict(float)
+    has_long_channel = False
     for slot, (variable, _) in enumerate(layout_of(system).slots):
-        counts = Counter(state[slot] for state in states).values()
-        bits[variable] += sum(count / len(states) * log2(len(states) / count) for count in counts)
+        counts = Counter(state[slot] for state in states)
+        bits[variable] += sum(count / len(states) * log2(len(states) / count) for count in counts.values())
+        has_long_channel |= variable.role == "channel" and any(len(messages) > _CAPACITY for messages in counts)
     largest = sorted(filter(bits.get, bits), key=lambda variable: -bits[variable])[:_MAX_LISTED]
     if not largest:
         return ()
     shares = ", ".join(f"{_name(system, variable)} {bits[variable] / sum(bits.values()):.0%}" for variable in largest)
     search = "another `--seed`" if was_guided else "`--search guided`"
+    remedy = _remedy(system, largest[0], has_long_channel=has_long_channel)
     return (
         f"estimated shares of the state space: {shares}",
-        f"to finish the search, {_remedy(system, largest[0])}; to look for deep bugs, try {search}",
+        f"to finish the search, {remedy}; to look for deep bugs, try {search}",
     )
 
 
@@ -72,10 +78,12 @@ def _name(system: System, variable: Variable) -> str:
     return f"the remaining times ({', '.join(names or ['deadlines'])})"
 
 
-def _remedy(system: System, variable: Variable) -> str:
+def _remedy(system: System, variable: Variable, *, has_long_channel: bool) -> str:
     match variable.role:
         case "time" if variable.name == ZONE:
             return "round the durations to multiples of a large unit, and any drift up, since their ratios cost states"
+        case "channel" if not has_long_channel or "network.capacity" in system.settings:
+            return "use fewer processes or send fewer messages"
         case "channel" if any(prop.method is Method.FAIR_CYCLES for prop in system.properties):
             # A full channel that drops or blocks can do so forever, which violates liveness in a correct protocol.
             if system.settings.get("network.order") == "fifo":  # A queue keeps every copy, even with `duplicate`.
