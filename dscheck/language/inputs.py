@@ -165,11 +165,13 @@ def overrides_of(constants: Mapping[str, str]) -> dict[str, syntax.Expression]:
 
     Args:
         constants: The text of each setting: a number, a Boolean, a name, a range, a fraction, or a set such
-            as `{a, b}`.
+            as `{a, b}`. As in a check, `network.capacity` may be followed by the value of `network.full`.
 
     Raises:
         SpecError: A value has none of these forms.
     """
+    if len(words := constants.get("network.capacity", "").split()) == 2 and words[1].isalpha():
+        constants = {**constants, "network.capacity": words[0], "network.full": words[1]}
     return {key: _parse_value(key, text.strip()) for key, text in constants.items()}
 
 

@@ -125,3 +125,11 @@ def test_only_the_last_budget_for_cuts_counts_and_the_other_gets_a_warning(last,
     (result,) = dscheck.check_text(text, engine="definition").checks
     assert result.met is met
     assert f"`cut up to 1 of Server` has no effect, because `{last}` replaces it" in [w.text for w in result.warnings]
+
+
+@pytest.mark.parametrize("full", ["drop", "block"])
+def test_a_capacity_on_the_command_line_may_say_what_a_full_channel_does(full):
+    (result,) = dscheck.check_text(
+        f"{SPEC}\ncheck c: expect holds\n", constants={"network.capacity": f"2 {full}"}
+    ).checks
+    assert (result.settings["network.capacity"], result.settings["network.full"]) == ("2", full)
