@@ -29,7 +29,7 @@ from dscheck.traces.reading.mapping.mapping_parser import UNREVIEWED, parse_mapp
 from dscheck.traces.reading.signals import ROLE_WORDS
 
 ADVICE = "review this draft mapping file, save it as log.map, and pass --mapping log.map"
-NO_DRAFT = "write a mapping file that says which lines are events, and pass it with --mapping"
+NO_DRAFT = "declare events and rules of your own with --rules, or map lines to the built-in checks with --mapping"
 
 _MAX_RECORDS = 1000
 _ALWAYS_SAMPLED = 200

@@ -344,7 +344,11 @@ class _ClaimCheck:
                     )
                     return Doubt(Cause.SETUP, problem, remedy, place)
         if uses(self._terms, "->"):
-            remedy = "Log message ids (`kind=send msg=…`), or excuse unordered events by writing `a -> b or a || b`."
+            remedy = (
+                "Pass --order total if the lines are in real-time order, or log message ids (`kind=send msg=…`). To "
+                "excuse unordered events, write `a -> b and not (a || b)` in a premise, and `a -> b or a || b` in a "
+                "conclusion."
+            )
             return Doubt(Cause.ORDER, "It depends on an order that the log does not show.", remedy)
         if uses(self._terms, "since"):
             remedy = "Allow for that in the bound, or log finer timestamps."
