@@ -26,7 +26,7 @@ class Recipe:
     Attributes:
         commands: dscheck commands to run in an empty directory. The last one prints the SVG.
         codes: the expected exit code of each command.
-        page: a manual page whose first spec is copied into the directory as `page.dsc`.
+        page: a manual page whose first spec is copied into the directory under the name that the first command checks.
     """
 
     commands: tuple[str, ...]
@@ -42,7 +42,7 @@ def from_spec(spec: str, check: str, number: int = 1) -> Recipe:
 
 PICTURES = {
     "charged_twice": Recipe(
-        ("check page.dsc --check naive --format json -o saved.json", "report saved.json --format svg"),
+        ("check payment.dsc --check naive --format json -o saved.json", "report saved.json --format svg"),
         (0, 0),
         "../README.md",
     ),
@@ -84,7 +84,7 @@ def drawn(name: str) -> str:
     with tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder):
         if recipe.page:
             page = (FOLDER.parent / recipe.page).read_text("utf-8")
-            Path("page.dsc").write_text(page.split("```dsc\n")[1].split("```")[0], "utf-8")
+            Path(recipe.commands[0].split()[1]).write_text(page.split("```dsc\n")[1].split("```")[0], "utf-8")
         for command, code in zip(recipe.commands, recipe.codes, strict=True):
             output = io.StringIO()
             with contextlib.redirect_stdout(output), contextlib.redirect_stderr(errors):
