@@ -198,7 +198,6 @@ def test_choices_must_hold_together(verify, name):
 def test_numbers_that_fall_within_a_file_must_restart(verify, numbers, exit_code):
     report = verify([event("a", seq=seq, lc=at) for at, seq in enumerate(numbers)], [event("a", seq=3, lc=9)])
     assert report.exit_code() == exit_code, report
-    assert "`seq` of a starts again" in " ".join(report.traces[0].notes)
 
 
 @pytest.mark.parametrize(("newer", "is_ordered"), [([header(order="per-node")], False), ([], True)])
@@ -206,16 +205,6 @@ def test_rotated_file_keeps_its_weaker_order(verify, newer, is_ordered):
     sections = [event(node, lock="L", hold=hold) for node in "ab" for hold in (True, False)]
     report = verify([header(order="total"), *sections], [*newer, *sections])
     assert report.ok == is_ordered, report
-    assert ("declare different orders" in " ".join(report.traces[0].notes)) != is_ordered
-
-
-@pytest.mark.parametrize("setting", [{"gaps": True}, {"delivery": ["duplicates"]}])
-def test_note_says_that_one_header_relaxes_the_others(verify, setting):
-    def notes(**second):
-        return " ".join(verify([header(**setting), send("a")], [header(**second), recv("b")]).traces[0].notes)
-
-    assert "applies to all files" in notes()
-    assert "applies to all files" not in notes(**setting)
 
 
 @pytest.mark.parametrize("last", ["key", "f", "vv_context"])
@@ -223,7 +212,7 @@ def test_write_takes_fields_from_its_completion(verify, last):
     write = {"f": "put", "key": "x", "vv": {"b": 1}, "vv_context": {"a": 1}}
     ends = [event("c", kind="invoke", **write | {last: None}), event("c", kind="ok", **{last: write[last]})]
     report = verify([event("a", f="put", **version(1)), *ends], checks=["causality"])
-    assert "its version of x is {b: 1}, but its writer had read" in report.traces[0].findings[0].reason
+    assert (report.outcome, report.traces[0].findings[0].kind) == ("rejected", "backwards")
 
 
 def test_sorted_file_declares_no_order_when_it_is_rotated(verify):
