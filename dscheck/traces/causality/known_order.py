@@ -25,6 +25,7 @@ from dscheck.traces.causality.time_intervals import (
     has_declared_error,
     has_known_unit,
     recorded_intervals,
+    truncations,
 )
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.event_descriptions import placed
@@ -251,7 +252,8 @@ def skew_assumptions(trace: Trace) -> Iterator[Assumption]:
 def too_close(trace: Trace) -> Doubt:
     """Return the doubt about events whose timestamps are equal, or differ by less than the errors of their clocks."""
     or_total = "or pass --order total if the lines are in real-time order."
-    if trace.header.skew:
+    # Two clocks differ by up to twice the skew. Timestamps that are coarser than that would be too close anyway.
+    if (skew := trace.header.skew) and 2 * skew >= truncations(trace, columns_of(trace)).max():
         problem = "Given the skew, the timestamps are too close to determine the order."
         return Doubt(Cause.ORDER, problem, f"Lower --skew if the clocks are better than that, {or_total}")
     problem = "The timestamps are too close to determine the order."

@@ -5,9 +5,11 @@ from dataclasses import replace
 from itertools import product
 
 import networkx as nx
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+import dscheck
 from dscheck.traces.checks import mutual_exclusion, single_leader
 from dscheck.traces.events.event import Event
 from dscheck.traces.finding import TraceOutcome
@@ -231,3 +233,15 @@ def test_gaps_excuse_missing_order_but_not_a_proven_overlap() -> None:
     unfinished.append(Event("b", 2, **given_up))
     finding = mutual_exclusion.check(trace_of(unfinished, "total", gaps=True))
     assert (finding.outcome, finding.kind) == (REJECTED, "overlap seen")
+
+
+@pytest.mark.parametrize(
+    ("unit", "skew", "names_skew"), [("ms", "50ms", True), ("s", "5ms", False), ("s", None, False)]
+)
+def test_the_remedy_names_the_skew_only_if_a_lower_one_could_help(
+    unit: str, skew: str | None, names_skew: bool
+) -> None:
+    steps = (("a", True, 1), ("a", False, 9), ("b", True, 9), ("b", False, 12))
+    events = [{"node": node, "lock": "L", "hold": hold, "ts": time} for node, hold, time in steps]
+    (result,) = dscheck.verify([{"format": "dscheck-trace/1", "clock": {"unit": unit}}, *events], skew=skew).traces
+    assert (result.outcome, "--skew" in result.answered[0].remedy) == (UNKNOWN, names_skew)
