@@ -7,22 +7,21 @@ C. Fidge: Timestamps in message-passing systems that preserve the partial orderi
 F. Mattern: Virtual time and global states of distributed systems. 1989.
 """
 
-from bisect import bisect_left
-from collections import deque
 from functools import cached_property
 from typing import Literal
 
 from dscheck.base.record import record
+from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of, once_per_trace, require_memory
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, matched_messages
 from dscheck.traces.causality.vector_rules import VectorResult, check_vectors
+from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of
+from dscheck.traces.finding import Fault
 from dscheck.traces.formats.header_fields import header_value
-
-_MAX_CYCLE_STARTS = 64  # starting points of the search for a shortest cycle
 
 Basis = Literal["vector clocks", "messages", "program order"]
 
@@ -133,6 +132,13 @@ class NoOrder:
         remedy = "Correct or omit the vector clocks and message ids; --checks causality shows what is wrong."
         return Doubt(Cause.ORDER, f"The trace has no causal order: {self.reason}.", remedy)
 
+    def fault(self, trace: Trace, kind: str) -> Fault:
+        """Describe the cycle, in which each message is received no later than the next is sent."""
+        events = [trace.events[at] for at in self.cycle]
+        pairs = zip(events[1::2], (*events[2::2], events[0]), strict=True)
+        steps = listed((f"{placed(got)} before {placed(sent)}" for got, sent in pairs), 4)
+        return Fault(kind, f"a message is received before it is sent: {steps}", tuple(map(witness, events)))
+
 
 @once_per_trace
 def matching_of(trace: Trace) -> Matching:
@@ -234,10 +240,8 @@ def _graph_with(order: HappensBefore, edges: SendOf) -> "_DeliveryGraph | NoOrde
     graph = _delivery_graph(columns, np.concatenate([effects, receipts]), np.concatenate([causes, sends]))
     if len(graph.order) == len(graph.receipts):
         return graph
-    rows = _shortest_cycle(columns, graph)
     messages = set(zip(sends.tolist(), receipts.tolist(), strict=True))
-    on_cycle = [pair for pair in zip(rows[::2], rows[1::2], strict=True) if pair in messages]
-    cycle = tuple(int(columns.index[row]) for pair in on_cycle for row in pair)
+    cycle = tuple(int(columns.index[row]) for pair in _cycle(columns, graph) if pair in messages for row in pair)
     if order.basis == "vector clocks":
         return NoOrder("its vector clocks and its messages contradict each other", cycle)
     return NoOrder("its messages form a cycle: some event would have to happen before itself", cycle)
@@ -248,25 +252,21 @@ def _propagate_clocks(columns: Columns, graph: "_DeliveryGraph") -> Numbers | No
     count = len(columns.index)
     width = len(columns.nodes)
     rank = columns.rank()
-    receipts = graph.receipts
-    sends = graph.sends
-    last = graph.last
+    receipts, sends = graph.receipts, graph.sends
     try:
         require_memory(len(receipts) + count, width)
     except TableTooLarge as error:
         return NoOrder(str(error))
     learned = np.zeros((len(receipts) + 1, width), np.int64)  # the extra row, index -1, is the zero clock
     learned[np.arange(len(receipts)), columns.node[receipts]] = rank[receipts]
-    before = graph.earlier
-    at_send = graph.through
     sender = columns.node[sends].tolist()
     sent = rank[sends].tolist()
     for at in graph.order:
         mine = learned[at]
-        np.maximum(mine, learned[before[at]], out=mine)
-        np.maximum(mine, learned[at_send[at]], out=mine)
+        np.maximum(mine, learned[graph.earlier[at]], out=mine)
+        np.maximum(mine, learned[graph.through[at]], out=mine)
         mine[sender[at]] = max(mine[sender[at]], sent[at])
-    known: Numbers = learned[last]
+    known: Numbers = learned[graph.last]
     known[np.arange(count), columns.node] = rank
     return known
 
@@ -292,53 +292,19 @@ class _DeliveryGraph:
     order: list[int]
 
 
-def _shortest_cycle(columns: Columns, graph: _DeliveryGraph) -> tuple[int, ...]:
-    """Return the rows of a short causal cycle, alternating between sends and deliveries.
+def _cycle(columns: Columns, graph: _DeliveryGraph) -> list[tuple[int, int]]:
+    """Return the rows of each send and its delivery on a causal cycle that passes no node twice.
 
-    Following dependencies from a blocked delivery leads to some cycle. The result is the shortest cycle through
-    one of its messages.
+    The first blocked delivery of a node waits for a send, which in turn follows the first blocked one of its node.
     """
-    done = set(graph.order)
-    at = next(delivery for delivery in range(len(graph.receipts)) if delivery not in done)
-    walked: dict[int, bool] = {}  # visited deliveries, and whether their send is blocked
-    while at not in walked:
-        walked[at] = graph.through[at] >= 0 and graph.through[at] not in done
-        at = graph.through[at] if walked[at] else graph.earlier[at]
-    several = list(walked)
-    on_cycle = [delivery for delivery in several[several.index(at) :] if walked[delivery]]
-    outgoing: dict[int, list[tuple[int, int]]] = {}  # the (send, delivery) pairs of each node
-    for send, receipt in sorted(zip(graph.sends.tolist(), graph.receipts.tolist(), strict=True)):
-        outgoing.setdefault(int(columns.node[send]), []).append((send, receipt))
-    messages = [
-        (int(graph.sends[delivery]), int(graph.receipts[delivery])) for delivery in on_cycle[:_MAX_CYCLE_STARTS]
-    ]
-    return min((_shortest_cycle_through(columns, outgoing, delivery) for delivery in messages), key=len)
-
-
-def _shortest_cycle_through(
-    columns: Columns, outgoing: dict[int, list[tuple[int, int]]], first: tuple[int, int]
-) -> tuple[int, ...]:
-    """Find the shortest cycle through a message by breadth-first search.
-
-    A message is followed by any message that its receiver sends later. Only the earliest delivery at each node
-    matters, so each level visits each message at most once.
-    """
-    home = int(columns.node[first[0]])
-    came_back = first[0]
-    # the path to each node's earliest delivery
-    front: dict[int, tuple[int, ...]] = {int(columns.node[first[1]]): first}
-    earliest = {node: path[-1] for node, path in front.items()}
-    while home not in front or front[home][-1] > came_back:
-        reached: dict[int, tuple[int, ...]] = {}
-        for node, path in front.items():
-            messages = outgoing.get(node, [])
-            for send, receipt in messages[bisect_left(messages, (path[-1], -1)) :]:
-                there = int(columns.node[receipt])
-                if receipt < earliest.get(there, receipt + 1):
-                    earliest[there] = receipt
-                    reached[there] = (*path, send, receipt)
-        front = reached
-    return front[home]
+    blocked = np.setdiff1d(np.arange(len(graph.receipts)), graph.order)[::-1]
+    messages = zip(graph.sends[blocked].tolist(), graph.receipts[blocked].tolist(), strict=True)
+    first_blocked = {int(columns.node[receipt]): (send, receipt) for send, receipt in messages}
+    node, walked = min(first_blocked), []
+    while node not in walked:
+        walked.append(node)
+        node = int(columns.node[first_blocked[node][0]])
+    return [first_blocked[one] for one in reversed(walked[walked.index(node) :])]
 
 
 def _delivery_graph(columns: Columns, effects: Numbers, causes: Numbers) -> _DeliveryGraph:
@@ -351,11 +317,7 @@ def _delivery_graph(columns: Columns, effects: Numbers, causes: Numbers) -> _Del
     own = np.arange(len(receipts))
     earlier = np.where((own > 0) & (columns.node[receipts] == columns.node[receipts[own - 1]]), own - 1, -1)
     through = last[sends]
-    position = np.append(columns.index[receipts], -1)  # in the file; the last entry serves -1
-    if (position[earlier] <= position[:-1]).all() and (position[through] < position[:-1]).all():
-        order = np.argsort(position[:-1], kind="stable").tolist()  # The file is in causal order.
-    else:
-        order = _topological(earlier.tolist(), through.tolist())
+    order = _topological(earlier.tolist(), through.tolist())
     return _DeliveryGraph(receipts, sends, last, earlier.tolist(), through.tolist(), order)
 
 
@@ -368,28 +330,22 @@ def _last_at_or_before(columns: Columns, chosen: Numbers) -> Numbers:
     return result
 
 
-def _topological(*needs: list[int]) -> list[int]:
-    """Sort 0, 1, … topologically, omitting vertices on or after a cycle. Each list gives one predecessor, or -1.
-
-    A. B. Kahn: Topological sorting of large networks. CACM 5(11), 1962.
-    """
-    count = len(needs[0])
-    waiting = [0] * count
-    needed_by: list[list[int]] = [[] for _ in range(count)]
-    for need in needs:
-        for at, other in enumerate(need):
-            if other >= 0:
-                waiting[at] += 1
-                needed_by[other].append(at)
-    ready = deque(at for at in range(count) if not waiting[at])
+def _topological(earlier: list[int], through: list[int]) -> list[int]:
+    """Run the deliveries of each node in turn, and let each wait for its send. Those on or after a cycle never run."""
+    ready = [at for at, previous in enumerate(earlier) if previous < 0]
+    is_done = [False] * len(earlier) + [True]  # The last entry serves -1.
+    waiting: dict[int, list[int]] = {}
     order = []
     while ready:
-        at = ready.popleft()
+        at = ready.pop()
+        if not is_done[through[at]]:
+            waiting.setdefault(through[at], []).append(at)
+            continue
+        is_done[at] = True
         order.append(at)
-        for later in needed_by[at]:
-            waiting[later] -= 1
-            if not waiting[later]:
-                ready.append(later)
+        ready += waiting.pop(at, ())
+        if at + 1 < len(earlier) and earlier[at + 1] == at:
+            ready.append(at + 1)
     return order
 
 

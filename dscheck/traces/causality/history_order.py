@@ -14,12 +14,12 @@ from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certa
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, recorded_intervals
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import Event, Fact, Trace
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, sequence_numbers, times_of
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.header_fields import header_value, header_with_field, header_with_order, is_from_recorder
 from dscheck.traces.options import VerifyOptions
 
-_OF_HISTORIES = ("invoke", "ok", "fail", "info")
 _RECORD_TIMES = "Record `ts` for all operations."
 _AFTER_SORTING = "--order {} applies to the events after sorting, which assumes that the clocks agree."
 
@@ -47,7 +47,7 @@ def with_known_facts(trace: Trace, options: VerifyOptions) -> Trace:
 
 def in_real_time_order(trace: Trace) -> Trace:
     """Sort the events of a history if its lines are not in real-time order, and note what that assumes."""
-    if trace.header.order == "total" or not kinds_of(trace.events, _OF_HISTORIES).any():
+    if trace.header.order == "total" or not kinds_of(trace.events, OPERATION_KINDS).any():
         return trace
     trace = _sorted_by_time(trace)
     if _lines_contradict_causes(trace) and isinstance(order := known_order(trace), KnownOrder):
@@ -97,7 +97,7 @@ def _first_fall(trace: Trace, chosen: Marks) -> tuple[int, int] | None:
 
 def _is_timed(trace: Trace) -> bool:
     """Whether every event of an operation has a timestamp. Other events need none."""
-    return not (kinds_of(trace.events, _OF_HISTORIES) & ~marks_of(trace.events, "time")).any()
+    return not (kinds_of(trace.events, OPERATION_KINDS) & ~marks_of(trace.events, "time")).any()
 
 
 def _lines_are_recorded(trace: Trace) -> bool:
@@ -116,7 +116,7 @@ def _sorted_by_time(trace: Trace) -> Trace:
     """Sort a history by timestamp, unless some are missing or decrease within a process."""
     if not _is_timed(trace):
         return trace
-    of_history = kinds_of(trace.events, _OF_HISTORIES)
+    of_history = kinds_of(trace.events, OPERATION_KINDS)
     times = times_of(trace.events)[of_history]
     in_order = times[:-1] <= times[1:] if _lines_are_recorded(trace) else times[:-1] < times[1:]
     if in_order.all() and trace.files and not _lines_are_recorded(trace):
@@ -145,7 +145,7 @@ def _lines_contradict_causes(trace: Trace) -> bool:
     order = happens_before(trace) if _has_causes(trace) else None
     if not isinstance(order, HappensBefore):
         return False
-    of_history = kinds_of(trace.events, _OF_HISTORIES)[order.columns.index]
+    of_history = kinds_of(trace.events, OPERATION_KINDS)[order.columns.index]
     position = np.where(of_history, order.columns.index, -1)
     return bool((order.greatest_in_past(position) > position)[of_history].any())
 
@@ -161,7 +161,7 @@ def why_order_is_refuted(trace: Trace) -> Doubt | None:
         problem = "Sequence numbers, messages or vector clocks contradict the declared total order."
         return Doubt(Cause.ORDER, problem, "Do not declare it.")
     timed = marks_of(trace.events, "time")
-    if not timed.any() or ((timed == kinds_of(trace.events, _OF_HISTORIES)).all() and not _has_causes(trace)):
+    if not timed.any() or ((timed == kinds_of(trace.events, OPERATION_KINDS)).all() and not _has_causes(trace)):
         return None
     order = known_order(trace)
     if isinstance(order, NoOrder) or order.times is None:
@@ -220,7 +220,7 @@ def order_by_lines(trace: Trace) -> KnownOrder | None:
     if Fact.BY_LINES not in trace.edges.facts or not isinstance(causal := happens_before(trace), HappensBefore):
         return None
     line = causal.columns.index
-    counts = kinds_of(trace.events, _OF_HISTORIES)[line]
+    counts = kinds_of(trace.events, OPERATION_KINDS)[line]
     times = Intervals(np.where(counts, line, -FOREVER), np.where(counts, line, FOREVER))
     return KnownOrder(causal, times.narrowed(causal))
 
@@ -333,7 +333,7 @@ def _causes_relate_processes(trace: Trace) -> bool:
     order = happens_before(trace) if Fact.BY_CAUSES in trace.edges.facts or _has_causes(trace) else None
     if not isinstance(order, HappensBefore):
         return False
-    return order.relates_nodes() or not np.ptp(packed(trace.events).nodes()[1][kinds_of(trace.events, _OF_HISTORIES)])
+    return order.relates_nodes() or not np.ptp(packed(trace.events).nodes()[1][kinds_of(trace.events, OPERATION_KINDS)])
 
 
 def _causes_suffice(trace: Trace) -> bool:
@@ -346,11 +346,11 @@ def _is_spread_over_files(trace: Trace) -> bool:
     """Return whether a history spans several files and lacks timestamps."""
     if len(trace.files) < 2 or _is_timed(trace):
         return False
-    of_histories = kinds_of(trace.events, _OF_HISTORIES).nonzero()[0]
+    of_histories = kinds_of(trace.events, OPERATION_KINDS).nonzero()[0]
     return trace.edges.merges_histories or len({trace.events[int(at)].place.file for at in of_histories}) > 1
 
 
 def _lines_contradict_timestamps(trace: Trace) -> bool:
     """Return whether a history could not be sorted, although its timestamps require it."""
-    times = times_of(trace.events)[marks_of(trace.events, "time") & kinds_of(trace.events, _OF_HISTORIES)]
+    times = times_of(trace.events)[marks_of(trace.events, "time") & kinds_of(trace.events, OPERATION_KINDS)]
     return bool((times[1:] < times[:-1]).any())

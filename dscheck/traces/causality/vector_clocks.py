@@ -24,38 +24,25 @@ from dscheck.traces.causality.vector_rules import (
     VectorFault,
     VectorResult,
 )
-from dscheck.traces.event_descriptions import described, placed, witness
+from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Fault, Witness
 
-
-@record
-class _Clocks:
-    """The vector clocks of a trace, by the rows of its columns."""
-
-    columns: Columns
-    rows: Numbers  # those that have a clock
-
-    def event(self, row: int) -> Event:
-        return self.columns.event(row)
-
-    def entry(self, row: int, column: int) -> int | None:
-        vector = self.event(row).vector
-        return None if vector is None else vector.get(self.columns.nodes[column], 0)
-
-    def witness(self, row: int, column: int) -> Witness:
-        """Present an event with one entry of its clock, if it has one."""
-        entry = self.entry(row, column)
-        return witness(self.event(row), "" if entry is None else f"{self.columns.nodes[column]}: {entry}")
-
-    def numbered(self, column: int, number: int) -> Event | None:
-        """Return the event of a node whose own entry is `number`."""
-        start, end = self.rows.searchsorted(self.columns.starts[column : column + 2])
-        own = self.columns.recorded_vectors[start:end, column]
-        at = int(own.searchsorted(number))
-        return self.event(int(self.rows[start + at])) if at < len(own) and own[at] == number else None
+# For each kind of fault: the reason, and how the expected value bounds the entry.
+_EXPLANATIONS = {
+    GAP: ("has {found} as its own entry, but the recorded events of {node} account for {expected}", ""),
+    DUPLICATE: ("has {found} as its own entry, like the event before it", ""),
+    BACKWARDS: ("has lowered entry {node} to {found}, but clock entries never decrease", "at least "),
+    DANGLING: ("knows event {found} of {node}, but the trace has only {expected}", "at most "),
+    CYCLE: ("comes after {other}, which knows event {found} of {node}: each would come before the other", ""),
+    NOT_CLOSED: (
+        "comes after {other}, which knows event {expected} of {node}, but its own clock does not",
+        "at least ",
+    ),
+    TOO_MUCH: ("knows event {found} of {node}, but what it has received explains only {expected}", ""),
+}
 
 
 @record
@@ -82,28 +69,28 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     """
     columns = columns_of(trace)
     stamped = marks_of(trace.events, "vector")
-    clocks = _Clocks(columns, np.flatnonzero(stamped[columns.index]))
-    require_memory(len(clocks.rows), len(columns.nodes))
+    rows = np.flatnonzero(stamped[columns.index])
+    require_memory(len(rows), len(columns.nodes))
     matrix = check_recorded_vectors(trace)
     if (fault := matrix.fault) is not None:
-        other = int(clocks.rows[fault.other]) if fault.other >= 0 else -1
-        explained = _explained(clocks, replace(fault, row=int(clocks.rows[fault.row]), other=other))
+        other = int(rows[fault.other]) if fault.other >= 0 else -1
+        explained = _explained(columns, rows, replace(fault, row=int(rows[fault.row]), other=other))
         deliveries = stamped[matching.send_of.deliveries].sum() + stamped[list(matching.candidates)].sum()
         return ClockResult(explained, matrix, int(deliveries))
     merges = Merges(trace, matching)
     fault = merges.first_fault()
     unexplained = merges.count_unexplained() if matching.send_of or matching.candidates else 0
-    found = _disagreement(trace, clocks, matching) if fault is None else _explained(clocks, fault)
+    found = _disagreement(trace, rows, matching) if fault is None else _explained(columns, rows, fault)
     return ClockResult(found, matrix, merges.count_deliveries(), unexplained)
 
 
-def _disagreement(trace: Trace, clocks: _Clocks, matching: Matching) -> Fault | None:
-    """Find two clocks that need different numbers for the events of a node that have no clock.
+def _disagreement(trace: Trace, rows: Numbers, matching: Matching) -> Fault | None:
+    """Find two clocks that need different numbers for the events of a node that have no clock. `rows` have one.
 
     If all deliveries in its past have a known send, each entry of a clock is the own entry of the last event of that
     node in this past. Own entries grow by 0 or 1 per event, and by 1 at an event with a clock.
     """
-    columns = clocks.columns
+    columns = columns_of(trace)
     if trace.header.gaps or marks_of(trace.events, "vector")[matching.send_of.sends].all():
         return None
     order = with_messages(program_order(columns), matching.send_of)
@@ -113,17 +100,17 @@ def _disagreement(trace: Trace, clocks: _Clocks, matching: Matching) -> Fault | 
         raise TableTooLarge(order.reason)
     is_blind = may_receive(trace)
     is_blind[matching.send_of.deliveries] = False
-    counts = order.known[clocks.rows]
-    counts[order.greatest_in_past(is_blind[columns.index].astype(np.int8))[clocks.rows] > 0] = 0
-    counts[np.arange(len(counts)), columns.node[clocks.rows]] = columns.rank()[clocks.rows] - 1
+    counts = order.known[rows]
+    counts[order.greatest_in_past(is_blind[columns.index].astype(np.int8))[rows] > 0] = 0
+    counts[np.arange(len(counts)), columns.node[rows]] = columns.rank()[rows] - 1
     at, node = np.nonzero(counts)
     row = columns.starts[node] + counts[at, node] - 1
-    number = columns.recorded_vectors[at, node] - (node == columns.node[clocks.rows[at]])
+    number = columns.recorded_vectors[at, node] - (node == columns.node[rows[at]])
     ranked = np.lexsort((number, row))
     steps = np.diff(number[ranked])
     for wrong in np.flatnonzero((np.diff(node[ranked]) == 0) & ((steps < 0) | (steps > np.diff(row[ranked]))))[:1]:
         pair = ranked[wrong : wrong + 2]
-        events = [clocks.event(int(one)) for one in clocks.rows[at[pair]]]
+        events = [columns.event(int(one)) for one in rows[at[pair]]]
         name = columns.nodes[node[pair[0]]]
         needs = [f"{name}: {number[one]} for {placed(columns.event(int(row[one])))}" for one in pair]
         reason = (
@@ -134,100 +121,23 @@ def _disagreement(trace: Trace, clocks: _Clocks, matching: Matching) -> Fault | 
     return None
 
 
-def _explained(clocks: _Clocks, fault: VectorFault) -> Fault:
-    reason, core = {
-        GAP: _gap,
-        DUPLICATE: _gap,
-        BACKWARDS: _backwards,
-        DANGLING: _dangling,
-        CYCLE: _cycle,
-        NOT_CLOSED: _not_closed,
-        TOO_MUCH: _too_much,
-    }[fault.kind](clocks, fault, clocks.event(fault.row), clocks.columns.nodes[fault.column])
-    return Fault(fault.kind, reason, core)
+def _explained(columns: Columns, rows: Numbers, fault: VectorFault) -> Fault:
+    """Describe a fault by its event, the one that it conflicts with, and the one that its clock should count."""
+    node, offender = columns.nodes[fault.column], columns.event(fault.row)
+    template, bound = _EXPLANATIONS[fault.kind]
 
+    def with_entry(event: Event, remark: str = "") -> Witness:
+        return witness(event, "" if event.vector is None else f"{node}: {event.vector.get(node, 0)}{remark}")
 
-_Explanation = tuple[str, tuple[Witness, ...]]
-
-
-def _numbered(event: Event) -> str:
-    """Describe an event together with the number by which clocks refer to it."""
-    number = None if event.vector is None else event.vector.get(event.node, 0)
-    is_named = number is None or described(event) == f"{event.node} event {number}"
-    return placed(event) + ("" if is_named else f", event {number} of {event.node}")
-
-
-def _gap(clocks: _Clocks, fault: VectorFault, offender: Event, _: str) -> _Explanation:
-    reason = f"{placed(offender)}: its own entry is {fault.found}, but "
-    if fault.other < 0:
-        reason += f"it is the first event of {offender.node} in the trace and must be 1"
-        return reason, (witness(offender, f"{offender.node}: {fault.found}, expected 1"),)
-    if (own := clocks.entry(fault.other, fault.column)) is None:
-        reason += f"it can be at most {fault.expected}"
-    else:
-        reason += f"the event of {offender.node} before it has {own}, so it must be {fault.expected}"
-    reason += "; events between them are missing" if fault.kind == GAP else ""
-    return reason, (clocks.witness(fault.row, fault.column), clocks.witness(fault.other, fault.column))
-
-
-def _backwards(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
-    if fault.other < 0:
-        return f"{placed(offender)}: entry {entry} is {fault.found}, which is negative", (witness(offender),)
-    had = clocks.entry(fault.other, fault.column)
-    reason = (
-        f"{placed(offender)}: entry {entry} is {fault.found}, but the event of {offender.node} before it has {had} "
-        "already; clock entries never decrease"
-    )
-    return reason, (clocks.witness(fault.row, fault.column), clocks.witness(fault.other, fault.column))
-
-
-def _dangling(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
-    has = f"{entry} has {fault.expected} events" if fault.expected else f"no event of {entry} is"
-    if fault.expected < np.diff(clocks.columns.starts)[fault.column]:
-        has = f"the clock of {entry} counts at most {fault.expected}"
-    core = [witness(offender, f"knows event {fault.found} of {entry}")]
-    if fault.expected:
-        core.append(
-            witness(clocks.event(int(clocks.columns.starts[fault.column + 1]) - 1), f"the last event of {entry}")
-        )
-    return f"{placed(offender)} knows event {fault.found} of {entry}, but {has} in the trace", tuple(core)
-
-
-def _cycle(clocks: _Clocks, fault: VectorFault, offender: Event, _: str) -> _Explanation:
-    other = clocks.event(fault.other)
-    reason = (
-        f"{placed(offender)} comes after {_numbered(other)}; but that one knows {offender.node} "
-        f"up to its event {fault.found}, and this is event {fault.expected + 1}: each would come before the other"
-    )
-    own = witness(offender, f"is event {fault.expected + 1} of {offender.node}")
-    return reason, (own, witness(other, f"knows event {fault.found} of {offender.node}"))
-
-
-def _not_closed(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
-    through = clocks.event(fault.other)
-    missing = clocks.numbered(fault.column, fault.expected)
-    core = [
-        witness(offender, f"{entry}: {fault.found}, expected at least {fault.expected}"),
-        witness(through, f"{entry}: {fault.expected}"),
-    ]
-    what = f"event {fault.expected} of {entry}"
-    if missing is not None:
-        core.append(witness(missing, "missing from its past"))
-        what += f" ({missing.place})"
-    reason = (
-        f"{placed(offender)} comes after {_numbered(through)}, which knows {what}; but its "
-        f"own clock knows {entry} only up to {fault.found}: {what} is missing from its past"
-    )
-    return reason, tuple(core)
-
-
-def _too_much(clocks: _Clocks, fault: VectorFault, offender: Event, entry: str) -> _Explanation:
-    core = [witness(offender, f"{entry}: {fault.found}, expected {fault.expected}")]
-    if fault.row not in clocks.columns.starts:
-        core.append(clocks.witness(fault.row - 1, fault.column))
-    sources = "it received nothing, and its earlier events explain"
+    core = [with_entry(offender, "" if fault.kind == CYCLE else f", expected {bound}{fault.expected}")]
+    if fault.kind == TOO_MUCH and fault.row not in columns.starts:
+        core.append(with_entry(columns.event(fault.row - 1)))
     if fault.other >= 0:
-        core.append(clocks.witness(fault.other, fault.column))
-        sources = f"its earlier events and the message sent at {core[-1].place} explain"
-    reason = f"{placed(offender)} knows too much: entry {entry} is {fault.found}, but {sources} only {fault.expected}"
-    return reason, tuple(core)
+        core.append(with_entry(columns.event(fault.other)))
+    other = f"{core[-1].text} ({core[-1].place})"
+    is_counted = (columns.node[rows] == fault.column) & (columns.recorded_vectors[:, fault.column] == fault.expected)
+    for row in rows[is_counted].tolist() if fault.kind in (NOT_CLOSED, DANGLING) else ():
+        role = "missing from its past" if fault.kind == NOT_CLOSED else f"the last event of {node}"
+        core.append(witness(columns.event(row), role))
+    reason = template.format(node=node, found=fault.found, expected=fault.expected, other=other)
+    return Fault(fault.kind, f"{placed(offender)} {reason}", tuple(core))

@@ -12,7 +12,7 @@ F. Mattern: Virtual time and global states of distributed systems. 1989.
 from collections.abc import Iterator
 
 from dscheck.base.record import record
-from dscheck.traces.events.arrays import Marks, Matrix, Numbers, np
+from dscheck.traces.events.arrays import Matrix, Numbers, np
 
 GAP = "gap"
 DUPLICATE = "duplicate"
@@ -23,6 +23,7 @@ NOT_CLOSED = "not causally closed"
 TOO_MUCH = "knows too much"
 _PRECEDENCE = (BACKWARDS, DANGLING, CYCLE, NOT_CLOSED, TOO_MUCH)  # earlier errors can cause later ones
 
+_MAX_MISSING = 10
 _CHUNK = 1 << 13  # rows at a time: the working set stays in the processor's cache
 
 
@@ -52,13 +53,13 @@ class VectorResult:
     Attributes:
         fault: the first error of the kind with the highest precedence, if any.
         learned: the number of increases in entries other than an event's own.
-        missing: for a trace with gaps, (row, column, value) of up to 100 references to missing events.
+        missing: for a trace with gaps, the column and the value of the first references to missing events.
         missing_count: the total number of such references.
     """
 
     fault: VectorFault | None
     learned: int
-    missing: tuple[tuple[int, int, int], ...] = ()
+    missing: tuple[tuple[int, int], ...] = ()
     missing_count: int = 0
 
 
@@ -70,46 +71,49 @@ def check_vectors(vectors: Matrix, starts: Numbers, *, gaps: bool = False) -> Ve
         starts: node `h` has the rows from `starts[h]` up to `starts[h + 1]`.
         gaps: events may be missing, so own entries may skip numbers and references may dangle.
     """
-    fault = _own_entries(vectors, starts, gaps=gaps)
-    if fault is not None:
+    nodes = np.repeat(np.arange(len(starts) - 1), np.diff(starts))
+    own = vectors[np.arange(len(vectors)), nodes].astype(np.int64)
+    if (fault := _own_entry_fault(nodes, own, gaps=gaps)) is not None:
         return VectorResult(fault, 0)
-    faults: dict[str, VectorFault] = {}
-    learned = 0
-    missing_count = 0
-    missing: list[tuple[int, int, int]] = []
-    lookup = _Lookup(vectors, starts) if gaps else None
+    faults: list[VectorFault] = []
+    learned = missing_count = 0
+    missing: list[tuple[int, int]] = []
     for node, first, block, before in _chunks(vectors, starts):
-        references = _references(vectors, starts, node, first, block, before, lookup)
-        learned += references.learned
-        missing_count += references.missing_count
-        missing += references.missing[: 100 - len(missing)]
-        for error in references.faults:
-            faults.setdefault(error.kind, error)
-    worst = next((faults[kind] for kind in _PRECEDENCE if kind in faults), None)
+        if (fell := block < before).any():
+            cell = np.argwhere(fell)[0]
+            row, found, least = first + int(cell[0]), int(block[*cell]), int(before[*cell])
+            faults.append(VectorFault(BACKWARDS, row, int(cell[1]), found, row - 1, least))
+        grew = block > before
+        grew[:, node] = False
+        at, column = np.divmod(np.flatnonzero(grew), block.shape[1])
+        value = block[at, column].astype(np.int64)
+        causes = _last_rows(own, starts, column, value, gaps=gaps)
+        has_cause = causes >= starts[column]
+        lost = np.flatnonzero(~has_cause | (own[causes] != value))
+        learned += len(at)
+        if gaps:
+            missing_count += len(lost)
+            missing += [(int(column[one]), int(value[one])) for one in lost[: _MAX_MISSING - len(missing)]]
+        for one in () if gaps else lost[:1]:
+            size = int(np.diff(starts)[column[one]])
+            faults.append(VectorFault(DANGLING, first + int(at[one]), int(column[one]), int(value[one]), -1, size))
+        faults += _reference_faults(vectors, node, first + at[has_cause], causes[has_cause])
+    worst = min(faults, key=lambda one: _PRECEDENCE.index(one.kind), default=None)
     return VectorResult(worst, learned, tuple(missing), missing_count)
 
 
-def _own_entries(vectors: Matrix, starts: Numbers, *, gaps: bool) -> VectorFault | None:
-    """Find the first event whose own entry does not follow that of its predecessor."""
-    late: VectorFault | None = None
-    for node in range(len(starts) - 1):
-        start = int(starts[node])
-        end = int(starts[node + 1])
-        own = vectors[start:end, node].astype(np.int64)
-        steps = np.diff(own, prepend=0)
-        wrong = np.flatnonzero(steps <= 0 if gaps else steps != 1)
-        if not len(wrong):
-            continue
-        back = np.flatnonzero(steps < 0)
-        at = int(back[0] if len(back) else wrong[0])
-        step = int(steps[at])
-        kind = BACKWARDS if step < 0 else GAP if step > 1 or at == 0 else DUPLICATE
-        expected = int(own[at] - step) + 1
-        fault = VectorFault(kind, start + at, node, int(own[at]), start + at - 1 if at else -1, expected)
-        if kind == BACKWARDS:
-            return fault
-        late = late or fault
-    return late
+def _own_entry_fault(nodes: Numbers, own: Numbers, *, gaps: bool) -> VectorFault | None:
+    """Find the first own entry that decreases, or else the first that does not follow its predecessor."""
+    is_first = np.diff(nodes, prepend=-1) != 0
+    before = np.where(is_first, 0, np.roll(own, 1))
+    if not (is_wrong := own <= before if gaps else own != before + 1).any():
+        return None
+    falls = own < before
+    row = int((falls if falls.any() else is_wrong).argmax())
+    kind = BACKWARDS if falls[row] else GAP if own[row] > before[row] or is_first[row] else DUPLICATE
+    return VectorFault(
+        kind, row, int(nodes[row]), int(own[row]), -1 if is_first[row] else row - 1, int(before[row]) + 1
+    )
 
 
 def _chunks(vectors: Matrix, starts: Numbers) -> Iterator[tuple[int, int, Matrix, Matrix]]:
@@ -126,96 +130,24 @@ def _chunks(vectors: Matrix, starts: Numbers) -> Iterator[tuple[int, int, Matrix
             yield node, first, block, before
 
 
-class _Lookup:
-    """Resolves clock entries to rows in a trace with gaps."""
-
-    def __init__(self, vectors: Matrix, starts: Numbers) -> None:
-        self.starts = starts
-        self.own = [
-            np.ascontiguousarray(vectors[starts[node] : starts[node + 1], node]) for node in range(len(starts) - 1)
-        ]
-
-    def rows(self, columns: Numbers, values: Numbers) -> tuple[Numbers, Marks]:
-        """Return the last row of each node up to the given number (or -1), and whether it has exactly that number."""
-        rows = np.full(len(columns), -1)
-        exact = np.zeros(len(columns), bool)
-        for node in np.unique(columns):
-            mine = np.flatnonzero(columns == node)
-            at = np.searchsorted(self.own[node], values[mine], "right") - 1
-            found = at >= 0
-            rows[mine[found]] = at[found] + self.starts[node]
-            exact[mine[found]] = self.own[node][at[found]] == values[mine[found]]
-        return rows, exact
+def _last_rows(own: Numbers, starts: Numbers, nodes: Numbers, entries: Numbers, *, gaps: bool) -> Numbers:
+    """Return, elementwise, the last row of a node that an entry counts, or else the row before its first."""
+    counts = np.clip(entries, 0, np.diff(starts)[nodes])
+    for node in np.unique(nodes) if gaps else ():
+        counts[nodes == node] = own[starts[node] : starts[node + 1]].searchsorted(entries[nodes == node], "right")
+    rows: Numbers = starts[nodes] + counts - 1
+    return rows
 
 
-@record
-class _ReferenceResult:
-    """The result of checking the references in a block of rows."""
-
-    faults: tuple[VectorFault, ...]
-    learned: int
-    missing: list[tuple[int, int, int]]
-    missing_count: int
-
-
-def _references(
-    vectors: Matrix,
-    starts: Numbers,
-    node: int,
-    first: int,
-    block: Matrix,
-    before: Matrix,
-    lookup: _Lookup | None,
-) -> _ReferenceResult:
-    """Check that every increased entry refers to an event with a strictly smaller clock."""
-    faults: list[VectorFault] = []
-    width = block.shape[1]
-    fell = block < before
-    if fell.any():
-        at, column = divmod(int(np.flatnonzero(fell)[0]), width)
-        least = int(before[at, column])
-        faults.append(VectorFault(BACKWARDS, first + at, column, int(block[at, column]), first + at - 1, least))
-    grew = block > before
-    grew[:, node] = False
-    cells = np.flatnonzero(grew)
-    at = cells // width
-    column = cells - at * width
-    value = block[at, column].astype(np.int64)
-    missing: list[tuple[int, int, int]] = []
-    missing_count = 0
-    if lookup is None:
-        wrong = value > (starts[1:] - starts[:-1])[column]
-        if wrong.any():
-            bad = int(np.flatnonzero(wrong)[0])
-            where = int(column[bad])
-            most = int(starts[where + 1] - starts[where])
-            faults.append(VectorFault(DANGLING, first + int(at[bad]), where, int(value[bad]), -1, most))
-            at = at[~wrong]
-            column = column[~wrong]
-            value = value[~wrong]
-        rows = starts[column] + value - 1
-    else:
-        rows, exact = lookup.rows(column, value)
-        lost = np.flatnonzero(~exact)
-        missing_count = len(lost)
-        missing = [(first + int(at[position]), int(column[position]), int(value[position])) for position in lost[:100]]
-        there = rows >= 0
-        rows = rows[there]
-        at = at[there]
-        column = column[there]
-    known = vectors.take(rows, axis=0)  # several times faster than indexing, for narrow rows
-    mine = block.take(at, axis=0)
-    cyclic = known[:, node] >= mine[:, node]
-    if cyclic.any():
-        bad = int(np.flatnonzero(cyclic)[0])
-        own = int(mine[bad, node])
-        faults.append(VectorFault(CYCLE, first + int(at[bad]), node, int(known[bad, node]), int(rows[bad]), own - 1))
-    more = known > mine
-    more[:, node] = False
-    if more.any():
-        bad, where = divmod(int(np.flatnonzero(more)[0]), width)
-        least = int(known[bad, where])
-        faults.append(
-            VectorFault(NOT_CLOSED, first + int(at[bad]), where, int(mine[bad, where]), int(rows[bad]), least)
-        )
-    return _ReferenceResult(tuple(faults), len(cells), missing, missing_count)
+def _reference_faults(vectors: Matrix, node: int, effects: Numbers, causes: Numbers) -> Iterator[VectorFault]:
+    """Check that some rows of one node have strictly greater clocks than the rows that they refer to."""
+    known = vectors.take(causes, axis=0)  # several times faster than indexing, for narrow rows
+    mine = vectors.take(effects, axis=0)
+    for at in np.flatnonzero(known[:, node] >= mine[:, node])[:1]:
+        yield VectorFault(CYCLE, int(effects[at]), node, int(known[at, node]), int(causes[at]), int(mine[at, node]) - 1)
+    lacks = known > mine
+    lacks[:, node] = False
+    if lacks.any():
+        bad, column = np.argwhere(lacks)[0].tolist()
+        found, least = int(mine[bad, column]), int(known[bad, column])
+        yield VectorFault(NOT_CLOSED, int(effects[bad]), column, found, int(causes[bad]), least)

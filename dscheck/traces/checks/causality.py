@@ -51,7 +51,7 @@ from dscheck.traces.causality.versions.comparison import UNKNOWN_SIBLING
 from dscheck.traces.causality.versions.inclusion import UNRECORDED
 from dscheck.traces.causality.versions.operations import paired_operations
 from dscheck.traces.causality.versions.records import VERSION_FIELDS, unknown_functions
-from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
+from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.event_descriptions import counted_with, listed_values, placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
@@ -217,9 +217,7 @@ def _clock_fault(
             unchecked.append(
                 f"{counted(result.matrix.missing_count, 'reference')} to events {lacking} cannot be checked"
             )
-            data["missing"] = [
-                {"node": columns.nodes[column], "event": number} for _, column, number in result.matrix.missing[:10]
-            ]
+            data["missing"] = [{"node": columns.nodes[at], "event": number} for at, number in result.matrix.missing]
     versions = _versions_of_any_copy(trace)
     for name, (fault, count) in (
         ("Lamport clocks", lamport_fault(trace, matching)),
@@ -397,8 +395,7 @@ def _order_fault(trace: Trace, columns: Columns, matching: Matching, counts: dic
         if cyclic is None and edges and "vector clocks" in counts:
             cyclic = happens_before(trace)
         if isinstance(cyclic, NoOrder) and cyclic.cycle:
-            core = tuple(witness(trace.events[at]) for at in cyclic.cycle)
-            return Fault(CYCLE, _describe_cycle(trace, cyclic.cycle), core)
+            return cyclic.fault(trace, CYCLE)
     if trace.header.order == "per-node":
         return None
     # By transitivity, it suffices to compare immediate causes.
@@ -421,23 +418,9 @@ def _order_fault(trace: Trace, columns: Columns, matching: Matching, counts: dic
     return Fault(EFFECT_FIRST, reason, (witness(event, "effect"), witness(cause, "cause")))
 
 
-def _describe_cycle(trace: Trace, cycle: tuple[int, ...]) -> str:
-    """Describe a cycle in which each message is received no later than the next is sent."""
-    steps = []
-    for at in range(0, len(cycle), 2):
-        receipt = trace.events[cycle[at + 1]]
-        following = trace.events[cycle[(at + 2) % len(cycle)]]
-        steps.append(f"{placed(receipt)} before {placed(following)}")
-    return (
-        f"{counted(len(steps), 'message')} cannot {'' if len(steps) == 1 else 'all '}be received after being sent: "
-        + ", and ".join(steps[:4])
-        + (", …" if len(steps) > 4 else "")
-    )
-
-
 DEFINITION = TraceCheck(
     CHECK,
     "The logical clocks are valid, and causes precede their effects.",
-    using_clock_bounds(CHECK, lambda trace, _: check(trace)),
+    lambda trace, _: check(trace),
     subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),
 )

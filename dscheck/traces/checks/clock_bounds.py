@@ -23,7 +23,7 @@ from dscheck.traces.causality.possible_sends import possible_sends
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.checks.causality import logical_clocks_allow
-from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, using_clock_bounds, words_of
+from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, words_of
 from dscheck.traces.checks.mutual_exclusion import unrecorded_holders
 from dscheck.traces.durations import in_unit
 from dscheck.traces.event_descriptions import counted_with, placed
@@ -229,7 +229,7 @@ def _validate(options: VerifyOptions) -> None:
 DEFINITION = TraceCheck(
     CHECK,
     "The timestamps are consistent with the bounds on clocks and message delays.",
-    using_clock_bounds(CHECK, _run),
+    _run,
     options=("skew", "drift_ppm", "delay_min", "delay_max", "lease"),
     header_fields=("lease",),
     validate=_validate,

@@ -23,7 +23,7 @@ from dscheck.traces.causality.known_order import (
 )
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
-from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds
+from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.event_descriptions import described, placed
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import recorded_id
@@ -192,7 +192,7 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
 DEFINITION = TraceCheck(
     CHECK,
     "One event can have happened before another.",
-    using_clock_bounds(CHECK, _run),
+    _run,
     options=("could_precede", "skew", "drift_ppm", "delay_min", "delay_max"),
     by_name=True,
     subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),

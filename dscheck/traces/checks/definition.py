@@ -4,9 +4,9 @@ from collections.abc import Callable
 
 from dscheck.base.diagnostics import UserError
 from dscheck.base.record import record
-from dscheck.traces.account import Cause, Doubt, Subject
+from dscheck.traces.account import Subject
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import TraceFinding, unknown
+from dscheck.traces.finding import TraceFinding
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.options import VerifyOptions
 
@@ -65,18 +65,6 @@ class TraceCheck:
             or (name in self.header_fields and header_value(trace.header, name))
             for name in self.required_by
         )
-
-
-def using_clock_bounds(check: str, run: RunCheck) -> RunCheck:
-    """Make the result of a check unknown if it raises `ValueError`, as invalid bounds on clocks cause."""
-
-    def guarded(trace: Trace, options: VerifyOptions) -> TraceFinding:
-        try:
-            return run(trace, options)
-        except ValueError as error:
-            return unknown(check, "bounds", Doubt(Cause.SETUP, f"{error}.", "Correct the bounds on the clocks."))
-
-    return guarded
 
 
 def words_of(trace: Trace, options: VerifyOptions) -> dict[str, str]:

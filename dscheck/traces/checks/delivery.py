@@ -45,7 +45,7 @@ from dscheck.traces.causality.unknown_senders import (
 )
 from dscheck.traces.checks.causality import logical_clocks_allow
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
-from dscheck.traces.event_descriptions import counted_with, described, placed, witness
+from dscheck.traces.event_descriptions import counted_with, placed, witness
 from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed
@@ -453,19 +453,13 @@ def _second_consumer(trace: Trace, matching: Matching) -> Fault | None:
 
 def _early(trace: Trace, matching: Matching) -> Fault | None:
     """Find a delivery that precedes its send by the file or by happens-before."""
-    events, order = trace.events, happens_before(trace)
+    order = happens_before(trace)
     if declares_causes_first(trace) and (fault := _early_by(trace, matching, "the order of the file", np.less)):
         return fault
     if isinstance(order, HappensBefore):
         return _early_by(trace, matching, "happens-before", order.before_all)
     cyclic = order if order.cycle else message_cycle(columns_of(trace), matching.edges())
-    if cyclic is None:
-        return None
-    sent, got = (events[index] for index in cyclic.cycle[:2])
-    core = tuple(witness(events[index]) for index in cyclic.cycle)
-    through = ", ".join(described(events[index]) for index in cyclic.cycle[2:6])
-    reason = f"{placed(got)} before {placed(sent)}"
-    return Fault(EARLY, reason + (f", by way of: {through}" if through else ", by happens-before"), core)
+    return None if cyclic is None else cyclic.fault(trace, EARLY)
 
 
 def _early_by_timestamps(trace: Trace, matching: Matching, *, assumed: bool) -> Fault | None:

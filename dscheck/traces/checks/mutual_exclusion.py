@@ -17,7 +17,7 @@ from dscheck.traces.causality.known_order import CLOCKS_AGREE, DECLARE_SKEW, IF_
 from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import message_assumptions
 from dscheck.traces.checks.claims import field_value
-from dscheck.traces.checks.definition import TraceCheck, using_clock_bounds, words_of
+from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import NOTHING, Event, Trace
 from dscheck.traces.events.history import HistoryError, history_of, operation_names
@@ -253,7 +253,7 @@ def _misuse(trace: Trace, use: LockUse) -> Exclusion | None:
 DEFINITION = TraceCheck(
     CHECK,
     "At most one node holds each lock at a time.",
-    using_clock_bounds(CHECK, lambda trace, options: check(trace, words_of(trace, options))),
+    lambda trace, options: check(trace, words_of(trace, options)),
     header_fields=("lease",),
     subjects=frozenset({Subject.LOCKS, Subject.MESSAGES, Subject.TIMES}),
 )

@@ -12,6 +12,7 @@ C. M. Chase, V. K. Garg: Detection of global predicates: techniques and their li
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
+from math import inf
 from operator import attrgetter
 from typing import Literal, NamedTuple
 
@@ -62,15 +63,11 @@ class Period(NamedTuple):
 
 
 def overlap_in_file(sections: Sequence[Section]) -> Overlap | None:
-    """Return the first overlap in a totally ordered file."""
-    latest: Section | None = None
-    for section in sorted(sections, key=_begins):
-        other = latest is not None and section.node != latest.node
-        if other and latest is not None and (latest.end is None or _begins(section) < latest.end):
-            return Overlap("overlap seen", latest, section)
-        if latest is None or (latest.end is not None and (section.end is None or section.end > latest.end)):
-            latest = section
-    return None
+    """Return the first overlap in a totally ordered file, where the index of an event is its time."""
+    pair = crossing(
+        [Period(-inf if one.start is None else one.start, inf if one.end is None else one.end, one) for one in sections]
+    )
+    return pair and Overlap("overlap seen", *pair)
 
 
 def overlaps_by_causes(sections: Sequence[Section], order: HappensBefore, heights: Numbers) -> Iterator[Overlap]:
@@ -133,10 +130,6 @@ def section_assumptions(sections: Sequence[Section]) -> Iterator[Assumption]:
     if unpaired := sum(section.start == section.end for section in sections):
         text = f"{counted(unpaired, 'section')} with a missing acquire or release: only the recorded end is checked."
         yield Assumption(AssumptionKind.SCOPE, text)
-
-
-def _begins(section: Section) -> int:
-    return -1 if section.start is None else section.start
 
 
 def _ends_before(first: Section, second: Section, order: HappensBefore) -> bool:

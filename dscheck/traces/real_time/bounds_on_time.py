@@ -123,18 +123,10 @@ def time_system(
         exact: take truncated timestamps as exact.
         copies: the send to assume for deliveries that have several. The others get the bounds that hold for any.
         or_later: a later copy than the one in `copies` may have arrived.
-
-    Raises:
-        ValueError: the drift is out of range.
     """
     columns = columns_of(trace)
-    faster = Fraction(1)
-    slower = Fraction(1)
-    if model.drift_ppm is not None:
-        if not 0 <= model.drift_ppm < 1_000_000:
-            raise ValueError(f"drift must be at least 0 and less than a million ppm, not {model.drift_ppm}")
-        drift = Fraction(model.drift_ppm, 1_000_000)
-        faster, slower = 1 / (1 + drift), 1 / (1 - drift)  # real time per clock tick
+    drift = Fraction(model.drift_ppm or 0, 1_000_000)
+    faster, slower = 1 / (1 + drift), 1 / (1 - drift)  # real time per clock tick
     scale = lcm(faster.denominator, slower.denominator)
     truncated = np.zeros(len(columns.row), np.int64) if exact else truncations(trace, columns)[columns.row]
     with_ticks = model.drift_ppm is not None and bool(truncated.any())

@@ -42,15 +42,9 @@ class Times:
 
 @record
 class NegativeCycle:
-    """A proof that the constraints are unsatisfiable.
-
-    Attributes:
-        bounds: the indices of the constraints along the cycle.
-        length: the sum of their weights, which is negative.
-    """
+    """A proof that the constraints are unsatisfiable: the indices of those along a cycle of negative weight."""
 
     bounds: tuple[int, ...]
-    length: int
 
 
 @gc_paused()
@@ -84,7 +78,7 @@ def solve(bounds: Bounds, start: Sequence[int]) -> Times | NegativeCycle:
             return Times(tuple(values), rounds)
         is_time_to_look = rounds & (rounds - 1) == 0 or rounds > bounds.variables  # It costs about one round.
         if is_time_to_look and (cycle := _cycle(bounds, predecessor)):
-            return NegativeCycle(cycle, sum(bounds.most[at] for at in cycle))
+            return NegativeCycle(cycle)
 
 
 def _sweeps(bounds: Bounds, start: Sequence[int]) -> tuple[dict[int, list[int]], dict[int, list[int]]]:

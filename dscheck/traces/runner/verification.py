@@ -279,18 +279,13 @@ class _Verification:
     def _read(self, source: str | Trace, reading: ReadOptions) -> Sequence[Trace]:
         """Return the executions in a source, or none if it cannot be read."""
         self._observer(_progress(name_of(source), "reading"))
-        if isinstance(source, Trace):
-            try:
+        try:
+            if isinstance(source, Trace):
                 trace = _to_join(source) if reading.among_others else replace(source, events=packed(source.events))
                 return (with_mapped_header(trace, reading),)
-            except TraceError as error:
-                self._report_unreadable(error)
-                return ()
-        if is_directory(source):
-            help_text = "check the path and its permissions, or name the files"
-            self._errors.append(Unreadable(source, 0, "no trace file was found in this directory", help_text))
-            return ()
-        try:
+            if is_directory(source):
+                help_text = "check the path and its permissions, or name the files"
+                raise TraceError(Place(source, 0), "no trace file was found in this directory", help_text)
             with self._limits.enforced(), self._reporting(source, "reading"):
                 traces = self._read_traces([source], self._options.format, reading)
             if reading.unread and any(trace.format != "native" and trace.header.spec is None for trace in traces):
@@ -301,7 +296,7 @@ class _Verification:
         except MemoryError:
             raise
         except Exception as error:  # noqa: BLE001 - the other files can still be read
-            self._report_internal_error(error, source)
+            self._report_internal_error(error, name_of(source))
         return ()
 
     def _reporting(self, file: str, activity: str) -> AbstractContextManager[None]:

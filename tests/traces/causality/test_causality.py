@@ -125,7 +125,7 @@ def test_a_cycle_of_messages_is_found_and_named(events: list[Event], data: st.Da
     if isinstance(order, NoOrder):
         assert finding.kind == "cycle"
         closure = nx.transitive_closure(graph)
-        assert len(order.cycle) >= 2
+        assert 2 <= len(order.cycle) <= 2 * len(NODES)
         for one, two in zip(order.cycle, (*order.cycle[1:], order.cycle[0]), strict=True):
             assert one == two or closure.has_edge(one, two)
     else:
@@ -164,36 +164,22 @@ def vectors(**clocks: list[dict[str, int]]) -> Trace:
 
 
 @pytest.mark.parametrize(
-    ("kind", "trace", "expected"),
+    ("kind", "trace", "lines"),
     [
-        ("gap", vectors(a=[{"a": 1}, {"a": 3}]), "has 1, so it must be 2; events between them are missing"),
-        ("gap", vectors(a=[{"a": 2}]), "it is the first event of a in the trace and must be 1"),
-        ("duplicate", vectors(a=[{"a": 1}, {"a": 1}]), "has 1, so it must be 2"),
-        ("backwards", vectors(a=[{"a": 2}, {"a": 1}]), "has 2 already"),
-        (
-            "backwards",
-            vectors(a=[{"a": 1, "b": 1}, {"a": 2}], b=[{"b": 1}]),
-            "entry b is 0, but the event of a before it has 1 already; clock entries never decrease",
-        ),
-        ("dangling reference", vectors(a=[{"a": 1, "b": 2}], b=[{"b": 1}]), "knows event 2 of b, but b has 1 events"),
-        (
-            "not causally closed",
-            vectors(a=[{"a": 1, "b": 1}], b=[{"b": 1, "c": 1}], c=[{"c": 1}]),
-            "event 1 of c (t.jsonl:3) is missing from its past",
-        ),
-        (
-            "cycle",
-            vectors(a=[{"a": 1, "b": 1}], b=[{"b": 1, "a": 1}]),
-            "that one knows a up to its event 1, and this is event 1: each would come before the other",
-        ),
+        ("gap", vectors(a=[{"a": 1}, {"a": 3}]), [2, 1]),
+        ("gap", vectors(a=[{"a": 2}]), [1]),
+        ("duplicate", vectors(a=[{"a": 1}, {"a": 1}]), [2, 1]),
+        ("backwards", vectors(a=[{"a": 2}, {"a": 1}]), [1, 2]),
+        ("backwards", vectors(a=[{"a": 1, "b": 1}, {"a": 2}], b=[{"b": 1}]), [2, 1]),
+        ("dangling reference", vectors(a=[{"a": 1, "b": 2}], b=[{"b": 1}]), [1, 2]),
+        ("not causally closed", vectors(a=[{"a": 1, "b": 1}], b=[{"b": 1, "c": 1}], c=[{"c": 1}]), [1, 2, 3]),
+        ("cycle", vectors(a=[{"a": 1, "b": 1}], b=[{"b": 1, "a": 1}]), [1, 2]),
     ],
 )
-def test_each_fault_is_named_with_its_values(kind: str, trace: Trace, expected: str) -> None:
+def test_each_fault_is_located(kind: str, trace: Trace, lines: list[int]) -> None:
     finding = causality.check(trace)
     assert (finding.outcome, finding.kind) == (REJECTED, kind)
-    assert expected in finding.reason
-    assert "t.jsonl:" in finding.reason
-    assert 1 <= len(finding.core) <= 4
+    assert [member.place.line for member in finding.core] == lines
 
 
 def exchange(sent: dict[str, int], got: dict[str, int]) -> TraceFinding:
@@ -211,11 +197,8 @@ def test_receive_clock_must_be_the_exact_merge() -> None:
     assert exchange({"a": 1}, {"a": 1, "b": 2}).outcome is ACCEPTED
     more = exchange({"a": 1}, {"a": 1, "b": 2, "c": 1})
     assert (more.kind, more.core[0].role) == ("knows too much", "c: 1, expected 0")
-    less = exchange({"a": 1}, {"b": 2})
-    assert less.kind == "not causally closed"
-    assert "b receives m from a (t.jsonl:4)" in less.reason
-    unexplained = exchange({"a": 1, "c": 1}, {"a": 1, "b": 2, "c": 1})
-    assert "it received nothing" in unexplained.reason
+    assert exchange({"a": 1}, {"b": 2}).kind == "not causally closed"
+    assert exchange({"a": 1, "c": 1}, {"a": 1, "b": 2, "c": 1}).kind == "knows too much"
 
 
 def test_hybrid_clocks_stay_near_the_time() -> None:

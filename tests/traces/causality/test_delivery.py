@@ -125,5 +125,4 @@ def test_vector_clocks_reveal_a_delivery_before_its_send() -> None:
     sent = Event("a", 1, kind="send", msg="m", vector={"a": 1, "b": 1})
     finding = delivery.check(trace_of([sent, got]))
     assert (finding.outcome, finding.kind) == (REJECTED, "received before sent")
-    assert "by happens-before" in finding.reason
     assert delivery.check(trace_of([replace(sent, vector={"a": 1}), got])).outcome is ACCEPTED

@@ -4,7 +4,6 @@ from dataclasses import replace
 from fractions import Fraction
 from itertools import pairwise
 
-import pytest
 import z3
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -66,7 +65,7 @@ def test_constraints_have_a_solution_or_a_negative_cycle(bounds: Bounds, data: s
                 assert tightest.most(i, j) == distances[i][j]
     else:
         cycle = solved.bounds
-        assert solved.length == sum(bounds.most[at] for at in cycle) < 0
+        assert sum(bounds.most[at] for at in cycle) < 0
         assert all(bounds.target[one] == bounds.source[two] for one, two in pairwise((*cycle, cycle[0])))
         assert len(set(cycle)) == len(cycle)
 
@@ -83,7 +82,7 @@ def test_the_verdict_is_that_of_z3(given_: tuple[Trace, ClockModel]) -> None:
     if finding.outcome is not NOT_ASKED:
         assert (finding.outcome is ACCEPTED) == isinstance(solved, Times)
     if isinstance(solved, NegativeCycle):
-        assert solved.length == sum(system.bounds.most[at] for at in solved.bounds) < 0
+        assert sum(system.bounds.most[at] for at in solved.bounds) < 0
         return
     real = RealTime(system, solved)
     for i in range(min(3, len(times))):
@@ -151,8 +150,6 @@ def test_check_is_skipped_without_bounds() -> None:
     events = stamped(("a", "send", "m", 10), ("b", "recv", "m", 5))
     assert clock_bounds.check(trace_of(events)).outcome is NOT_ASKED
     assert clock_bounds.check(trace_of(without(events, "time"), skew=1)).outcome is NOT_ASKED
-    with pytest.raises(ValueError, match="less than a million"):
-        clock_bounds.check(with_clock_model(trace_of(events), ClockModel(drift_ppm=1_000_000)))
 
 
 @settings(deadline=None)
