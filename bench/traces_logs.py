@@ -63,6 +63,17 @@ def etcd_role(number: int) -> Message:
     return f"5d923f548df014c{number % 5} became {fields['role']} at term {fields['term']}", {}
 
 
+def patroni_role(number: int) -> Message:
+    """Return the line that a leader of Patroni writes in every cycle."""
+    return "no action. I am (pg1), the leader with the lock", {"cycle": number}
+
+
+def lock_among_words(number: int) -> Message:
+    """Return an event whose shape never repeats."""
+    generator = random.Random(number)
+    return _word(generator), lock(number)[1] | {"user": _word(generator)}
+
+
 def request(generator: random.Random) -> Message:
     """Return an irrelevant message of one shape."""
     fields = {"method": "GET", "path": f"/api/orders/{generator.randrange(99999)}", "status": 200}
@@ -139,11 +150,14 @@ LOGS = {
     "kubectl": Log(as_text, prefix="[pod/shop-0/app] {}000000Z "),
     "json-varied": Log(as_json, other=varied),
     "text-varied": Log(as_text, other=varied),
+    "varied-half": Log(as_logfmt, 2, lock_among_words, varied),
     "etcd": Log(as_json, event=etcd_role),
+    "patroni-half": Log(as_text, 2, patroni_role),
     "pattern": Log(as_text),
 }
 OPTIONS = {
     "etcd": ["--mapping", "etcd"],
+    "patroni-half": ["--mapping", "patroni"],
     "pattern": [
         "--skip-unmatched",
         "--pattern",

@@ -219,25 +219,12 @@ _TYPED = frozenset(
     | {"hold", "term", "src"}
 )
 _GUESSED = frozenset({"key", "value", "result"})
+_NAMES = frozenset({"node", "peer", "msg", "op", "lock", "group"})
 _SCALARS = frozenset({"seq", "ts", "ts_err", "lc", "hold", "term"})
 _COUNT = re.compile(r"0|[1-9]\d{0,17}", re.ASCII)
 _WHOLE = re.compile(r"-?\d+", re.ASCII)
 # pandas writes an integer column with a missing value as `7.0` or `7,0`. These fields read that as 7.
-_NUMBERED = _GUESSED | {
-    "seq",
-    "lc",
-    "term",
-    "ts_err",
-    "node",
-    "peer",
-    "msg",
-    "op",
-    "lock",
-    "group",
-    "args",
-    "vars",
-    "vars_before",
-}
+_NUMBERED = _GUESSED | _NAMES | {"seq", "lc", "term", "ts_err", "args", "vars", "vars_before"}
 _WITH_POINT = re.compile(r"(-?\d+)[.,]0", re.ASCII)
 
 

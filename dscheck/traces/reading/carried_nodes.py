@@ -52,9 +52,6 @@ def with_carried_nodes(
     if shared := next((writer for writer in current if len(named[writer]) > 1), None):
         text = f"{shared} names several nodes. A line without one is assumed to come from the one named last."
         skipped.assume(Assumption(AssumptionKind.IDENTITY, text, EVERY_SUBJECT))
-    if nameless := next((writer for writer in current if not named[writer]), None):
-        text = f"{nameless} names no node, so all its lines are assumed to come from one."
-        skipped.assume(Assumption(AssumptionKind.IDENTITY, text))
     terms: dict[str, Any] = {}
     announcements: dict[tuple[str, ...], Place] = {}
     pending: dict[str, Place] = {}  # by writer, the first entry without a node since one was named

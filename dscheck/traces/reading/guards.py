@@ -21,7 +21,6 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause, Subject
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place, Trace
 from dscheck.traces.events.packed_events import column_of
-from dscheck.traces.events.recorded_values import frozen, text_of
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, unescaped
@@ -89,6 +88,7 @@ _PLACEHOLDER = lazy_pattern(r"\[(?:object Object|Object|Array|Circular|Redacted|
 _NEAR_PAIR = lazy_pattern(
     r""""(?:[^"\\]++|\\.)*+"?|(?<![\w.-])(?=(([\w.]++)( ?=> ?| ?= ?|:) *+[^\s=]{1,200}+(?!=)))\w"""
 )
+_VALUE_MEMBER = lazy_pattern(r"""["'](?:value|result)["']:""")
 _NAMES = ("node", "client", "key", "lock")
 _IDS = IDENTIFYING_KEYS | {"msgid", "messageid"}
 _IN_PROSE = ("peer", "action")  # Messages have these words before a colon.
@@ -96,10 +96,6 @@ _SPELLINGS = {"msg": ["msg_id", "message_id", "msgId", "messageId"]}
 
 # Spellings
 _FRACTION = lazy_pattern(r"-?(?<![\d.])\d++(?=[.eE])(?:\.\d++)?(?:[eE][+-]?\d++)?")
-_PAIR = r'(?<![\w.-])(?i:{})=("(?:[^"\\]++|\\.)*+"|\S*+(?: (?![\w.]++=)\S++)*+)'
-_VALUE = lazy_pattern(_PAIR.format("value|result"))
-_KEY = lazy_pattern(r'(?<![\w.-])(?i:key)=("?\w++"?)')
-_ANY_TEXT = "text"  # the noun of differences that are usually harmless, such as `None` and `nil`
 _NAME = "name"  # the noun of an entry in the other direction: for a text, the name that was read from it
 _TYPED_FIELDS = {"key": "`key`", "value": "`value`", "result": "`value`"}
 
@@ -177,8 +173,7 @@ class Guards:
     def check_readings(self, entry: Entry, plan: Plan | None, fields: Hashable) -> None:
         """Doubt an event with a second reading, unless its plan has settled that for these native `fields`."""
         place, logged, native = entry
-        has_two_values = isinstance(logged, LogRecord) and (logged.conflicts or logged.overruled)
-        if plan and fields in plan.has_one_reading and not has_two_values:
+        if plan and fields in plan.has_one_reading and not getattr(logged, "conflicts", None):
             return
         comparisons = self.spellings.comparisons
         problem = self._ambiguities.problem(logged, native, place) if self._is_service_log else ""
@@ -233,19 +228,14 @@ class Spellings:
     Attributes:
         first: for a noun such as "`key`" and what was read, the text and its location.
         comparisons: the number of texts that were added.
-        notes: an example of two values of operations that differ in a way which is assumed to be harmless.
     """
 
     def __init__(self, sources: Sequence[tuple[str, str]] = ()) -> None:
         """Take pairs of a record's key and the native field that is read from it."""
         renamed = ((key, _TYPED_FIELDS[field]) for key, field in sources if field in _TYPED_FIELDS)
         self._sources = [*_TYPED_FIELDS.items(), *renamed]
-        keys = {key for key, noun in self._sources if noun == "`value`"} - _TYPED_FIELDS.keys()
-        self._mapped_value = re.compile(_PAIR.format("|".join(map(re.escape, sorted(keys))))) if keys else None
-        self._replaces_value = any(key in keys and field == "value" for key, field in sources)
         self.first: dict[tuple[str, Hashable], tuple[str, Place]] = {}
         self.comparisons = 0
-        self.notes: tuple[Assumption, ...] = ()
 
     def problem(self, noun: str, read: Hashable, written: str, place: Place) -> str:
         """Add a text. If another one was read in the same way, say so, as the predicate of a sentence."""
@@ -255,25 +245,10 @@ class Spellings:
             return ""
         if noun == _NAME:
             return f"has the name {shortened(str(read))}, which is read as {shortened(written)}, unlike at {where}"
-        if noun == _ANY_TEXT:
-            texts = f"{shortened(earlier)} ({where}) and {shortened(written)} ({place})"
-            note = Assumption(
-                AssumptionKind.READING, f"The values {texts} are assumed to be equal.", [Subject.OPERATIONS]
-            )
-            self.notes = self.notes or (note,)
-            return ""
         return f"has the {noun} {shortened(written)}, which is not told apart from {shortened(earlier)} at {where}"
 
     def record_problem(self, cells: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> str:
         """Add the values of a record without types, in which `1.1` and `1.10` may be two versions."""
-        if "kind" in native or "f" in native:
-            whole = _VALUE.findall(str(cells[TEXT])) if TEXT in cells else [cells.get("value")]
-            if self._mapped_value and TEXT in cells and (self._replaces_value or not whole):
-                whole = self._mapped_value.findall(str(cells[TEXT])) or whole
-            if len(whole) == 1 and whole[0] is not None:
-                self.problem(_ANY_TEXT, frozen(native.get("value", native.get("result"))), str(whole[0]), place)
-            if not isinstance(native.get("key"), str) and (key := _KEY.search(str(cells.get(TEXT, "")))):
-                self.problem(_ANY_TEXT, ("key", frozen(native.get("key"))), key[1], place)
         for field, noun in _TYPED_FIELDS.items():
             if (value := native.get(field)) is None:
                 continue
@@ -333,7 +308,6 @@ class _Ambiguities:
         self._is_partial = mapping.is_partial
         self._mapped_keys = mapping.source_keys | mapping.source_paths
         self._value_keys = {"value", "result", *_paths_of(mapping, "value", "result")}
-        self._typed_keys = {*self._value_keys, "key", *_paths_of(mapping, "key")}
         self._id_keys = _paths_of(mapping, *_NAMES, "msg", "op")
         self._mapped_names = frozenset(_paths_of(mapping, *_NAMES))
         self._kind_keys = _keys_of(mapping, "kind")
@@ -360,10 +334,8 @@ class _Ambiguities:
                     or (is_time and resembles_time(one) and resembles_time(other))
                 ):
                     return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
-            for key, values in logged.overruled.items():
-                is_compared = not self._typed_keys.isdisjoint((key, key.lower()))
-                if is_compared and None not in values and self._is_read(key) and ("kind" in native or "f" in native):
-                    return f"gives `{key}` two values, {' and '.join(shortened(text_of(one)) for one in values)}"
+            if "kind" in native and "value" not in native and _VALUE_MEMBER.search(logged.unparsed):
+                return f"has a value that was not understood: {shortened(logged.unparsed)}"
             if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
                 return "may be two events, because it gives their kind twice"
             is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))

@@ -9,7 +9,6 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from itertools import chain
 
-from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.formats import timestamps
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import without_delay, written_time
@@ -18,8 +17,9 @@ from dscheck.traces.formats.timestamps import SECOND, TimeDefaults, parse_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import Entry
 from dscheck.traces.reading.detection.system_logs import LINE
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 
-HELD_BACK = "Lock owner: "
+_HELD_BACK = "Lock owner: "
 _OVERTAKING = "cleared rewind state after becoming the leader"
 _KLOG = lazy_pattern(r"[IWEF](\d{4})?(\d\d)(\d\d) (\d\d:[\d:.,]+)(Z?)")
 _OFFSET = lazy_pattern(r"(?<=\d) ?[+-]\d\d:?\d\d\Z")
@@ -29,15 +29,19 @@ _TIME_KEYS = ("ts", "asctime", "@timestamp", "timestamp", "time", "T", "t")
 _LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "L", "v")
 _LINE_KEYS = ("log", "message", "MESSAGE", "msg")
 _MAX_FORWARDERS = 4
-_NOTE = (
-    "A log has times in two layouts. Those without a year are assumed to be in that of the others, and those without a "
-    "zone in {}."
-)
-_NO_YEARS = Assumption(AssumptionKind.CLOCKS, "klog omits the year, so the logs are assumed to span under six months.")
 _MAX_SUFFIX = 50  # characters after the seconds of a date
 
 
-def with_own_times(entries: Iterator[Entry]) -> Iterator[Entry]:
+def with_comparable_times(entries: Iterator[Entry], mapping: FieldMapping, given: TimeDefaults) -> Iterator[Entry]:
+    """Correct the times that a named mapping has found. Without terms, they alone order the leaders."""
+    if "term" not in mapping.fields:
+        entries = _with_whole_dates(_with_own_times(entries), given)
+    if _HELD_BACK in str(mapping.detect):
+        entries = _with_held_back_lines(entries, given)
+    return _with_one_scale(entries, given)
+
+
+def _with_own_times(entries: Iterator[Entry]) -> Iterator[Entry]:
     """Correct the time of collection by the timestamps of a line of JSON or logfmt."""
     for entry in entries:
         collected, line = entry.logged.get(TIME), str(entry.logged.get(LINE, ""))
@@ -67,7 +71,7 @@ def _own_times(line: str) -> Iterator[str]:
             yield from map(str, filter(None, (prefix.get(TIME), written_time(line))))
 
 
-def with_whole_dates(entries: Iterator[Entry], given: TimeDefaults, notes: list[str]) -> Iterator[Entry]:
+def _with_whole_dates(entries: Iterator[Entry], given: TimeDefaults) -> Iterator[Entry]:
     """Extend the time that a rule found to the whole date in the line, such as one that ends in `PM` or `GMT+1`.
 
     A date in klog's form loses its year unless the lines that omit it are given one.
@@ -76,7 +80,6 @@ def with_whole_dates(entries: Iterator[Entry], given: TimeDefaults, notes: list[
         text, line = str(entry.native.get("ts", "")), str(entry.logged.get(LINE, ""))
         if (klog := _KLOG.fullmatch(text)) and klog[1] and not given.year:
             entry.native["ts"] = text[0] + text[klog.end(1) :]
-            notes += [] if _NO_YEARS in notes else [_NO_YEARS]
         elif ":" in text and not klog:
             rest = line.partition(text)[2][:_MAX_SUFFIX].partition("\t")[0].partition('"')[0]
             if rest and not LEVEL.match(rest.lstrip()):
@@ -84,17 +87,17 @@ def with_whole_dates(entries: Iterator[Entry], given: TimeDefaults, notes: list[
         yield entry
 
 
-def with_held_back_lines(entries: Iterator[Entry], given: TimeDefaults) -> Iterator[Entry]:
+def _with_held_back_lines(entries: Iterator[Entry], given: TimeDefaults) -> Iterator[Entry]:
     """Give a line that Patroni has held back the time of the line that overtook it.
 
-    Its logger delays `HELD_BACK` until the next line of the same thread. The promoting thread may write in the
+    Its logger delays `_HELD_BACK` until the next line of the same thread. The promoting thread may write in the
     meantime, which would look like a step of the clock.
     """
     overtaking: dict[str, str] = {}  # by node
     for entry in entries:
         node, text = str(entry.native["node"]), str(entry.native.get("ts", ""))
         line = str(entry.logged.get(LINE, ""))
-        if (previous := overtaking.pop(node, "")) and HELD_BACK in line and "role" not in entry.native:
+        if (previous := overtaking.pop(node, "")) and _HELD_BACK in line and "role" not in entry.native:
             if _lead(previous, text, given) > 0:
                 entry.native["ts"] = previous
         elif _OVERTAKING in line:
@@ -102,7 +105,7 @@ def with_held_back_lines(entries: Iterator[Entry], given: TimeDefaults) -> Itera
         yield entry
 
 
-def with_one_scale(entries: Iterator[Entry], given: TimeDefaults, notes: list[str]) -> Iterator[Entry]:
+def _with_one_scale(entries: Iterator[Entry], given: TimeDefaults) -> Iterator[Entry]:
     """Rewrite the time of each entry without a role, if only one of it and the latest role's is in klog's form."""
     first = []
     for entry in entries:
@@ -113,9 +116,6 @@ def with_one_scale(entries: Iterator[Entry], given: TimeDefaults, notes: list[st
         yield from first
         return
     model, previous = str(entry.native.get("ts", "")), ""
-    note = Assumption(
-        AssumptionKind.CLOCKS, _NOTE.format(given.zone or "the zone that the others name, or else in UTC")
-    )
     for entry in chain(first, entries):
         text = str(entry.native.get("ts", ""))
         if "role" in entry.native:
@@ -123,7 +123,6 @@ def with_one_scale(entries: Iterator[Entry], given: TimeDefaults, notes: list[st
         elif text:
             if not (given.zone and given.year) and (converted := _like(model, text, given.zone)):
                 entry.native["ts"] = text = converted
-                notes += [] if note in notes else [note]
             # A time without a fraction may seem to precede the one before it only for that reason.
             if not _FRACTION.search(text) and _FRACTION.search(previous) and 0 < _lead(previous, text, given) < SECOND:
                 entry.native["ts"] = text = previous

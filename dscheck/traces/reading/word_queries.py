@@ -167,11 +167,11 @@ class WordIndex:
 
     @cached_property
     def _words(self) -> list[str]:
-        return _padded_lines(self._tokens.translate(_AS_WORDS))
+        return f" {self._tokens.translate(_AS_WORDS).decode()}".replace("\n", " \n ").split("\n")
 
     @cached_property
     def _keys(self) -> list[str]:
-        return _padded_lines(self._block.translate(_AS_KEYS, _JOINERS).replace(b"=", b" = "))
+        return self._block.translate(_AS_KEYS, _JOINERS).decode().split("\n")
 
     def _pruned(self, query: Query) -> Query:
         if isinstance(query, Word):
@@ -182,7 +182,8 @@ class WordIndex:
 
     def _among(self, query: Query, indices: Sequence[int]) -> Sequence[int]:
         if isinstance(query, Word) and query.is_key:
-            has_key, lines = re.compile(f"{query.text} *=").search, self._keys
+            key = query.text.strip()  # An expression that begins with a literal is searched much faster.
+            has_key, lines = re.compile(f"{key}(?<![a-z0]{key}) *=").search, self._keys
             return [index for index in indices if has_key(lines[index])]
         if isinstance(query, Word):
             text, lines = query.text, self._words
@@ -197,7 +198,3 @@ class WordIndex:
                 found += selected
                 indices = list(filterfalse(selected.__contains__, indices))
         return found
-
-
-def _padded_lines(text: bytes) -> list[str]:
-    return f" {text.decode()}".replace("\n", " \n ").split("\n")

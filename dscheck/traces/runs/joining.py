@@ -152,7 +152,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
             replace(made, header=header, notes=(why, *made.notes, *of_files), files=files, spans=kept, **unread)
         )
     unread["time_bases"], assumed = joined_time_bases(traces, rotated=rotated)
-    notes = tuple(dict.fromkeys((why, *spellings.notes, *notes, *assumed)))
+    notes = tuple(dict.fromkeys((why, *notes, *assumed)))
     nodes = dict.fromkeys(chain.from_iterable(trace.header.nodes for trace in traces))
     seen = Counter(node for trace in traces for node in nodes_in(trace.events))
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}

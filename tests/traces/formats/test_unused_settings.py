@@ -42,8 +42,6 @@ NOTED = {
     "keep that keeps all": (SHIVIZ, {"mapping": "keep = event"}, "`keep`"),
     "messages": (lines(*MESSAGE), {"mapping": "messages = in-order"}, "`messages`"),
     "carry": (LOG, {"mapping": "carry = node"}, "without a rule for `node`"),
-    "keep that drops its kind": (lines({"kind": "send"}, *MESSAGE), {"mapping": RULES + "send.keep = node"}, "`send.`"),
-    "header rule of a kind": (lines(*MESSAGE), {"mapping": RULES + "send.header.gaps = true"}, "`send.`"),
 }
 DOUBTED = {
     "delimiter that matches": (f"{LOG}---\n{LOG}", {"delimiter": "^---$"}, "one file per execution"),

@@ -47,12 +47,9 @@ from dscheck.traces.reading.detection.log_fields import (
     uninterpreted_text,
 )
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS, SHARED_KEYS, node_key
-from dscheck.traces.reading.detection.system_logs import LINE, is_overlooked, joins_two_events, whole_id
+from dscheck.traces.reading.detection.system_logs import LINE, is_overlooked, joins_two_events, plan_of_line, whole_id
 from dscheck.traces.reading.draft import RecordSample, mapping_advice
-from dscheck.traces.reading.guards import (
-    Guards,
-    Spellings,
-)
+from dscheck.traces.reading.guards import Guards, Spellings
 from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.reading.mapping.expressions import as_text
 from dscheck.traces.reading.mapping.mapping_notes import mapping_doubts, mapping_notes
@@ -64,13 +61,7 @@ from dscheck.traces.reading.mapping.whole_operations import (
     split_operation,
     value_of_completion,
 )
-from dscheck.traces.reading.mixed_layouts import (
-    HELD_BACK,
-    with_held_back_lines,
-    with_one_scale,
-    with_own_times,
-    with_whole_dates,
-)
+from dscheck.traces.reading.mixed_layouts import with_comparable_times
 from dscheck.traces.reading.plans import Plan
 from dscheck.traces.reading.signals import may_change_lock, resembles_event
 from dscheck.traces.reading.skipped_lines import OUTCOME, Outcome, SkippedLines
@@ -167,15 +158,8 @@ class MappedReader:
         if self._has_chatter and self.mapping.is_partial and "seq" not in self.mapping.fields:
             entries = self._without_foreign_numbers(entries)
         entries = self._with_nodes(entries)
-        compares_times = self.mapping.detect is not None and "term" not in self.mapping.fields  # of its leaders
-        if compares_times:
-            entries = with_own_times(entries)
         if self.mapping.detect is not None:
-            if compares_times:
-                entries = with_whole_dates(entries, options.times, self._notes)
-            if HELD_BACK in self.mapping.detect:
-                entries = with_held_back_lines(entries, options.times)
-            entries = with_one_scale(entries, options.times, self._notes)
+            entries = with_comparable_times(entries, self.mapping, options.times)
         events = self._events(entries, keeps_direction=format_name == JOURNAL)
         self.skipped.settle()
         if not events:
@@ -189,9 +173,8 @@ class MappedReader:
         timing = self._timing(events)
         for place in self._carried_among_several if format_name not in (JOURNAL, CLOUDWATCH) else ():  # They sort.
             if newest_first(sorted(timing.events, key=lambda event: event.place.line)):
-                self.skipped.doubt(
-                    place.line, "has no node, and `carry` cannot choose one if the newest line is first", Cause.ORDER
-                )
+                problem = "has no node, and `carry` cannot choose one if the newest line is first"
+                self.skipped.doubt(place.line, problem, Cause.ORDER)
         declared = self._header(TraceHeader(order, unit=timing.unit))
         events, builder, order_facts = in_order_of_time(
             timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL
@@ -209,7 +192,6 @@ class MappedReader:
             *timing.notes,
             *self._notes,
             *self._guards.writers.notes,
-            *self._spellings.notes,
             *clock_notes,
             *omitted_node_notes(declared.nodes, header.nodes),
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
@@ -327,9 +309,10 @@ class MappedReader:
             yield entry
 
     def _check_line_of_system(self, line: int, text: str) -> None:
-        if is_overlooked(self.mapping, text, is_chosen=self._options.system is None):
+        plan = plan_of_line(text)
+        if plan.may_have_signal and is_overlooked(self.mapping, text, is_chosen=self._options.system is None):
             self.skipped.doubt(line, f"looks like an event that {self.mapping.file} does not know: {shortened(text)}")
-        if joins_two_events(self.mapping, text):
+        if joins_two_events(self.mapping, text, plan):
             self.skipped.doubt(line, "holds two events, of which only one is read")
 
     def _keeps(self, logged: dict[str, Any], place: Place, node: str) -> bool:
@@ -418,8 +401,7 @@ class MappedReader:
         if "node" not in self.mapping.fields:
             entries = self._with_detected_nodes(entries)
         elif self.mapping.carry:
-            by_order = self._carried_among_several
-            entries = with_carried_nodes(list(entries), self.skipped, by_order, self._named)
+            entries = with_carried_nodes(list(entries), self.skipped, self._carried_among_several, self._named)
         for entry in entries:
             if entry.native.get("node") is not None:
                 if self._has_chatter:

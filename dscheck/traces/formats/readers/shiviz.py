@@ -336,4 +336,4 @@ class _Execution:
         return events, facts
 
     def notes(self) -> tuple[str, ...]:
-        return (*self.spellings.notes, *self.builder.pairing.notes(), *self.builder.unread())
+        return (*self.builder.pairing.notes(), *self.builder.unread())

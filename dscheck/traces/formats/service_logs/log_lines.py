@@ -13,7 +13,7 @@ from functools import cache, lru_cache
 from typing import Any
 
 from dscheck.traces.events.event import NOTHING
-from dscheck.traces.events.recorded_values import Unserializable, exact_number, frozen
+from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, may_have_open_quote, pairs_in
@@ -63,7 +63,6 @@ _DATA_KEY = lazy_pattern(r"key|value|result|(?:vars|vars_before|args)\.[^\s=]++"
 _OBJECT_MEMBER = lazy_pattern(r'[{,] ?"\w+" ?:')
 _PYTHON_COMMENT = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?|(#[^\r\n]*+)""")
 _MAY_BE_ROUNDED = lazy_pattern(r"[\d._]{16}|[\d.][eE][+-]?[\d_]{3}|0[xX]\w{16}")
-_MAX_BITS = 14_284  # Python reads a longer hexadecimal number, but refuses to print its more than 4,300 digits.
 TRACEBACK_START = "Traceback (most recent call last):"
 _EXCEPTION = lazy_pattern(r"(?:\w++\.)*+(?:_?[A-Z]\w*[a-z]\w*+|timeout|\w*error)(?:: |\Z)")
 _MARGIN = " \t+|│"  # Exception groups and Rich draw lines beside a traceback.
@@ -83,7 +82,6 @@ class LogRecord(dict[str, Any]):
 
     Attributes:
         conflicts: two of the values of each key that has several.
-        overruled: two values of a key that are no conflict, as one is null or they differ only in their types.
         lifted: the keys of the objects whose members were all copied to the record.
         following: for each key of a `key=value` pair, the words that may be the rest of its value. Other keys whose
             values were logged without a type are here too.
@@ -99,7 +97,6 @@ class LogRecord(dict[str, Any]):
     following: dict[str, str] = {}  # noqa: RUF012 - like `conflicts`
     with_type: frozenset[str] = frozenset()
     written: Mapping[str, str] = NOTHING
-    overruled: dict[str, tuple[Any, Any]] = {}  # noqa: RUF012 - like `conflicts`
     lifted: frozenset[str] = frozenset()
     repeated: Collection[str] = ()
     unparsed = ""
@@ -109,12 +106,8 @@ class LogRecord(dict[str, Any]):
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
         earlier = self.get(key)
-        if earlier is None or value is None:
-            if key in self and earlier is not value:
-                self._overrule(key, earlier, value)
-        elif earlier is not value and _comparable(key, earlier) != _comparable(key, value):
-            self.conflicts = self.conflicts or {}
-            self.conflicts[key] = (earlier, value)
+        if earlier is not None and value is not None and _comparable(key, earlier) != _comparable(key, value):
+            self.conflicts = {**self.conflicts, key: (earlier, value)}
         self[key] = earlier if value is None else value
 
     def add_default(self, key: str, value: Any) -> None:
@@ -133,8 +126,8 @@ class LogRecord(dict[str, Any]):
         own = self.get(key)
         if own is not None and value is not None:
             one, other = _meaning(own, is_text=key in self.following), _meaning(value, is_text=is_text)
-            if frozen(one) != frozen(other):
-                self._overrule(key, one, other)
+            if frozen(one) != frozen(other) and _DATA_KEY.fullmatch(key):
+                self.conflicts = {**self.conflicts, key: (one, other)}
         elif is_text and own is None and key not in self.following:
             self.following = self.following or {}
             self.following[key] = ""
@@ -143,11 +136,6 @@ class LogRecord(dict[str, Any]):
             if has_type:
                 self.with_type |= {key}
         self.add_default(key, value)
-
-    def _overrule(self, key: str, one: Any, other: Any) -> None:
-        self.overruled = self.overruled or {}
-        if None in self.overruled.get(key, (None,)):
-            self.overruled[key] = (one, other)
 
     def copy_key(self, key: str, known: str) -> None:
         """Give another spelling of a key its value, and all that is known about how it was written."""
@@ -158,10 +146,8 @@ class LogRecord(dict[str, Any]):
             self.written = {known: self.written[key], **self.written}
         if key in self.repeated:
             self.repeated = {*self.repeated, known}
-        for pairs in (self.conflicts, self.overruled):
-            for path in [path for path in pairs if f"{path}.".startswith(f"{key}.")]:
-                values = pairs.pop(path)
-                pairs.setdefault(known + path.removeprefix(key), values)
+        for path in [path for path in self.conflicts if f"{path}.".startswith(f"{key}.")]:
+            self.conflicts.setdefault(known + path.removeprefix(key), self.conflicts.pop(path))
 
     def keeps(self, key: str, added: Any) -> bool:
         """Return false if a null was added under a key that has a value, whose type it must not affect."""
@@ -326,7 +312,6 @@ def _record(preamble: Mapping[str, Any], text: str) -> LogRecord:
         if label and record.keys().isdisjoint((label[1], "value")):
             record.label = label[1]
         record.conflicts = {**before.conflicts, **record.conflicts}
-        record.overruled = before.overruled | record.overruled
         for key, value in before.items():
             record.add_member(key, value, is_text=key in before.following)
         record.following = {key: words for key, words in before.following.items() if record.keeps(key, before[key])}
@@ -417,56 +402,37 @@ def nested_object(value: Any) -> dict[str, Any] | None:
     return value if isinstance(value, dict) else None
 
 
-class _ExactNumbers(ast.NodeTransformer):
-    """Reads the fractions of a Python literal like those of JSON, without rounding."""
-
-    def __init__(self, text: str) -> None:
-        self._lines = text.encode().splitlines()
-
-    def visit(self, node: ast.AST) -> Any:
-        match node:
-            case ast.Constant(float()) | ast.UnaryOp(operand=ast.Constant(float())):
-                text = self._lines[node.lineno - 1][node.col_offset : node.end_col_offset].decode().replace(" ", "")
-                try:
-                    return ast.Constant(exact_number(text))
-                except ValueError:  # Python would read every number that is too large as infinity.
-                    return ast.Constant(Unserializable(text))
-            case ast.Constant(int(number)) if number.bit_length() > _MAX_BITS:
-                return ast.Constant(Unserializable(hex(number)))
-        return self.generic_visit(node)
-
-
 def _object(text: str) -> LogRecord | None:
     """Parse a JSON object or the `repr` of a Python dict."""
-    if not text.startswith("{'") or len(text) > _MAX_PYTHON_LITERAL:
-        if (members := object_or_none(text)) is None:
-            return None
-        record = LogRecord(members)
-        record.conflicts = repeated_keys(text, members)
-        match members:
-            case {"instant": {"epochSecond": int(second), "nanoOfSecond": int(nanosecond)}}:  # log4j2
-                fraction = f"{nanosecond:09}".removesuffix("000").removesuffix("000")  # its clock may be coarser
-                record[NESTED_TIME] = f"{second}.{fraction}"
-            case {"t": {"$date": str(date)}}:  # MongoDB
-                record[NESTED_TIME] = date
-        return record
+    if text.startswith("{'") and len(text) <= _MAX_PYTHON_LITERAL:
+        return _python_dict(text)
+    if (members := object_or_none(text)) is None:
+        return None
+    record = LogRecord(members)
+    record.conflicts = repeated_keys(text, members)
+    match members:
+        case {"instant": {"epochSecond": int(second), "nanoOfSecond": int(nanosecond)}}:  # log4j2
+            fraction = f"{nanosecond:09}".removesuffix("000").removesuffix("000")  # its clock may be coarser
+            record[NESTED_TIME] = f"{second}.{fraction}"
+        case {"t": {"$date": str(date)}}:  # MongoDB
+            record[NESTED_TIME] = date
+    return record
+
+
+def _python_dict(text: str) -> LogRecord | None:
+    """Parse the `repr` of a dict. Return None for another literal whose digits or keys Python would lose."""
     try:
         with warnings.catch_warnings(action="ignore"):
             tree = ast.parse(text, mode="eval").body
-            if _MAY_BE_ROUNDED.search(text):
-                tree = _ExactNumbers(text).visit(tree)
             value = ast.literal_eval(tree)
+        dicts = (node for node in ast.walk(tree) if isinstance(node, ast.Dict))
+        has_repeated_key = any(len(ast.literal_eval(node)) < len(node.keys) for node in dicts)
+        is_lossy = has_repeated_key or (_MAY_BE_ROUNDED.search(text) and repr(value) != text)
     except (ValueError, TypeError, SyntaxError, MemoryError, RecursionError):
         return None
-    # Python takes the rest of a line after `#` for a comment, but rsyslog writes a line end as `#012`.
-    comment = "".join(_PYTHON_COMMENT.findall(text)) if "#" in text else ""
-    if not isinstance(tree, ast.Dict) or may_hold_event(comment):
+    if is_lossy:
         return None
-    record = LogRecord({str(key): encode(item) for key, item in value.items()})
-    if len(value) < len(tree.keys):
-        for key, item in zip(tree.keys, tree.values, strict=True):
-            record.add_member(str(key and ast.literal_eval(key)), encode(ast.literal_eval(item)))
-    for key, item in zip(tree.keys, tree.values, strict=True):
-        if any(isinstance(node, ast.Dict) and len(ast.literal_eval(node)) < len(node.keys) for node in ast.walk(item)):
-            record.add_default(str(key and ast.literal_eval(key)), ast.unparse(item))
-    return record
+    comment = "".join(_PYTHON_COMMENT.findall(text)) if "#" in text else ""  # rsyslog writes a line end as `#012`.
+    if not isinstance(value, dict) or may_hold_event(comment):
+        return None
+    return LogRecord({str(key): encode(item) for key, item in value.items()})

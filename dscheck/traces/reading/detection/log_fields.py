@@ -225,7 +225,6 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
     for outer in objects:  # Objects further inside add no field, but they may contradict one.
         if isinstance(outer, LogRecord):
             record.conflicts = outer.conflicts | record.conflicts
-            record.overruled = outer.overruled | record.overruled
         for key in NESTED_FIELDS:
             if key in outer and (nested := nested_object(outer[key])):
                 objects.append(nested)

@@ -7,6 +7,7 @@ that looks like an event but is unknown to the mapping therefore prevents accept
 import re
 from functools import cache, lru_cache
 from itertools import islice
+from typing import NamedTuple
 
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.mapping.expressions import ABSENT
@@ -14,6 +15,7 @@ from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.mapping_parser import parse_mapping
 from dscheck.traces.reading.mapping.named_mappings import mapping_names, named_mapping_text
 from dscheck.traces.reading.signals import ROLE_FIELD, STEP_KEY, leader_claim, resembles_event
+from dscheck.traces.reading.thresholds import NEVER, THRESHOLDS
 
 LINE = "line"  # the group in which the pattern of a named mapping captures the whole line
 
@@ -27,7 +29,7 @@ _JOINED_START = lazy_pattern(
 _LONG_ID = lazy_pattern(r"\b[0-9a-f]{40}\b")
 _SHORT_ID_LENGTH = 12
 _MAX_TIMES = 8  # that are examined in one line
-_TO_ZEROS = bytes.maketrans(b"123456789", b"000000000")
+_TO_ONES = bytes.maketrans(b"023456789", b"111111111")  # `is_leader=1` is a signal, unlike `is_leader=0`.
 
 
 @cache
@@ -46,30 +48,48 @@ def covers(name: str, head: str) -> bool:
     return not STEP_KEY.search(head) and not any(is_overlooked(_named_mapping(name), line) for line in lines)
 
 
-def joins_two_events(mapping: FieldMapping, line: str) -> bool:
+class LinePlan(NamedTuple):
+    """Where the lines that differ only in their digits need a closer look. The rules still see every line.
+
+    Attributes:
+        joined: the start of a second record.
+        breaks: the further times and escaped line ends.
+    """
+
+    may_have_signal: bool
+    joined: re.Match[str] | None
+    breaks: tuple[re.Match[str], ...]
+
+
+def plan_of_line(line: str) -> LinePlan:
+    """Return the plan for the shape of a line."""
+    text = line.encode(errors="surrogatepass")
+    return _plan(text if "#012" in line or THRESHOLDS.get() is NEVER else text.translate(_TO_ONES))  # rsyslog's `\n`
+
+
+@lru_cache(maxsize=4096)
+def _plan(shape: bytes) -> LinePlan:
+    line = shape.decode(errors="surrogatepass")
+    times = list(islice(_TIME_OF_DAY.finditer(line), _MAX_TIMES))
+    joined = _JOINED_START.search(line, times[0].end() if times and not line.startswith(("{", "[{")) else 0)
+    return LinePlan(_has_signal(line), joined, (*times[1:], *islice(_LINE_END.finditer(line), _MAX_TIMES)))
+
+
+def _has_signal(text: str) -> bool:
+    return bool(resembles_event(text) or ROLE_FIELD.search(text) or leader_claim(text, {}))
+
+
+def joins_two_events(mapping: FieldMapping, line: str, plan: LinePlan) -> bool:
     """Return whether a line has an event in a second record, as when a line end was lost.
 
     A mere further timestamp may follow the prefix of a collector, so it counts only between two roles.
     """
-    joined, breaks = _possible_starts(line.encode(errors="surrogatepass").translate(_TO_ZEROS))
+    _, joined, breaks = plan
     rest = line[joined.start() :] if joined else ""
     # A date may also be part of a name, unlike the header of a line of klog or Sentinel.
     if joined and (has_role(mapping, rest) or (joined["header"] and mapping.keeps({LINE: rest}))):
         return True
     return any(has_role(mapping, line[: at.start()]) and has_role(mapping, line[at.start() :]) for at in breaks)
-
-
-@lru_cache(maxsize=1024)
-def _possible_starts(layout: bytes) -> tuple[re.Match[str] | None, tuple[re.Match[str], ...]]:
-    """Find the start of a second record, and the further times and escaped line ends.
-
-    Args:
-        layout: a line with zeros for its digits. The expressions treat all digits alike, and a log has few layouts.
-    """
-    line = layout.decode(errors="surrogatepass")
-    times = list(islice(_TIME_OF_DAY.finditer(line), _MAX_TIMES))
-    joined = _JOINED_START.search(line, times[0].end() if times and not line.startswith(("{", "[{")) else 0)
-    return joined, (*times[1:], *islice(_LINE_END.finditer(line), _MAX_TIMES))
 
 
 def whole_id(node: str, line: str) -> str | None:
@@ -91,6 +111,4 @@ def is_overlooked(mapping: FieldMapping, line: str, *, is_chosen: bool = False) 
             that an operator manages.
     """
     text = re.sub(ROLE_FIELD.pattern, "", line) if is_chosen and "term" not in line.lower() else line
-    if not (resembles_event(text) or ROLE_FIELD.search(text) or leader_claim(text, {})):
-        return False
-    return not mapping.knows({LINE: line})
+    return _has_signal(text) and not mapping.knows({LINE: line})

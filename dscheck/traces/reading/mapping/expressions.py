@@ -106,16 +106,12 @@ class MappingLine:
         caught: for a translation, the first distinct values that it took.
         drop_count: the number of records with such a value.
         first_drop: the location of the first.
-        drops_null: for a rule, it has found a null, which it treats as absent.
         retyped: for a rule, the first string that became a number, a Boolean or null although that may change it.
         paths: for a rule, the keys of each of its paths and the function that follows them.
         invalid_json: for a rule, a string that its path enters, and that only begins like JSON or a Python dict.
         times: for a rule, the zone and the year that `date` adds where it returns a number.
         incomplete_date: the first date that they leave open.
         nodes: for a rule, `header.nodes`, by which `own` finds an entry of a list.
-        lacks_node: for a rule, `own` was applied before the node was known.
-        several: for a rule, the first value whose lines have different translations.
-        times_one_end: for a rule such as `ok.ts`, it has given a value to a whole operation, which ignores it.
     """
 
     number: int
@@ -126,16 +122,12 @@ class MappingLine:
     caught: dict[str, None] = field(default_factory=dict, compare=False)
     drop_count: int = field(default=0, compare=False)
     first_drop: Place | None = field(default=None, compare=False)
-    drops_null: bool = field(default=False, compare=False)
     retyped: str = field(default="", compare=False)
     paths: list[tuple[tuple[str, ...], Term]] = field(default_factory=list, compare=False)
     invalid_json: str = field(default="", compare=False)
     times: TimeDefaults = field(default=NO_DEFAULTS, compare=False)
     incomplete_date: str = field(default="", compare=False)
     nodes: tuple[str, ...] = field(default=(), compare=False)
-    lacks_node: bool = field(default=False, compare=False)
-    several: str = field(default="", compare=False)
-    times_one_end: bool = field(default=False, compare=False)
 
     def drop(self, value: Dropped, place: Place) -> None:
         """Account for a value that the rule in this line drops."""
@@ -175,12 +167,6 @@ def expression(text: str, place: Place, line: MappingLine, name: str = "") -> Te
 def _terms_in(text: str) -> list[str]:
     """Split an expression at each `+` between spaces and outside quotes."""
     return [term.strip() for term in _PLUS.sub(lambda found: "\n" if found[1] else found[0], text).split("\n")]
-
-
-def is_plain_concatenation(text: str) -> bool:
-    """Return whether an expression joins several terms, none of which is a function."""
-    terms = _terms_in(text)
-    return len(terms) > 1 and not any(map(_FUNCTION.fullmatch, terms))
 
 
 def first_key(text: str) -> str:
@@ -300,7 +286,6 @@ def entries_of(vector: Any, nodes: tuple[str, ...]) -> Any:
 
 def _own(line: MappingLine, vector: Any, node: str) -> Any:
     entries = entries_of(vector, line.nodes)
-    line.lacks_node |= not node
     return entries[node] if isinstance(entries, dict) and node in entries else Dropped(as_text(vector))
 
 
@@ -358,7 +343,7 @@ def _path(text: str, place: Place, line: MappingLine) -> Term:
         names = tuple(json.loads(segment) if segment.startswith('"') else segment for segment in segments)
     except ValueError as error:
         raise TraceError(place, f"invalid path: {shortened(text)} ({error})") from None
-    line.paths.append((names, look_up := path_term(names, line)))
+    line.paths.append((names, look_up := _path_term(names, line)))
     return look_up
 
 
@@ -367,7 +352,7 @@ def index_of(digits: str) -> int:
     return int(digits.lstrip("0")[:18] or 0)
 
 
-def path_term(names: Sequence[str], line: MappingLine) -> Term:
+def _path_term(names: Sequence[str], line: MappingLine) -> Term:
     """Return the function that follows the keys of a path, and notes invalid JSON on its way in `line`."""
     if len(names) == 1:
         only = names[0]

@@ -25,7 +25,6 @@ from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.formats.tagged_values import decoded_if_valid
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS, Mapped
-from dscheck.traces.reading.mapping.conditions import Conditions
 from dscheck.traces.reading.mapping.expressions import (
     ABSENT,
     Dropped,
@@ -162,10 +161,6 @@ class FieldMapping:
         return None
 
     @cached_property
-    def _conditions(self) -> Conditions:
-        return Conditions(self.rules)
-
-    @cached_property
     def _needs_node_early(self) -> bool:
         early = (*self.keep, *(rule for rule in self.rules if rule.name == "kind"))
         return any("own(" in rule.lines[0].text for rule in early)
@@ -274,25 +269,22 @@ class FieldMapping:
         drops: list[tuple[str, Rule, Any]] = []
         of_ends = self._fields_of_ends if is_whole else ()
         values: list[tuple[Rule, Any]] = []
-        conditions = self._conditions.outcomes(of)
-        for at, rule in enumerate(self.rules):
+        for rule in self.rules:
             is_for_others = rule.kind is not None and rule.kind not in kinds_of_record(native, is_whole)
             if is_whole and rule.kind in ("ok", "info") and rule.name in _NEEDED and self._is_open(of, native):
                 is_given = rule.name != "value" and rule.name in native and kinds.get(rule.name) != "ok"
                 is_for_others = rule.kind == "ok" and is_given
             if is_for_others and not (rule.name in of_ends and rule.kind == outcome_of(native)):
                 continue
-            value = conditions[at] if at in conditions else self._outcome(rule, of, node, place)
+            value = self._outcome(rule, of, node, place)
             is_whole_result = is_whole and rule.name == "value" and rule.gives_result
             name = "result" if is_whole_result else rule.name
             if value is ABSENT or value.__class__ is Dropped:
                 drops.append(("" if rule.name in of_ends else name, rule, value))  # A later one may serve one end.
                 continue
             if value is None or (name in given and _has_null(rule, value)):
-                rule.lines[0].drops_null |= not rule.drops_on_purpose or value is not None
                 continue
             given[name] = rule.line
-            rule.lines[0].times_one_end |= is_whole and name == "ts" and rule.kind is not None
             value = rule.typed(value)
             if of_ends and not is_whole_result:
                 values.append((rule, value))

@@ -91,12 +91,6 @@ def _warnings(rule: Rule) -> Iterator[str]:
         where = f"{counted(line.drop_count, 'record')}, first at {line.first_drop}"
         remedy = ". If that is intended, end the rule with `* -> null`" if rule.table else ""
         yield f"values such as {values} {problem} `{rule.name}` ({where}){remedy}"
-    if line.lacks_node and line.dropped:
-        yield "`own` needs a rule that gives `node` in the same record"
-    if line.several:
-        yield f"only one line is read of {shortened(line.several)}"
-    if line.times_one_end:
-        yield "the times of a whole operation are `call` and `return`, not `ts`"
     if rule.name in TIME_FIELDS and len(rule.paths) > max(1, line.text.count(" + ")):  # No term is a separator.
         yield "`+` joins texts, and does not add numbers"
 
@@ -141,7 +135,7 @@ def _telling_lines(rule: Rule, rules: Iterable[Rule], names: Collection[str]) ->
         is_for_all = rule.kind is None and not _is_of_header(first)  # A header rule reads only one record.
         others = (other for other in rules if other.name == rule.name and is_for_all)
         is_alternative = any(other.lines[0].fits and other.paths for other in others)
-        is_spelled_right = rule.paths and all(path in names for path in rule.paths) and not first.drops_null
+        is_spelled_right = rule.paths and all(path in names for path in rule.paths)
         return (replace(first, fits=True),) if is_alternative and is_spelled_right and not first.dropped else rule.lines
     patterns = [sides_of(line)[0] for line in translations if line.fits]
     may_drop = first.dropped or first.path in TEXT_KEYS

@@ -27,7 +27,6 @@ from dscheck.traces.reading.mapping.expressions import (
     Term,
     Text,
     as_text,
-    is_plain_concatenation,
     paths_in,
     split_at_arrow,
 )
@@ -35,9 +34,7 @@ from dscheck.traces.reading.mapping.expressions import (
 OBJECT_FIELDS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _COMPARED_FIELDS = ("key", "value", "result")  # Their type depends on the log alone.
 _FREE_ENTRIES = ("vars.", "vars_before.", "args.", "other.", "init.")
-_STATE_FIELDS = ("node", "role", "term", "hold")
 _CONCATENATIONS = (Joined, JoinedWithPoint)
-_MAX_CACHED = 10_000
 _SCALAR_ENDS = (".0", ",0", "ue", "se")  # of the texts that `_plain_spelling` may change
 _UNCHANGED: Any = object()  # the result of a translation that keeps the value
 
@@ -92,11 +89,6 @@ class Rule:
     def paths(self) -> list[str]:
         """The paths in its source."""
         return paths_in(self.lines[0].text.partition("=")[2])
-
-    @property
-    def concatenates_paths(self) -> bool:
-        """Whether its source joins the values at paths, with each other or with constants, and applies no function."""
-        return bool(self.lines[0].paths) and is_plain_concatenation(self.lines[0].text.partition("=")[2])
 
     @property
     def reads_one_path(self) -> bool:
@@ -202,7 +194,6 @@ class Rule:
         if is_value and (not self.table or self._translated(null) is null):
             line.fits = True
             return null
-        line.drops_null = True
         return Dropped("null") if self.table else ABSENT
 
     def _translated(self, value: Any) -> Any:
@@ -211,15 +202,13 @@ class Rule:
         if value.__class__ is not str and (is_joined or self._wildcards or text.rstrip()[-2:].lower() in _SCALAR_ENDS):
             if (spelling := self.respellings.get(text)) is None:  # A `str` has a type, and so one spelling.
                 spelling = self._respelled(text, value.parts if is_joined else [Text(text)])
-                if len(self.respellings) < _MAX_CACHED:
+                if len(self.respellings) < MAX_VALUES:
                     self.respellings[text] = spelling
             text = spelling
         if (result := self.known.get(text, ABSENT)) is ABSENT:
             result = self._first_match(text)
-            if len(self.known) < _MAX_CACHED or value is None:
+            if len(self.known) < MAX_VALUES or value is None:
                 self.known[text] = result
-            if "\n" in text and self.name in _STATE_FIELDS:
-                self._watch_lines(text)
         if result is _UNCHANGED:
             return value
         is_time = value.__class__ is Seconds and result is not None and result.__class__ is not Dropped
@@ -233,13 +222,6 @@ class Rule:
                     self.lines[at].caught[str(text)] = None
                 return result
         return Dropped(text)
-
-    def _watch_lines(self, text: str) -> None:
-        """Remember a message whose lines may be several events. A translation that matches anything finds none."""
-        results = ((translated(part, part) for translated in self._specific) for part in text.splitlines())
-        found = {as_text(next((one for one in of_line if one is not ABSENT), None)) for of_line in results}
-        if len(found - {"null"}) > 1:
-            self.lines[0].several = self.lines[0].several or str(text)
 
     def typed(self, value: Any) -> Any:
         """Convert a value to the type of the field. Remember a text that may change in doing so."""

@@ -11,7 +11,7 @@ from dataclasses import replace
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, Place, Trace
-from dscheck.traces.formats.header_fields import KINDS, may_be_a_path
+from dscheck.traces.formats.header_fields import KINDS
 from dscheck.traces.formats.line_order import has_falling_times
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import Source
@@ -47,12 +47,10 @@ def with_unused_settings(
         doubts.append(Doubt(Cause.SETUP, problem, remedy, Place(mapping.file, mapping.keep[0].line)))
     if mapping.has_errors_in_ns and trace.header.unit != "ns" and trace.format in (*_LOGS, "shiviz"):
         others = (rule for rule in mapping.rules if rule.name == "ts_err" and not rule.is_in_seconds)
-        reading = "is read in nanoseconds, since a rule for it uses `seconds`"
         if other := next((rule for rule in others if rule.paths or rule.value({}, "") != 0), None):
             place = Place(mapping.file, other.line)
-            doubts.append(Doubt(Cause.SETUP, f"{place}: `ts_err` {reading}.", "Use it in all of them.", place))
-        elif "ts_err" not in mapping.fields and mapping.is_partial:
-            notes.append(f"The `ts_err` of other kinds of event {reading}.")
+            problem = f"{place}: `ts_err` is read in nanoseconds, since a rule for it uses `seconds`."
+            doubts.append(Doubt(Cause.SETUP, problem, "Use it in all of them.", place))
     delimiter = options.delimiter or mapping.delimiter
     if delimiter and source and trace.format in _LOGS and trace.skipped and _may_contain(source, delimiter):
         problem = f"`delimiter` does not split {source.name}, which is no ShiViz log."
@@ -73,8 +71,6 @@ def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterat
             yield subject, of_format
         elif name == "sort" and Fact.SORTED not in trace.edges.facts:
             yield subject, f"on {trace.name}"
-        elif name == "time_unit" and mapping.unit not in (None, mapping.times.unit) and trace.format in _LOGS:
-            yield subject, "on integers, which have the unit of `header.unit`"
         elif name == "time_unit" and mapping.times.unit != trace.header.unit and (plain := _plain_duration(mapping)):
             yield subject, f"on `header.{plain}`, which is in {trace.header.unit}"
         elif name == "carry" and "node" not in mapping.fields:
@@ -83,14 +79,6 @@ def _unused(trace: Trace, options: ReadOptions, mapping: FieldMapping) -> Iterat
         is_for_operation = rule.name in FIELDS_OF_OPERATIONS and trace.format == "shiviz"
         if is_for_operation or (rule.kind is not None and trace.spans):
             yield f"`{rule.lines[0].text.partition(' =')[0]}` ({Place(mapping.file, rule.line)})", of_format
-    constants = [(f"header.{rule.name}", rule.line) for rule in mapping.header_rules if not may_be_a_path(rule.name)]
-    last = dict(given := [*mapping.settings, *constants])
-    for name, line in given:
-        if line != last[name] and name != "mentions" and options.system is None:
-            yield f"`{name}` ({Place(mapping.file, line)})", f"because line {last[name]} replaces it"
-    for rule in (*mapping.keep, *mapping.header_rules):
-        if rule.kind is not None:
-            yield f"`{rule.kind}.` ({Place(mapping.file, rule.line)})", f"on `{rule.name}`"
 
 
 def _plain_duration(mapping: FieldMapping) -> str:

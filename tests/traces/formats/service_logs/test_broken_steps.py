@@ -82,10 +82,6 @@ def test_fields_of_operations(verified, lines, expected):
     assert verified(*lines).outcome == expected
 
 
-def test_quoted_key_is_noted(verified):
-    assert "assumed to be equal" in " ".join(verified(*write_and_read("value=5", "value=5", 'key="1"', "key=1")).notes)
-
-
 def test_pattern_that_matches_two_clocks(verified):
     assert verified("T a 5", "T a 6 T a 3", pattern=r"(?<node>[a-z]) (?<lc>\d)").outcome == "unknown"
 

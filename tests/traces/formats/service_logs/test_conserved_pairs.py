@@ -71,11 +71,9 @@ def test_an_unread_result_is_no_spelling_of_a_mapped_value(tmp_path):
 @pytest.mark.parametrize(
     ("written", "read", "outcome"),
     [
-        ("1e999", "2e999", "rejected"),
-        ("-1e999", "-1e999", "accepted"),
-        ("0.1", "0.1000_0000_0000_0000_0001", "rejected"),
-        ("0", "1e-4_00", "rejected"),
-        ("-0.1", "- 0.10000000000000000001", "rejected"),
+        ("0.30000000000000004", "0.30000000000000004", "accepted"),
+        ("0.30000000000000004", "0.3", "rejected"),
+        ("1e999", "2e999", "unknown"),
     ],
 )
 def test_no_number_of_a_python_dict_is_rounded(tmp_path, written, read, outcome):

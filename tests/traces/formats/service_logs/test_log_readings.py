@@ -199,7 +199,7 @@ def test_key_value_pairs(line, fields):
 @pytest.mark.parametrize(
     ("line", "phrase"),
     [
-        ("node=b role=leader term=2 previous term=1", "gives `term` two values"),
+        ("node=b role=leader term=2 after term=1", "gives `term` two values"),
         ("node=b role=leader term=2 peer=c role=follower", "gives `role` two values"),
         ("INFO raft{node=b}: node=a role=leader term=2", "gives `node` two values"),
         ("Node=b node=a role=leader term=2", "gives `node` two values"),

@@ -125,12 +125,6 @@ def test_two_escapes_are_not_one_id_or_value(verified, log, key, mapping):
     assert verified([log.format(key, r'"\x00"', r'"\x00"')], mapping=mapping).outcome == "accepted"
 
 
-@pytest.mark.parametrize(("key", "mapping"), [("Value", None), ("v", "value = v")])
-def test_two_spellings_of_a_value_get_a_note_under_any_key(verified, key, mapping):
-    report = verified([WRITE_AND_READ.format(key, "True", "true")], mapping=mapping)
-    assert "are assumed to be equal" in " ".join(str(report).split())
-
-
 @pytest.mark.parametrize(
     "line",
     [

@@ -49,13 +49,6 @@ def test_what_a_null_makes_a_rule_drop_is_counted(rule):
 
 
 @pytest.mark.parametrize(
-    "settings", ["year = 2024\nyear = 2025", "time_unit = ms\nheader.unit = us", "header.skew = 1\nheader.skew = 2"]
-)
-def test_a_replaced_setting_is_noted(settings):
-    assert ":1) has no effect" in notes(as_log([{"n": "a", "t": 1}]), f"{settings}\nnode = n\nts = t\n")
-
-
-@pytest.mark.parametrize(
     ("records", "outcome"),
     [
         ([("invoke", "f=write value=1"), ("ok", "f=write"), ("invoke", "f=read"), ("ok", "result=1")], "accepted"),

@@ -67,12 +67,6 @@ def test_own_reads_a_map_of_go():
 @pytest.mark.parametrize(
     ("log", "mapping", "note"),
     [
-        (
-            as_log([{"node_id": "a", "action": "x", "c": {"a": 1}}]),
-            "lc = own(c)",
-            "`own` needs a rule that gives `node`",
-        ),
-        (as_log([{"n": "a", "r": "is x\nis y"}]), f"{ELECTION}  /is (.)/ -> \\1", "only one line is read"),
         ('a {"a":1} x 1\n', SHIVIZ + "(?<t>.*)\ncall = t", "`call` (mapping:2) has no effect"),
         (span("a", 1, {"r": "leader"}), "role = r\ninternal.term = 1", "`internal.term` (mapping:2) has no effect"),
         (as_log([{"n": "a", "r": "x"}]), f'role = "f"\n{ELECTION}  y -> leader', "'x' match no translation"),
