@@ -94,7 +94,6 @@ class Cluster:
             self.log.caveats.add(f"the address {name}, which only names a node whose sockets report {hosts[name].ip}")
         if self._has_separate_origins:
             hosts[name].origin += (len(hosts) - 1) * _ORIGIN_SPACING_SECONDS
-            self.log.caveats.add("a node that is added during a run, with a monotonic clock behind that of another")
         return hosts[name]
 
     def _clock_error(self, name: str, size: float, positive: str, negative: str) -> float:
@@ -187,7 +186,6 @@ class Cluster:
         others = [host for error, host in by_error.items() if error != (clocks[0].rate, clocks[0].offset)]
         if not others:
             return True
-        self.log.caveats.add("state that a condition keeps, since it is called again with each node's clock")
         hosts = [clocks[0], *others]
         for _ in range(_MAX_CONDITION_CALLS):  # Count through the choices like an odometer.
             while clocks and clocks[-1] is hosts[-1]:

@@ -20,9 +20,8 @@ from inspect import iscoroutinefunction
 from itertools import filterfalse
 from operator import methodcaller
 from random import Random
-from typing import Any, cast
+from typing import Any
 
-from dscheck.testing.asyncio_simulation import fidelity_notes
 from dscheck.testing.asyncio_simulation.isolation import Escape, Redirected, escape, is_user_code
 from dscheck.testing.asyncio_simulation.network import CLOCK_RESOLUTION
 from dscheck.testing.asyncio_simulation.sockets import Socket, SocketTable
@@ -31,7 +30,6 @@ from dscheck.testing.failed_assertions import AssertionWatch
 from dscheck.testing.watched_task import WatchedTask, guard_exception, is_shield
 
 _MAX_CLEANUP_TURNS = 50
-_UNSAFE_CALL = "the moment at which a loop notices an executor job's call that is not thread-safe"
 _is_done = methodcaller("done")
 _EMPTY_JOB = Redirected(lambda _: None, lambda: None)  # It needs no thread.
 _CATCHABLE_SIGNALS = signal.valid_signals() - {getattr(signal, name, None) for name in ("SIGKILL", "SIGSTOP")}
@@ -183,9 +181,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self._unannounced_timers: list[asyncio.TimerHandle] = []
         self._stale_deadline = math.inf  # of a timer that a job has cancelled, for which the loop still waits
         self._deadlines: dict[float, float] = {}
-        # By the time at which a timer fires: its place, and the start and delay that `call_later` gave it.
-        self._timer_places: dict[float, str] = {}
-        self._timer_delays: dict[float, tuple[float, float]] = {}
         self._rounded_down: set[float] = set()  # deadlines that may end a duration early
         self._clock_resolution = CLOCK_RESOLUTION
         self._generator_hooks: tuple[Any, Any] = (self._asyncgen_firstiter_hook, self._asyncgen_finalizer_hook)
@@ -203,8 +198,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             self._clock_resolution = max(CLOCK_RESOLUTION, 4 * math.ulp(now))
             if not self._early_timers:
                 self._reach_due_timers(now)
-        table.addressees.clear()
-        table.bursts.clear()
         self._unannounced = 0
         self._unannounced_timers.clear()
         self._stale_deadline = math.inf
@@ -245,19 +238,10 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         end = now + self._clock_resolution
         if self._scheduled[0]._when < end:
             due = [timer._when for timer in self._scheduled if timer.when() < end and not timer.cancelled()]
-            if due:
-                self._note_close_timers(end + fidelity_notes.TIMER_PRECISION_SECONDS)
             due += [math.nextafter(when, math.inf) for when in due if when in self._rounded_down]
             self.table.host.reached = max([self.table.host.reached, *due])
             now = self.time()
         self._clock_resolution = math.ulp(now)
-
-    def _note_close_timers(self, end: float) -> None:
-        """Note live timers before `end` whose real order is open. Only equal delays from one moment have a sure one."""
-        close = [timer._when for timer in self._scheduled if timer._when < end and not timer.cancelled()]
-        if len({self._timer_delays.get(when, when) for when in close}) > 1:
-            place = next(filter(None, map(self._timer_places.get, close)), "")
-            fidelity_notes.note_corner("other orders of timers that expire within a millisecond", place)
 
     def wake_time(self) -> float:
         """Return the virtual time at which the loop next has work, or infinity."""
@@ -391,8 +375,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     # Overrides
 
     def _check_closed(self) -> None:  # Every method that schedules work calls this one.
-        if is_job_thread() and sys._getframe(1).f_code.co_name != "call_soon_threadsafe":
-            fidelity_notes.note_corner(_UNSAFE_CALL)
         self.has_new_work = True
 
     def _process_events(self, events: list[tuple[selectors.SelectorKey, int]]) -> None:
@@ -430,9 +412,7 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         when = self.table.network.monotonic(self.table.host) + delay
         if when < self.table.network.deadline(self.table.host, delay):
             self._rounded_down.add(when)
-        timer: Any = self.call_at(when, callback, *args, context=context)
-        self._timer_delays[timer._when] = (self.table.network.now, delay)
-        return cast("asyncio.TimerHandle", timer)
+        return self.call_at(when, callback, *args, context=context)
 
     def call_soon(self, callback: Any, *args: Any, context: Context | None = None) -> asyncio.Handle:  # type: ignore[override]
         # Every task passes through here, however it was created. Keeping it makes its exception visible at the end.
@@ -458,7 +438,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         previous = self._deadlines.get(moment)
         self._deadlines[moment] = when if previous is None else max(when, math.nextafter(previous, math.inf))
         timer = super().call_at(self._deadlines[moment], callback, *args, context=context)
-        self._timer_places[timer.when()] = fidelity_notes.calling_place()
         if timer.when() != when and not self._early_timers:
             self.requested_deadlines[timer.when()] = when
             timer.__class__ = _TiedTimer
@@ -468,8 +447,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
 
     def _timer_handle_cancelled(self, timer: Any) -> None:
         super()._timer_handle_cancelled(timer)  # type: ignore[misc]
-        if is_job_thread():
-            fidelity_notes.note_corner(_UNSAFE_CALL)
         is_awaited = is_job_thread(self.table) and timer._scheduled and timer not in self._unannounced_timers
         if is_awaited and not self._early_timers:
             self._stale_deadline = min(self._stale_deadline, timer._when)
@@ -549,6 +526,3 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     _make_self_pipe = _close_self_pipe = __del__ = _ignore
     subprocess_exec = subprocess_shell = connect_read_pipe = connect_write_pipe = _refuse
     create_unix_connection = create_unix_server = _refuse
-
-
-fidelity_notes.note_other_methods(SteppedLoop, asyncio.AbstractEventLoop, fidelity_notes.LOOP_METHODS, "loop")

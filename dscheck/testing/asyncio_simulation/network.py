@@ -41,7 +41,6 @@ class Host:
         last_uuid_time: the timestamp of its latest `uuid1`, in units of 100 ns.
         cut_until: the time at which its partition heals.
         ports: its bound sockets, by socket type and port.
-        closed_ends: the latest closed end of a connection on each port, by socket type and port.
     """
 
     name: str
@@ -55,7 +54,6 @@ class Host:
     cut_until: float = 0.0
     disk: dict[Any, Any] = field(default_factory=dict)
     ports: dict[tuple[int, int], Any] = field(default_factory=dict)
-    closed_ends: dict[tuple[int, int], Any] = field(default_factory=dict)
 
 
 @mutable

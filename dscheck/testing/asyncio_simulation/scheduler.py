@@ -318,9 +318,6 @@ class Scheduler:
         times = self._later_times()
         end = min(times) + self._rounding
         self._network.now = max(time for time in times if time <= end)
-        times += [host.cut_until for host in self._network.hosts.values()]
-        if any(end < time <= end + _SUMMED_ROUNDING_SECONDS for time in times):
-            self._cluster.log.caveats.add("other orders of events within a microsecond, which rounding may separate")
         for node in self._cluster.running.values():
             if node.wake_time < self._network.now + CLOCK_RESOLUTION:
                 node.wake_time = node.loop.wake_time()

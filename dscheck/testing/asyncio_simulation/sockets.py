@@ -7,7 +7,7 @@ import signal
 import socket
 import struct
 import sys
-from collections import Counter, deque
+from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import wraps
@@ -15,7 +15,6 @@ from heapq import heappop, heappush
 from typing import Any, Self, TypeVar, cast
 
 from dscheck.testing.asyncio_simulation.event_log import EventLog
-from dscheck.testing.asyncio_simulation.fidelity_notes import SOCKET_METHODS, note_corner, note_other_methods
 from dscheck.testing.asyncio_simulation.isolation import active_run, escape
 from dscheck.testing.asyncio_simulation.network import ANY_ADDRESS, LOCALHOST, Host, Network, Packet
 
@@ -26,7 +25,6 @@ _SMALL_BUFFER_BYTES = 65_536  # More unread data than this can fill the buffers 
 _DATAGRAM_BUFFER_BYTES, _DATAGRAM_OVERHEAD_BYTES = 212_992, 1024  # the default of Linux, and its least cost
 _EPHEMERAL_PORTS = range(32_768, 61_000)
 _DEFAULT_BACKLOG, _MAX_BACKLOG = 128, 4096  # those of Python and of Linux
-_TIME_WAIT = "TIME_WAIT, in which a closed connection keeps its port"
 _SYN_RETRIES = 6  # Linux waits 1 s for the first, and twice as long for each further one.
 _NO_WAIT = getattr(socket, "MSG_DONTWAIT", 0)
 _NO_SIGNAL = getattr(socket, "MSG_NOSIGNAL", 0)
@@ -34,7 +32,6 @@ _HARMLESS_FLAGS = _NO_WAIT | _NO_SIGNAL
 _LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
 _LINGER_BYTES = 4 if sys.platform == "win32" else 8
 PROTOCOLS: dict[int, int] = {socket.SOCK_STREAM: socket.IPPROTO_TCP, socket.SOCK_DGRAM: socket.IPPROTO_UDP}
-_NO_DELAY = (socket.IPPROTO_TCP, socket.TCP_NODELAY)
 _RECEIVE_BUFFER = (socket.SOL_SOCKET, socket.SO_RCVBUF)
 _SEND_BUFFER = (socket.SOL_SOCKET, socket.SO_SNDBUF)
 _REUSE_ADDRESS = (socket.SOL_SOCKET, socket.SO_REUSEADDR)
@@ -54,7 +51,6 @@ _SWITCHES = _CORKS | _options_named(
 _ADJUSTED = _options_named(  # The kernel reports another value than the one that was set.
     SOL_SOCKET="SO_RCVBUF SO_SNDBUF", IPPROTO_TCP="TCP_QUICKACK", IPPROTO_IP="IP_TOS"
 )
-_CORE_OPTIONS = _options_named(SOL_SOCKET="SO_REUSEADDR", IPPROTO_TCP="TCP_NODELAY")
 _VALID_VALUES = {
     option: values
     for options, values in (
@@ -92,8 +88,6 @@ class SocketTable:
         blocked_signals: the signal mask of its loop's thread.
         undecoded: whether a stream was closed in the middle of a message.
         free_descriptors: a heap of those of closed sockets.
-        addressees: the ends of connections, and the types and ports, to which it has sent on its own host in this step.
-        bursts: the buffer space that its datagrams of this step take, by the host and port of their destination.
         early_timers: as in `Schedule`.
     """
 
@@ -108,8 +102,6 @@ class SocketTable:
         self.blocked_signals: set[int] = set()
         self.undecoded = False
         self.free_descriptors: list[int] = []
-        self.addressees: set[Socket | tuple[int, int]] = set()
-        self.bursts: Counter[tuple[str, int]] = Counter()
 
     def require_current(self, what: str) -> None:
         """Refuse a live node's use of an object of this incarnation if that has ended. It would have no effect."""
@@ -221,8 +213,6 @@ class Socket:
         option = (level, name)
         if value is None or (option != _LINGER and option not in _VALID_VALUES):
             escape(f"the socket option {name} of level {level}")
-        if option not in _CORE_OPTIONS or not value:
-            note_corner("the exact effect of socket options other than enabling SO_REUSEADDR or TCP_NODELAY")
         value = int(value) if isinstance(value, int) else bytes(memoryview(value))
         if level == socket.IPPROTO_TCP and self.type != socket.SOCK_STREAM:
             raise os_error(errno.ENOPROTOOPT)
@@ -286,12 +276,9 @@ class Socket:
         for other in self._table.sockets.values() if address[1] else ():  # Connections outlive their listener.
             if (other.type, other._port) == (self.type, port) and not self._can_share_port(ip, other):
                 raise os_error(errno.EADDRINUSE)
-        if (closed := self._host.closed_ends.get((self.type, address[1]))) and not self._can_share_port(ip, closed):
-            note_corner(_TIME_WAIT)
         self._port = port
         self._ip = ip
         self._host.ports[self.type, port] = self
-        self.note_missed_packets()
 
     def _can_share_port(self, ip: str, other: "Socket") -> bool:
         """Return whether Linux would bind this socket to the address `ip` and the port of another one."""
@@ -334,8 +321,6 @@ class Socket:
         return len(data)
 
     def close(self) -> None:
-        self._table.addressees.discard(self)  # Only unread data changes how it closes, and its arrival is noted.
-        self.note_missed_packets()
         self._table.undecoded |= bool(self.unframed)
         self.release()
         if self._table.sockets.pop(self._descriptor, None) and not self._table.early_timers:
@@ -347,19 +332,6 @@ class Socket:
         self._released = True
         if self._host.ports.get((self.type, self._port)) is self:
             del self._host.ports[self.type, self._port]
-
-    def note_missed_packets(self) -> None:
-        """Note a use in the step that sent it a packet from its own host. Linux would have delivered that already."""
-        addressees, port = self._table.addressees, (self.type, self._port)
-        if self in addressees or (port in addressees and self._host.ports.get(port) is self):
-            note_corner("a packet to the sender's own host, which really arrives within the call")
-
-    def _address(self, target: Host, addressee: "Socket | tuple[int, int]") -> None:
-        if target is self._host:
-            self._table.addressees.add(addressee)
-
-    def _note_full_buffer(self, target: Host) -> None:
-        self._table.log.caveats.add(f"the loss of datagrams in a full receive buffer of {target.name}")
 
     def _handed_out(self) -> Self:
         """Take the lowest free descriptor, as POSIX requires, at the moment when the program receives the socket."""
@@ -426,7 +398,6 @@ class Socket:
         self._table.require_current("a socket")
         if self._descriptor < 0:
             raise os_error(errno.EBADF)
-        self.note_missed_packets()
         if flags and (others := int(flags) & ~int(supported | _HARMLESS_FLAGS)):
             escape(f"the socket flag {others:#x}")
 
@@ -477,17 +448,13 @@ class DatagramSocket(Socket):
             if receiver is not None and receiver._remote in (None, sender):
                 receiver._enqueue((packet, sender))
                 if receiver._add_unread(_buffer_cost(data), _DATAGRAM_BUFFER_BYTES):
-                    self._note_full_buffer(target)
+                    self._table.log.caveats.add(f"the loss of datagrams in a full receive buffer of {target.name}")
             elif self._remote is not None and not self._released:
                 self._table.log.caveats.add(f"the ICMP error for a datagram from {self._host.name} to a closed port")
 
         if self._table.alive:
             self._table.log.traffic.add("udp")
             messages = self._table.log.message_sent(self._host, target, data)
-            self._address(target, (self.type, address[1]))
-            self._table.bursts[target.name, address[1]] += _buffer_cost(data)
-            if self._table.bursts[target.name, address[1]] > _DATAGRAM_BUFFER_BYTES:  # A reader may not keep up.
-                self._note_full_buffer(target)
             self._network.send("udp", self._host, target, deliver, data=data, messages=messages)
         return len(data)
 
@@ -526,7 +493,6 @@ class StreamSocket(Socket):
         self._write_closed = False
         self._was_reset = False
         self._has_peer_ended = False
-        self._has_written = False
 
     @property
     def readable(self) -> bool:
@@ -586,11 +552,8 @@ class StreamSocket(Socket):
         if self.getblocking():
             escape("a blocking socket")
         target, (self._ip, _), self._remote = self._route(address)
-        if (closed := self._host.closed_ends.get((self.type, self._port))) and closed._remote == self._remote:
-            note_corner(_TIME_WAIT)
         self._connecting = True
         self._table.log.traffic.add("connect")
-        self._address(target, (self.type, address[1]))
         self.connection = self._send_syn(target, self._remote, 0).name
         raise os_error(errno.EINPROGRESS)
 
@@ -619,13 +582,9 @@ class StreamSocket(Socket):
             capacity = min(_SMALL_BUFFER_BYTES, self._options.get(_SEND_BUFFER, _SMALL_BUFFER_BYTES))
             if self._peer._add_unread(len(data), capacity):
                 self._table.log.caveats.add(f"a full send buffer, although {self._host.name} wrote enough to fill one")
-            if self._has_written and not self._options.get(_NO_DELAY):
-                note_corner("Nagle's algorithm, which holds a write back on a socket without TCP_NODELAY")
-            self._has_written = True
             self.unframed += data
             self._table.log.traffic.add("tcp")
             messages = self._table.log.stream_written(self._host, target, self.unframed)
-            self._address(target, self._peer)
             self._network.send("tcp", self._host, target, self._peer._on_data, data=data, lane=self, messages=messages)
         return len(data)
 
@@ -678,8 +637,6 @@ class StreamSocket(Socket):
             self._send_reset()
         else:
             self._send_end()
-        if self._peer is not None and not self._was_reset:
-            self._host.closed_ends[self.type, self._port] = self
 
     def reset(self) -> None:
         """Reset both ends of the connection, as a firewall does. The segments in flight are lost."""
@@ -698,7 +655,6 @@ class StreamSocket(Socket):
     def _send_end(self) -> None:
         if self._peer is not None and not self._write_closed:
             self._write_closed = True
-            self._address(self._peer._host, self._peer)
             self._network.send("control", self._host, self._peer._host, self._peer._on_end, lane=self)
 
     def _send_syn(self, target: Host, address: Address, retries: int) -> Packet:
@@ -713,13 +669,8 @@ class StreamSocket(Socket):
         is_refused = self._released or listener is None or not listener._listening
         has_timed_out = retries > _SYN_RETRIES
         if not (is_refused or has_timed_out) and len(listener._inbox) > listener._backlog:  # A full queue drops it.
-            self._table.log.caveats.add(f"the exact size of the full queue of a listener of {target.name}")
             self._send_syn(target, address, retries + 1)
             return
-        if self._released and listener is not None:
-            self._table.log.caveats.add(f"a connection that reaches {target.name} although it was closed while opening")
-        if listener is not None and listener._connecting and listener._remote == (self._ip, self._port):
-            self._table.log.caveats.add(f"a simultaneous open, which can connect {target.name} without a listener")
         self._mark_ready()
         self._connecting = False
         if is_refused or has_timed_out:
@@ -739,12 +690,9 @@ class StreamSocket(Socket):
         if self._peer is not None and not self._was_reset:
             self._was_reset = True
             self._write_closed = True
-            self._address(self._peer._host, self._peer)
             self._network.send("control", self._host, self._peer._host, self._peer._on_reset, lane=self)
 
     def _on_data(self, packet: Packet) -> None:
-        if packet.source is packet.target and (self._released or self.is_hung_up):
-            self._table.log.caveats.add(f"a reset that comes within the call when {self._host.name} writes to itself")
         if self._released:
             self._send_reset()
         elif not (self._read_closed and self._write_closed):
@@ -764,10 +712,6 @@ class StreamSocket(Socket):
         self._was_reset = True
         self._write_closed = True
         self._on_end()
-
-
-for _kind in (DatagramSocket, StreamSocket):
-    note_other_methods(_kind, socket.socket, SOCKET_METHODS, "socket")
 
 
 def _buffer_cost(datagram: bytes) -> int:

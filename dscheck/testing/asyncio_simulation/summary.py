@@ -2,7 +2,6 @@
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted
-from dscheck.testing.asyncio_simulation.fidelity_notes import with_one_example
 from dscheck.testing.asyncio_simulation.output import Output
 from dscheck.testing.asyncio_simulation.runner import Run, Runner
 
@@ -129,7 +128,7 @@ class Summary:
             notes.append("monotonic clocks: one origin for all hosts, because the scenario or a condition reads one")
         if runner.ignored_modules:
             notes.append(f"discarded assertions ignored in: {', '.join(runner.ignored_modules)}")
-        return notes + [f"not simulated: {caveat}" for caveat in with_one_example(self._caveats)]
+        return notes + [f"not simulated: {caveat}" for caveat in sorted(self._caveats)]
 
 
 def _verbs_of(run: Run) -> set[str]:

@@ -757,10 +757,6 @@ def test_a_pass_says_if_a_connected_udp_socket_would_get_an_error():
     assert "not simulated: the ICMP error" in str(explore_node(main))
 
 
-def test_a_pass_says_that_a_file_must_not_change_after_it_is_sent():
-    assert "not simulated: changes to a file after sendfile()" in str(explore_node(lambda node: sent_file(), bound=0))
-
-
 @pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the loop's iterations depend on the version of Python")
 def test_a_released_schedule_with_a_sent_file_replays_exactly(tmp_path, monkeypatch):
     async def main(node):

@@ -1,13 +1,11 @@
-"""Objects that predate a run, or that outlive their task or thread, behave as on a real loop or are named."""
+"""Objects that predate a run, or that outlive their task or thread, behave as on a real loop."""
 
 import asyncio
 import multiprocessing
 import queue
 import socket
 import threading
-import time
 import weakref
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import pytest
@@ -107,15 +105,6 @@ def test_a_retrieved_exception_frees_the_variables_of_its_job():
 
     asyncio.run(asyncio.wait_for(main(), 10))
     explore_node(lambda node: asyncio.wait_for(main(), 1), bound=0, samples=0)
-
-
-@pytest.mark.parametrize("has_own_executor", [False, True])
-def test_a_pass_says_that_the_threads_of_an_executor_do_not_end(has_own_executor):
-    async def main(node):
-        executor = ThreadPoolExecutor(1) if has_own_executor else None
-        await asyncio.get_running_loop().run_in_executor(executor, time.sleep, 1)
-
-    assert ("the end of an executor's threads" in str(explore_node(main, bound=0, samples=0))) == has_own_executor
 
 
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")

@@ -446,15 +446,6 @@ def test_rounding_does_not_decide_whether_an_event_at_the_end_happens():
     assert outcomes(system, until=0.3) == {(0, 1, 2)}
 
 
-@pytest.mark.parametrize(("gap", "is_noted"), [(0, False), (1e-8, True), (1e-3, False)])
-def test_a_pass_notes_events_of_two_nodes_that_only_rounding_may_separate(gap, is_noted):
-    def scenario(world):
-        world.node("a", lambda node: asyncio.sleep(1))
-        world.node("b", lambda node: asyncio.sleep(1 + gap))
-
-    assert ("within a microsecond" in str(assert_explored(scenario, bound=0, samples=0))) == is_noted
-
-
 @pytest.mark.parametrize(("timer", "is_reached"), [(1.1, True), (1.3, False)])
 def test_one_deviation_lets_time_pass_beyond_the_end_within_the_delay(timer, is_reached):
     def system(world, seen):
@@ -479,14 +470,6 @@ def test_the_end_of_a_run_allows_for_the_rounding_of_many_sleeps(excess, expecte
         world.node("a", main)
 
     assert outcomes(system, until=1) == {expected}
-
-
-@pytest.mark.parametrize(("gap", "is_noted"), [(0, False), (1e-8, True)])
-def test_a_pass_notes_an_event_that_only_rounding_may_separate_from_the_end_of_a_cut(gap, is_noted):
-    def scenario(world):
-        world.node("a", lambda node: asyncio.sleep(1 - gap))
-
-    assert ("within a microsecond" in str(assert_explored(scenario, cut=1, cut_for=1, samples=0))) == is_noted
 
 
 @pytest.mark.parametrize(("size", "expected"), [(3, {1, 2, 3}), (4, {1, 2, 3, None})])

@@ -184,14 +184,14 @@ def test_an_outer_handler_of_a_signal_from_a_node_runs_in_the_simulation():
         signal.signal(signal.SIGWINCH, previous)
 
 
-def test_a_pass_says_that_the_signal_of_a_job_may_not_wake_the_loop():
+def test_the_signal_of_a_job_wakes_the_loop():
     async def main(node):
         stop = asyncio.Event()
         signal.signal(signal.SIGWINCH, lambda *_: stop.set())
         asyncio.get_running_loop().run_in_executor(None, signal.raise_signal, signal.SIGWINCH)
         await stop.wait()
 
-    assert "not simulated: a loop that stays asleep" in str(explore_node(main))
+    explore_node(main)
 
 
 ALONE = """

@@ -59,7 +59,6 @@ def _sendfile(run: Cluster, out_fd: int, in_fd: int, offset: int | None, count: 
     sock = run.socket_with(out_fd)
     if not isinstance(sock, StreamSocket) or in_fd >= FIRST_DESCRIPTOR or offset is None or more or named:
         escape("os.sendfile() other than from an offset of a file to an open TCP socket")
-    run.log.caveats.add("changes to a file after sendfile(), which a real receiver may see")
     data = os.pread(in_fd, min(count, _MAX_SENDFILE_BYTES), offset)
     return sock.send(data) if data else 0
 
@@ -77,7 +76,6 @@ def _events(sock: Socket | None) -> int:
     """Return the poll events of a socket, following `tcp_poll` of Linux."""
     if sock is None:
         return _INVALID
-    sock.note_missed_packets()
     conditions = (
         (_READ, sock.readable),
         (_WRITE, sock.writable),

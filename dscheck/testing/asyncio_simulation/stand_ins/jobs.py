@@ -25,7 +25,6 @@ from typing import Any
 from weakref import WeakValueDictionary
 
 from dscheck.base.record import mutable
-from dscheck.testing.asyncio_simulation.fidelity_notes import calling_place, note_corner
 from dscheck.testing.asyncio_simulation.isolation import Escape, Redirected, active_run, entered, escape
 from dscheck.testing.asyncio_simulation.network import CLOCK_RESOLUTION, Packet, require_duration
 from dscheck.testing.asyncio_simulation.sockets import SocketTable
@@ -36,7 +35,6 @@ REAL_LOCK_SECONDS = 2.0  # how long a lock may be held by a thread outside the s
 UNLIMITED = object()  # an executor that starts a thread whenever none is idle
 _translated = asyncio.futures._convert_future_exc  # type: ignore[attr-defined]
 _MAX_IDLE_SECONDS = 10  # after which anyio ends a spare thread
-_THREAD_END = "the end of an executor's threads, which frees their thread-local data"
 _POLL_SECONDS = 0.1
 _MAX_UNWINDINGS = 50
 _acquire = LockType.acquire  # The hand-over of control must bypass the replacement.
@@ -177,7 +175,6 @@ class _Job:
     future: asyncio.Future[Any]
     is_pure: bool  # whether it has no effect and reads no clock, and so needs neither a thread nor choices
     blocked_signals: set[int]  # at its submission; a thread that is started for it inherits them
-    place: str  # of its submission
     name: str = ""  # that of the packet which brings it to its pool
     latest: float = 0.0  # the time until which its result can be delayed
     is_cancellation_known: bool = False  # The executor learns of it from a callback, one iteration later.
@@ -225,14 +222,10 @@ class Jobs:
             raise RuntimeError("cannot schedule new futures after shutdown")
         if 0 < pool.max_backlog <= pool.unfinished - pool.size:
             escape("waiting for an executor whose queue is full")
-        if pool.unfinished >= pool.size:
-            note_corner("the moment at which a full executor starts a queued job")
         pool.unfinished += 1
         is_internal = isinstance(function, Redirected) and (function is socket.getaddrinfo or executor is UNLIMITED)
         is_pure = is_internal and pool.initialize is None
-        job = _Job(
-            partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals, calling_place()
-        )
+        job = _Job(partial(operator.call, function, *args), future, is_pure, self._table.blocked_signals)
         if pool is self._unlimited and not is_pure and self._table.alive:
             job.worker = self._anyio_worker(job)
         if self._table.early_timers:
@@ -254,8 +247,6 @@ class Jobs:
         if needs_idle and pool.unfinished and self._table.alive:
             escape("shutting down an executor that has unfinished jobs")
         pool.is_shut_down = True
-        if pool.idle or pool.running:
-            note_corner(_THREAD_END)
 
     def dispose(self) -> None:
         """End all threads."""
@@ -271,7 +262,6 @@ class Jobs:
                 executor._max_workers, executor._thread_name_prefix, _initializer_of(executor), max_backlog
             )
             self._pools[executor].is_shut_down = executor._shutdown
-            note_corner(_THREAD_END)  # Dropping the last reference to it would end them too.
         return self._pools[executor]
 
     def _send(self, effect: Callable[[], None], lane: object = None) -> Packet:
@@ -317,10 +307,7 @@ class Jobs:
         """Take the thread that became idle last. Unlike an executor, anyio does so when it submits the job."""
         pool = self._unlimited
         worker = pool.idle.pop() if pool.idle else self._new_worker(pool.thread_name_prefix, job)
-        recent = [other for other in pool.idle if self._table.network.now - other.idle_since < _MAX_IDLE_SECONDS]
-        if recent != pool.idle:
-            note_corner(_THREAD_END, job.place)
-        pool.idle = recent
+        pool.idle = [other for other in pool.idle if self._table.network.now - other.idle_since < _MAX_IDLE_SECONDS]
         return worker
 
     def _pool_worker(self, pool: _Pool, job: _Job) -> _Worker:
@@ -349,7 +336,7 @@ class Jobs:
     def _report(self, pool: _Pool, job: _Job, result: object, error: BaseException | None) -> None:
         finish = partial(self._finish, job.future, result, error)
         self.has_raised |= error is not None
-        self._retire(pool, job)
+        pool.unfinished -= 1
         if job.worker is not None and job.worker.packet is not None:  # Waiting does not use up the delay.
             job.latest = job.worker.packet.latest
         now = self._table.network.now
@@ -361,11 +348,6 @@ class Jobs:
             late.earliest = late.latest if verb == "delay" else now
         else:
             self._return(pool, job, finish)
-
-    def _retire(self, pool: _Pool, job: _Job) -> None:
-        pool.unfinished -= 1
-        if job.future.done() and not job.is_pure:
-            note_corner("the race between an executor job and the cancellation or resolution of its future", job.place)
 
     def _return(self, pool: _Pool, job: _Job, finish: Callable[[], None] = lambda: None) -> None:
         if job.worker is not None and pool is not self._unlimited:
@@ -382,7 +364,8 @@ class Jobs:
     def _start_next(self, pool: _Pool) -> None:
         """Pass the place of a finished job to the oldest waiting one, so that no later job overtakes it."""
         while pool.backlog and pool.backlog[0].future.cancelled() and pool.backlog[0].is_cancellation_known:
-            self._retire(pool, pool.backlog.popleft())
+            pool.backlog.popleft()
+            pool.unfinished -= 1
         if pool.backlog:
             job = pool.backlog.popleft()
             job.latest = self._send(partial(self._take_over, pool, job)).latest
@@ -391,7 +374,7 @@ class Jobs:
 
     def _take_over(self, pool: _Pool, job: _Job) -> None:
         if self._is_skipped(job):  # The loop can react to a result before the thread takes its next job.
-            self._retire(pool, job)
+            pool.unfinished -= 1
             self._return(pool, job)
         else:
             self._start(pool, job)

@@ -22,7 +22,6 @@ from typing import Any
 
 from dscheck.host.interpreter import gc_unfrozen
 from dscheck.testing.asyncio_simulation.cluster import Cluster
-from dscheck.testing.asyncio_simulation.fidelity_notes import note_corner
 from dscheck.testing.asyncio_simulation.isolation import Redirected, active_run, escape, is_user_module
 from dscheck.testing.asyncio_simulation.network import ANY_ADDRESS, FIRST_DESCRIPTOR
 from dscheck.testing.asyncio_simulation.sockets import PROTOCOLS, Socket
@@ -242,7 +241,6 @@ def _current_loop(run: Cluster, _policy: object) -> Any:
     """Return the loop that `asyncio.run` would have set for the calling thread."""
     if run.current is None or is_job_thread():
         return NotImplemented
-    note_corner("the effect of set_event_loop() on the loop that a policy returns")
     return run.current.loop
 
 

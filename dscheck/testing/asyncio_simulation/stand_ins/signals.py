@@ -10,7 +10,6 @@ from typing import Any
 
 from dscheck.testing.asyncio_simulation.cluster import Cluster
 from dscheck.testing.asyncio_simulation.event_loop import can_handle_signal
-from dscheck.testing.asyncio_simulation.fidelity_notes import note_corner
 from dscheck.testing.asyncio_simulation.isolation import entered, escape
 from dscheck.testing.asyncio_simulation.stand_ins.jobs import is_job_thread
 from dscheck.testing.asyncio_simulation.watchdog import unwrapped_handler
@@ -63,7 +62,6 @@ def _change_mask(run: Cluster, how: int, numbers: Iterable[int], /) -> Any:
     """Keep a node's mask off the real thread, which all nodes share with the test."""
     if run.current is None or is_job_thread() or how not in (signal.SIG_BLOCK, signal.SIG_UNBLOCK, signal.SIG_SETMASK):
         return NotImplemented
-    note_corner("the threads that inherit a signal mask")
     previous = _blocked(run)
     given = set(filter(can_handle_signal, numbers))
     masks: dict[int, set[int]] = {signal.SIG_BLOCK: previous | given, signal.SIG_UNBLOCK: previous - given}
@@ -90,12 +88,9 @@ def _raise(run: Cluster, number: int, /) -> Any:
         return None if number in _IGNORED_BY_DEFAULT else escape("the default action of a signal")
     if number == getattr(signal, "SIGALRM", None) and number not in run.signal_handlers():
         return NotImplemented  # The alarm is the test runner's, and its exception must end the test.
-    note_corner("the moment and thread at which a signal is handled")
     if run.current is not None:
         run.current.loop.notice_signal(number)
     if run.current is not None and is_job_thread():  # Handlers run on the main thread.
-        if not run.current.loop.has_signal_callbacks:
-            run.log.caveats.add("a loop that stays asleep after a job's signal, because it has no add_signal_handler")
         run.current.loop.interrupt(handler, int(number), sys._getframe())
     else:
         handler(int(number), sys._getframe())
