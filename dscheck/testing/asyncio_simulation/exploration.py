@@ -305,7 +305,8 @@ class _Exploration:
 
     def _unknown(self, run: Run, *hints: str) -> SimulationUnknown:
         release(run.output)
-        return SimulationUnknown("\n\n".join((f"unknown: {run.unknown}", describe_schedule(run.schedule), *hints)))
+        schedule = describe_schedule(run.schedule, self._runner.limits)
+        return SimulationUnknown("\n\n".join((f"unknown: {run.unknown}", schedule, *hints)))
 
     def _require_pass(self, run: Run, origin: str) -> None:
         __tracebackhide__ = True

@@ -11,8 +11,8 @@ from pathlib import Path
 from traceback import walk_stack
 
 from dscheck.host.terminal import shell_command
-from dscheck.report.text.spacetime_as_text import diagram_as_text
 from dscheck.testing.asyncio_simulation.cluster import ConditionFailed
+from dscheck.testing.asyncio_simulation.limits import RunLimits
 from dscheck.testing.asyncio_simulation.runner import Diverged, Run, Runner, Schedule
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.options import VerifyOptions
@@ -61,7 +61,7 @@ def report_failure(runner: Runner, run: Run, origin: str) -> str:
     headline = str(run.failure)
     if run.error is not None and not isinstance(run.error, ConditionFailed):
         headline = f"{headline}: {run.error}".removesuffix(": ")
-    parts = [f"{headline}\n{origin}", describe_schedule(run.schedule)]
+    parts = [f"{headline}\n{origin}", describe_schedule(run.schedule, runner.limits)]
     if run.early_connection is not None:
         client, server = run.early_connection
         parts.append(
@@ -90,12 +90,14 @@ def clock_hints(runner: Runner, run: Run) -> list[str]:
     return []
 
 
-def describe_schedule(schedule: Schedule) -> str:
+def describe_schedule(schedule: Schedule, limits: RunLimits) -> str:
     """List the deviations of a schedule."""
     if not schedule.deviations:
         return f"the default schedule, with seed {schedule.seed}"
     lines = [f"deviations from the default schedule, with seed {schedule.seed}:"]
-    for (default, _), choice in schedule.deviations[:_MAX_LISTED_DEVIATIONS]:
+    for (default, _), (verb, subject) in schedule.deviations[:_MAX_LISTED_DEVIATIONS]:
+        only_reorders = verb in ("pause", "delay") and not getattr(limits, verb)
+        choice = ("postpone" if only_reorders else verb, subject)
         lines.append(f"  {' '.join(choice).strip()}  (instead of: {' '.join(default).strip()})")
     if len(schedule.deviations) > _MAX_LISTED_DEVIATIONS:
         lines.append(f"  and {len(schedule.deviations) - _MAX_LISTED_DEVIATIONS} more")
@@ -121,6 +123,7 @@ def _save(runner: Runner, run: Run) -> list[str]:
 
 def _explain(runner: Runner, run: Run, trace_file: Path) -> list[str]:
     """Return the reasons and diagrams of the rejections, or else a diagram of the last events."""
+    from dscheck.report.text.spacetime_as_text import diagram_as_text
     from dscheck.traces.runner.verification import verify
 
     given = runner.checks.options

@@ -4,9 +4,11 @@ import asyncio
 import inspect
 import itertools
 import logging
+import os
 import random
 import socket
 import sys
+import time
 import warnings
 from contextlib import nullcontext, suppress
 
@@ -48,11 +50,10 @@ def test_a_pass_counts_distinct_schedules_and_recommends_faults():
 
 def test_a_pass_has_at_most_six_lines_and_keeps_all_notes():
     async def main(node):
-        sock = socket.socket()
-        sock.getblocking(), sock.gettimeout(), sock.settimeout(0)
+        time.process_time(), time.thread_time(), os.times()
         await wait_forever()
 
-    result = assert_explored(lambda world: world.node("stuck", main), samples=0)
+    result = assert_explored(lambda world: world.node("stuck", main), samples=0, allow_real_clock=True)
     assert (len(str(result).splitlines()), len(result.notes)) == (6, 4)
     assert "stuck" in str(result)
 
@@ -66,6 +67,21 @@ def test_samples_do_not_wait_for_the_bounded_search():
     first = {}
     with pytest.raises(SimulationFailure, match="found in run 3\n"):
         explore_node(main, pause=1)
+
+
+@pytest.mark.parametrize(("pause", "verb"), [(0, "postpone"), (1, "pause")])
+def test_a_failure_lists_a_pause_only_if_pauses_are_on(pause, verb):
+    def scenario(world):
+        async def main(node):
+            started.append(node.name)
+
+        started = []
+        world.node("a", main)
+        world.node("b", main)
+        world.at_end(lambda: started == ["a", "b"])
+
+    with pytest.raises(SimulationFailure, match=f"\n  {verb} a "):
+        assert_explored(scenario, pause=pause, samples=0)
 
 
 def echo(retry_is_safe, world):
