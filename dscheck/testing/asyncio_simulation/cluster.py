@@ -156,7 +156,7 @@ class Cluster:
         """Raise `ConditionFailed` for the first condition that is false."""
         for number, condition in enumerate(conditions, 1):
             clocks: list[Host] = []
-            if not (value := self._call_condition(condition, clocks, f"{kind} {number}")):
+            if not (value := self._call_condition(condition, clocks)):
                 raise ConditionFailed(f"{_name_of(condition, kind, number)} returned {value}")
             if clocks and self.log.doubt is None and not self._holds_with_all_clocks(condition, clocks):
                 self.log.add_doubt(
@@ -165,14 +165,15 @@ class Cluster:
                     "node.record(lock=..., hold=...)"
                 )
 
-    def _call_condition(self, condition: Condition, clocks: list[Host], name: str = "it") -> bool | None:
+    def _call_condition(self, condition: Condition, clocks: list[Host]) -> bool | None:
         """Evaluate a condition whose first reads are from `clocks`. Leave the hosts of all its clock reads there."""
         self._planned_clocks, self._condition_clocks = clocks.copy(), clocks
         clocks.clear()
         try:
             value = condition()
-            if value is not True:
-                _require_boolean(value, name)
+            if value is True:
+                return True
+            _require_boolean(value, condition)
             return None if value is None else bool(value)  # `__bool__` may read a clock too.
         finally:
             self._planned_clocks, self._condition_clocks = [], None
@@ -361,14 +362,18 @@ class SimulatedWorld:
         self._cluster.final_conditions.append(condition)
 
 
-def _name_of(condition: Condition, kind: str, number: int) -> str:
+def _place_of(condition: Condition) -> str:
     code = getattr(condition, "__code__", None)
-    return f"{kind} {number}" if code is None else f"{kind} at {code.co_filename}:{code.co_firstlineno}"
+    return "" if code is None else f" at {code.co_filename}:{code.co_firstlineno}"
 
 
-def _require_boolean(value: object, name: str) -> None:
+def _name_of(condition: Condition, kind: str, number: int) -> str:
+    return kind + (_place_of(condition) or f" {number}")
+
+
+def _require_boolean(value: object, condition: Condition) -> None:
     items = value.values() if isinstance(value, dict) else value
     members = items if isinstance(items, list | tuple | set | frozenset | deque | ValuesView) else ()
     is_unevaluated = isawaitable(value) or isinstance(value, Iterator | AsyncIterator) or callable(value)
     if is_unevaluated or any(member is False for member in members):  # All count as true.
-        raise TypeError(f"{name} must return a Boolean, not a {type(value).__name__}")
+        raise TypeError(f"the condition{_place_of(condition)} must return a Boolean, not a {type(value).__name__}")

@@ -16,9 +16,8 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from contextvars import Context
+from heapq import heapify, heappop
 from inspect import iscoroutinefunction
-from itertools import filterfalse
-from operator import methodcaller
 from random import Random
 from typing import Any
 
@@ -30,7 +29,6 @@ from dscheck.testing.failed_assertions import AssertionWatch
 from dscheck.testing.watched_task import WatchedTask, guard_exception, is_shield
 
 _MAX_CLEANUP_TURNS = 50
-_is_done = methodcaller("done")
 _EMPTY_JOB = Redirected(lambda _: None, lambda: None)  # It needs no thread.
 _CATCHABLE_SIGNALS = signal.valid_signals() - {getattr(signal, name, None) for name in ("SIGKILL", "SIGSTOP")}
 
@@ -53,6 +51,7 @@ class _Selector(selectors.SelectSelector):
             escape("a real socket or file descriptor")
         key = super().register(fileobj, events, data)
         sock = self._watched[key.fd] = self._table.sockets[key.fd]
+        sock.may_be_ready = True
         if not self._table.early_timers:
             sock.has_writer = bool(events & selectors.EVENT_WRITE)
             if self._ready_events(key):  # epoll notices it only now.
@@ -73,7 +72,13 @@ class _Selector(selectors.SelectSelector):
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         if not self._table.alive:
             return []
-        ready = [(key, events) for key in self._fd_to_key.values() if (events := self._ready_events(key))]
+        ready = []
+        for descriptor, key in self._fd_to_key.items():
+            if (sock := self._watched[descriptor]).may_be_ready:
+                if events := self._ready_events(key):
+                    ready.append((key, events))
+                else:
+                    sock.may_be_ready = False
         if len(ready) > 1:
             ready.sort(key=self.ready_since)
         return ready
@@ -136,7 +141,8 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     _selector: _Selector
     _transports: Mapping[int, Any]
     _default_executor: ThreadPoolExecutor | None
-    _run_once: Callable[[], None]
+    _debug: bool
+    _check_thread: Callable[[], None]
     _check_default_executor: Callable[[], None]
     _check_callback: Callable[[Any, str], None]
     _asyncgen_firstiter_hook: Callable[[Any], None]
@@ -182,7 +188,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         self._stale_deadline = math.inf  # of a timer that a job has cancelled, for which the loop still waits
         self._deadlines: dict[float, float] = {}
         self._rounded_down: set[float] = set()  # deadlines that may end a duration early
-        self._clock_resolution = CLOCK_RESOLUTION
         self._generator_hooks: tuple[Any, Any] = (self._asyncgen_firstiter_hook, self._asyncgen_finalizer_hook)
         self.set_debug(False)
         self._thread_id = threading.get_ident()
@@ -192,20 +197,12 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         """Run one iteration: poll the sockets, collect the timers that are due, and run the ready callbacks."""
         if sys.get_asyncgen_hooks() != self._generator_hooks:  # Setting them calls the audit hook twice.
             sys.set_asyncgen_hooks(*self._generator_hooks)
-        table = self.table
-        if self._scheduled:  # Only timers need the resolution.
-            now = table.network.monotonic(table.host)
-            self._clock_resolution = max(CLOCK_RESOLUTION, 4 * math.ulp(now))
-            if not self._early_timers:
-                self._reach_due_timers(now)
         self._unannounced = 0
         self._unannounced_timers.clear()
         self._stale_deadline = math.inf
         asyncio._set_running_loop(self)
         try:
-            while self._interruptions:
-                self._interruptions.popleft()._run()
-            self._run_once()
+            self._iterate()
             if (self._due_tasks or self._woken_tasks or self._watched) and not self._early_timers:
                 self._drop_finished()
         finally:
@@ -214,11 +211,29 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             self._generator_hooks = (first_iteration, finalizer)
             asyncio._set_running_loop(None)
 
+    def _iterate(self) -> None:
+        """Do what `BaseEventLoop._run_once` does, without its waiting."""
+        end = self._reach_due_timers() if self._scheduled else self.table.network.monotonic(self.table.host)
+        while self._interruptions:
+            self._interruptions.popleft()._run()
+        if (events := self._selector.select()) or self._unread_signals:
+            self._process_events(events)
+        ready, timers = self._ready, self._scheduled
+        while timers and (timers[0]._when <= end or timers[0]._cancelled):
+            timers[0]._scheduled = False
+            ready.append(heappop(timers))
+        for _ in range(len(ready)):
+            handle = ready.popleft()
+            if not handle._cancelled:
+                handle._run()
+
     def _drop_finished(self) -> None:
         """Release the futures that can no longer fail the run. A kept result or traceback keeps its streams open."""
         candidates = (*self._due_tasks, *self._woken_tasks, *self._watched)
-        self._due_tasks, self._woken_tasks = list(filterfalse(_is_done, self._woken_tasks)), []
-        for future in filter(_is_done, candidates):
+        self._due_tasks, self._woken_tasks = [task for task in self._woken_tasks if not task.done()], []
+        for future in candidates:
+            if not future.done():
+                continue
             error = future._exception
             self._has_raised |= error is not None
             if future._log_traceback or (error is not None and self._failure_in(error) is not None):
@@ -230,18 +245,23 @@ class SteppedLoop(asyncio.SelectorEventLoop):
                 self._tasks.pop(future, None)
                 self._watched.pop(future, None)
 
-    def _reach_due_timers(self, now: float) -> None:
-        """Advance the clock to the timers that are due but for rounding, and keep any later one from firing.
+    def _reach_due_timers(self) -> float:
+        """Advance the clock to the timers that are due but for rounding. Return the latest deadline that fires now.
 
         A real clock moves on, so code that finds its timer early sets it again. Here that would never end.
         """
-        end = now + self._clock_resolution
+        host = self.table.host
+        now = self.table.network.monotonic(host)
+        end = now + max(CLOCK_RESOLUTION, 4 * math.ulp(now))
+        if self._early_timers:
+            return math.nextafter(end, -math.inf)
         if self._scheduled[0]._when < end:
-            due = [timer._when for timer in self._scheduled if timer.when() < end and not timer.cancelled()]
+            self._scheduled = [timer for timer in self._scheduled if not timer._cancelled]
+            heapify(self._scheduled)
+            due = [timer._when for timer in self._scheduled if timer.when() < end]
             due += [math.nextafter(when, math.inf) for when in due if when in self._rounded_down]
-            self.table.host.reached = max([self.table.host.reached, *due])
-            now = self.time()
-        self._clock_resolution = math.ulp(now)
+            host.reached = max([host.reached, *due])
+        return max(now, host.reached)
 
     def wake_time(self) -> float:
         """Return the virtual time at which the loop next has work, or infinity."""
@@ -256,8 +276,9 @@ class SteppedLoop(asyncio.SelectorEventLoop):
             or self._selector.select()
         ):
             return now
-        deadline = self._stale_deadline
-        for timer in self._scheduled:
+        deadline, timers = self._stale_deadline, self._scheduled
+        has_first = timers and not (timers[0]._cancelled or self._unannounced_timers)
+        for timer in timers[:1] if has_first else timers:
             if timer._when < deadline and not timer._cancelled and timer not in self._unannounced_timers:
                 deadline = timer._when
         if deadline == math.inf:
@@ -374,17 +395,16 @@ class SteppedLoop(asyncio.SelectorEventLoop):
 
     # Overrides
 
-    def _check_closed(self) -> None:  # Every method that schedules work calls this one.
+    def _check_closed(self) -> None:  # The inherited methods that schedule work call this one.
         self.has_new_work = True
 
     def _process_events(self, events: list[tuple[selectors.SelectorKey, int]]) -> None:
-        process = super()._process_events  # type: ignore[misc]
         if self._unread_signals:
             place = sum(self._selector.ready_since(event) < self._signalled_since for event in events)
-            process(events[:place])
+            super()._process_events(events[:place])  # type: ignore[misc]
             self.call_soon(self._read_signals)
             events = events[place:]
-        process(events)
+        super()._process_events(events)  # type: ignore[misc]
 
     def create_future(self) -> asyncio.Future[Any]:
         future = super().create_future() if self._early_timers else Future(loop=self)
@@ -417,10 +437,18 @@ class SteppedLoop(asyncio.SelectorEventLoop):
     def call_soon(self, callback: Any, *args: Any, context: Context | None = None) -> asyncio.Handle:  # type: ignore[override]
         # Every task passes through here, however it was created. Keeping it makes its exception visible at the end.
         owner = getattr(callback, "__self__", None)
-        if isinstance(owner, asyncio.Task):
+        if type(owner) is _Task:  # `create_task` has kept it.
+            self._woken_tasks.append(owner)
+        elif isinstance(owner, asyncio.Task):
             self._keep(owner)
-        handle = super().call_soon(callback, *args, context=context)
-        self._unannounced += is_job_thread(self.table)
+        if self._debug:
+            self._check_thread()
+            self._check_callback(callback, "call_soon")
+        if self.jobs.workers:
+            self._unannounced += is_job_thread(self.table)
+        self.has_new_work = True
+        handle = asyncio.Handle(callback, args, self, context)
+        self._ready.append(handle)
         return handle
 
     def call_at(self, when: float, callback: Any, *args: Any, context: Context | None = None) -> asyncio.TimerHandle:  # type: ignore[override]
@@ -446,7 +474,6 @@ class SteppedLoop(asyncio.SelectorEventLoop):
         return timer
 
     def _timer_handle_cancelled(self, timer: Any) -> None:
-        super()._timer_handle_cancelled(timer)  # type: ignore[misc]
         is_awaited = is_job_thread(self.table) and timer._scheduled and timer not in self._unannounced_timers
         if is_awaited and not self._early_timers:
             self._stale_deadline = min(self._stale_deadline, timer._when)

@@ -57,7 +57,7 @@ class Run:
         schedule: the deviations that were actually taken.
         open_points: the points after the last deviation, with their options.
         history: the options of each step.
-        outcome: the text of its events, its final time and the hash of its payloads.
+        outcome: its events, its final time and the hash of its payloads.
         quiescent: whether it ended because nothing was left to do.
         traffic: the kinds of socket operation that happened, as in `EventLog`.
         caveats: what it relied on that is not simulated.
@@ -84,7 +84,7 @@ class Run:
     open_points: list[tuple[Point, list[Choice]]]
     records: list[Record]
     history: list[list[Choice]]
-    outcome: str
+    outcome: tuple[list[Record], float, bytes]
     quiescent: bool
     traffic: frozenset[str]
     caveats: frozenset[str]
@@ -114,7 +114,7 @@ class Run:
     @property
     def digest(self) -> str:
         """A hash of its options and its outcome. Saved schedules contain it."""
-        return sha256(f"({self.history}, {self.outcome})".encode()).hexdigest()
+        return sha256(repr((self.history, *self.outcome)).encode()).hexdigest()
 
     @property
     def mixes_origins(self) -> bool:
@@ -255,7 +255,7 @@ class Runner:
                     open_points=chooser.open_points,
                     records=log.records.copy(),
                     history=chooser.history.copy(),
-                    outcome=f"{log.digested!r}, {cluster.network.now!r}, {log.payloads.digest()!r}",
+                    outcome=(log.digested.copy(), cluster.network.now, log.payloads.digest()),
                     quiescent=scheduler.is_quiescent(),
                     traffic=frozenset(log.traffic),
                     caveats=frozenset(log.caveats),
@@ -298,7 +298,8 @@ class Runner:
         if run.unknown is not None:
             return run
         again = self.run(run.schedule, earlier=run)
-        if again.unknown is None and (again.digest, again.failure) != (run.digest, run.failure):
+        is_same = (again.history, repr(again.outcome), again.failure) == (run.history, repr(run.outcome), run.failure)
+        if again.unknown is None and not is_same:
             raise Diverged(run, again)
         return again
 

@@ -263,7 +263,8 @@ class Scheduler:
                 if packet.lane in lanes:
                     continue
                 lanes.add(packet.lane)
-                if packet.blocked_until > packet.earliest + self._rounding:  # TCP sends it again after a partition.
+                # TCP sends it again after a partition.
+                if self._limits.cut and packet.blocked_until > packet.earliest + self._rounding:
                     if not self._cluster.early_timers:
                         packet.latest, packet.held = packet.blocked_until + self._limits.delay, False
                     packet.earliest = packet.blocked_until

@@ -170,9 +170,8 @@ class _Priorities:
         self._position += 1
         is_change_point = self._position in self._change_points
         ordinary = [option for option in options if option[0] in _ORDINARY_VERBS]
-        faults = [option for option in options if option[0] not in _ORDINARY_VERBS]
-        if not ordinary or (is_change_point and faults and self._random.getrandbits(1)):
-            return self._random.choice(faults)
+        if not ordinary or (is_change_point and len(ordinary) < len(options) and self._random.getrandbits(1)):
+            return self._random.choice([option for option in options if option[0] not in _ORDINARY_VERBS])
         best = max(ordinary, key=lambda option: self._priorities.setdefault(option, self._random.random()))
         if is_change_point:
             self._priorities[best] = -self._position

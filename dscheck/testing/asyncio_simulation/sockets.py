@@ -9,6 +9,7 @@ import struct
 import sys
 from collections import deque
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import replace
 from functools import wraps
 from heapq import heappop, heappush
@@ -70,10 +71,8 @@ def _with_real_arguments(method: Method) -> Method:
 
     @wraps(method)
     def checked(self: object, /, *args: Any, **kwargs: Any) -> Any:
-        try:  # noqa: SIM105 - `suppress` would double the cost of this frequent call
+        with suppress(OSError):
             real(blank, *args, **kwargs)
-        except OSError:
-            pass
         return method(self, *args, **kwargs)
 
     return cast("Method", checked)
@@ -127,6 +126,7 @@ class Socket:
 
     Attributes:
         ready_since: orders the sockets by the moment at which they became ready, as epoll does.
+        may_be_ready: false if nothing has happened to it since the event loop found it not ready.
         has_writer: whether the event loop waits until it is writable.
         unframed: the bytes written since the last complete message.
     """
@@ -137,6 +137,7 @@ class Socket:
     def __init__(self, table: SocketTable, proto: int) -> None:
         self.proto = proto
         self.ready_since = 0
+        self.may_be_ready = True
         self.has_writer = False
         self.unframed = bytearray()
         self._table = table
@@ -192,9 +193,9 @@ class Socket:
     def fileno(self) -> int:
         return self._descriptor
 
-    @_with_real_arguments
-    def setblocking(self, flag: bool) -> None:
-        self.settimeout(None if flag else 0)
+    def setblocking(self, flag: bool, /) -> None:
+        self._require_open()
+        self.timeout = None if operator.index(flag) else 0.0
 
     def getblocking(self) -> bool:
         return self.timeout != 0
@@ -256,8 +257,7 @@ class Socket:
             raise os_error(errno.ENOTCONN)
         return self._remote
 
-    @_with_real_arguments
-    def bind(self, address: Address) -> None:
+    def bind(self, address: Address, /) -> None:
         address = _parsed_address(address)
         self._require_open()
         if self._port:
@@ -287,16 +287,14 @@ class Socket:
         options = [_REUSE_PORT] if other._listening else [_REUSE_PORT, _REUSE_ADDRESS]
         return any(self._options.get(option) and other._options.get(option) for option in options)
 
-    @_with_real_arguments
-    def connect_ex(self, address: Address) -> int:
+    def connect_ex(self, address: Address, /) -> int:
         try:
             self.connect(address)
         except OSError as error:
             return error.errno or 0
         return 0
 
-    @_with_real_arguments
-    def sendall(self, data: bytes, flags: int = 0) -> None:
+    def sendall(self, data: bytes, flags: int = 0, /) -> None:
         self.send(data, flags)
 
     def sendmsg(
@@ -308,9 +306,9 @@ class Socket:
         sent: int = self.send(data, flags) if address is None else self.sendto(data, flags, address)
         return sent
 
-    @_with_real_arguments
-    def recv(self, size: int, flags: int = 0) -> bytes:
-        data: bytes = self._receive(size, flags) if size else b""  # Python makes no system call for zero bytes.
+    def recv(self, size: int, flags: int = 0, /) -> bytes:
+        # Python makes no system call for zero bytes.
+        data: bytes = self._receive(size, flags) if _checked_size(size) else b""
         return data
 
     @_with_real_arguments
@@ -380,6 +378,7 @@ class Socket:
         return receiver
 
     def _mark_ready(self) -> None:
+        self.may_be_ready = True
         if not (self.readable or (self.has_writer and self.writable)):
             self.ready_since = next(self._network.serials)
 
@@ -395,10 +394,11 @@ class Socket:
 
     def _require_open(self, flags: int = 0, supported: int = 0) -> None:
         """Refuse a closed socket, and the flags of `send` or `recv` that are not modelled."""
-        self._table.require_current("a socket")
+        if not self._table.alive:
+            self._table.require_current("a socket")
         if self._descriptor < 0:
             raise os_error(errno.EBADF)
-        if flags and (others := int(flags) & ~int(supported | _HARMLESS_FLAGS)):
+        if flags != 0 and (others := operator.index(flags) & ~int(supported | _HARMLESS_FLAGS)):
             escape(f"the socket flag {others:#x}")
 
     def _would_block(self, flags: int = 0) -> OSError:
@@ -417,25 +417,22 @@ class DatagramSocket(Socket):
 
     type = socket.SOCK_DGRAM
 
-    @_with_real_arguments
-    def connect(self, address: Address) -> None:
+    def connect(self, address: Address, /) -> None:
         _, (self._ip, _), self._remote = self._route(address)
         if not address[1]:  # Linux then accepts datagrams from every port, and other systems refuse the call.
             self._table.log.add_doubt("a UDP socket that is connected to port 0 cannot be simulated")
 
-    @_with_real_arguments
-    def send(self, data: bytes, flags: int = 0) -> int:
+    def send(self, data: bytes, flags: int = 0, /) -> int:
         self._require_open()
         if self._remote is None:
             self._route(("", 0))
             raise os_error(errno.EDESTADDRREQ)
         return self.sendto(data, flags, self._remote)
 
-    @_with_real_arguments
-    def sendto(self, data: bytes, flags: Any, address: Any = None) -> int:
+    def sendto(self, data: bytes, flags: Any, address: Any = None, /) -> int:
         if address is None:
             flags, address = 0, flags
-        data = bytes(memoryview(data))
+        data = _bytes_of(data)
         self._require_open(flags)
         if len(data) > _MAX_DATAGRAM:
             raise os_error(errno.EMSGSIZE)
@@ -458,8 +455,8 @@ class DatagramSocket(Socket):
             self._network.send("udp", self._host, target, deliver, data=data, messages=messages)
         return len(data)
 
-    @_with_real_arguments
-    def recvfrom(self, size: int, flags: int = 0) -> tuple[bytes, Address]:
+    def recvfrom(self, size: int, flags: int = 0, /) -> tuple[bytes, Address]:
+        size = _checked_size(size)
         self._require_open(flags, socket.MSG_PEEK)
         if not self._inbox:
             raise self._would_block(flags)
@@ -525,7 +522,6 @@ class StreamSocket(Socket):
         """Whether the kernel has a connection, which it forgets after a reset or when both directions have ended."""
         return self._peer is not None and not (self._has_peer_ended and self._write_closed)
 
-    @_with_real_arguments
     def listen(self, backlog: int = _DEFAULT_BACKLOG, /) -> None:
         self._route(("", 0))
         if self._remote is not None:
@@ -545,8 +541,7 @@ class StreamSocket(Socket):
         connection.timeout = socket.getdefaulttimeout()
         return connection._handed_out(), connection._remote
 
-    @_with_real_arguments
-    def connect(self, address: Address) -> None:
+    def connect(self, address: Address, /) -> None:
         if self._remote is not None or self._listening:
             escape("a second connect() on a socket")
         if self.getblocking():
@@ -563,9 +558,8 @@ class StreamSocket(Socket):
             raise os_error(errno.ENOTCONN)
         return address
 
-    @_with_real_arguments
-    def send(self, data: bytes, flags: int = 0) -> int:
-        data = bytes(memoryview(data))
+    def send(self, data: bytes, flags: int = 0, /) -> int:
+        data = _bytes_of(data)
         if not self._table.alive:
             self._table.require_current("a socket")
             return len(data)
@@ -610,10 +604,9 @@ class StreamSocket(Socket):
         self._unread_bytes -= len(data)
         return bytes(data)
 
-    @_with_real_arguments
-    def shutdown(self, how: int) -> None:
+    def shutdown(self, how: int, /) -> None:
         self._require_open()
-        if how not in (socket.SHUT_RD, socket.SHUT_WR, socket.SHUT_RDWR):
+        if operator.index(how) not in (socket.SHUT_RD, socket.SHUT_WR, socket.SHUT_RDWR):
             raise os_error(errno.EINVAL)
         if not self._is_connected:
             if self._listening or self._connecting:
@@ -622,7 +615,7 @@ class StreamSocket(Socket):
         if how != socket.SHUT_WR:
             if not self._table.early_timers:
                 self._mark_ready()
-            self._read_closed = True
+            self._read_closed = self.may_be_ready = True
         if how != socket.SHUT_RD:
             self._send_end()
 
@@ -717,6 +710,19 @@ class StreamSocket(Socket):
 def _buffer_cost(datagram: bytes) -> int:
     """Return the most bytes that a datagram takes in a receive buffer. Linux rounds up to a power of two."""
     return 2 * len(datagram) + _DATAGRAM_OVERHEAD_BYTES
+
+
+def _bytes_of(data: bytes) -> bytes:
+    view = memoryview(data)
+    if not view.c_contiguous:
+        raise BufferError("memoryview: underlying buffer is not C-contiguous")
+    return bytes(view)
+
+
+def _checked_size(size: int) -> int:
+    if operator.index(size) < 0:
+        raise ValueError("negative buffersize")
+    return size
 
 
 def _parsed_address(address: Any) -> Address:

@@ -284,8 +284,6 @@ class TraceChecks:
         self._assumptions.setdefault(re.sub(r"(`[^\W\d]\w*`)|\d+|Example: .*", r"\1", text), text.replace("\n", " "))
 
     def _verdict(self, result: TraceResult) -> Verdict:
-        from dscheck.traces.runner.model_bounds import OUTGROWN
-
         # A log has many fields that nobody means to check, but a scenario records each one for a check.
         unread = [note for note in result.notes if note.startswith("No check reads")]
         for text in (*with_sorted_notes(result).assumptions, *unread):
@@ -293,6 +291,8 @@ class TraceChecks:
         unknown = None
         for finding in result.findings:
             if finding.outcome is TraceOutcome.REJECTED:
+                from dscheck.traces.runner.model_bounds import OUTGROWN  # It imports the parser.
+
                 is_outgrown = OUTGROWN in finding.data
                 return Verdict(failure=OUTGROWN_SPEC if is_outgrown else f"the trace is rejected by {finding.check}")
             if finding.outcome is TraceOutcome.ACCEPTED:

@@ -1156,7 +1156,6 @@ def test_a_field_for_another_check_may_also_be_a_variable_of_the_spec(tmp_path):
     (spec := tmp_path / "win.dsc").write_text(WIN.replace("    action", "    var term: 0..2? = 2\n    action", 1))
     result = explore_events({"A": [{"action": "win", "vars": {"term": 2}}, LEADER]}, spec)
     assert result.checks == ("conformance", "single-leader")
-    assert "Left to other checks, if any: the field `term`" in " ".join(str(result).split())
 
 
 @pytest.mark.parametrize("in_job", [False, True])

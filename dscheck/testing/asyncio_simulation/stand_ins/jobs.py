@@ -64,17 +64,14 @@ class _Worker:
         self._yielded = threading.Lock()
         _acquire(self._proceed)
         _acquire(self._yielded)
-        run = active_run()
-        with entered(None):
-            self._thread = threading.Thread(target=self._serve, args=(run, blocked_signals), name=name, daemon=True)
-            self._thread.start()
+        serve = partial(self._serve, active_run(), blocked_signals)
+        self._thread = threading.Thread(target=serve, name=name, daemon=True)  # The first `resume` starts it.
 
     def _serve(self, run: Any, blocked_signals: set[int]) -> None:
         _state.worker = self
         if blocked_signals:
             signal.pthread_sigmask(signal.SIG_BLOCK, blocked_signals)
         with entered(run), run.assertions.active(), suppress(Escape):
-            _acquire(self._proceed)
             while self.task is not None and not self._is_ending:
                 self.task()
                 self.task = None  # An idle thread keeps neither the arguments nor the result alive.
@@ -88,8 +85,12 @@ class _Worker:
 
     def resume(self) -> None:
         """Let the thread run until its job ends or is suspended."""
-        self._proceed.release()
         try:
+            if self._thread.ident is None:
+                with entered(None):
+                    self._thread.start()
+            else:
+                self._proceed.release()
             while not _acquire(self._yielded, True, _POLL_SECONDS):  # The watchdog cannot interrupt an endless wait.
                 pass
         except BaseException:  # The watchdog or Ctrl-C ended the wait, so the job's thread must stop too.
@@ -201,6 +202,7 @@ class Jobs:
     """The executors of one incarnation of a node.
 
     Attributes:
+        workers: their threads.
         has_raised: whether any job has ended with an exception.
     """
 
@@ -213,7 +215,7 @@ class Jobs:
         self.has_raised = False
         self._pools: dict[ThreadPoolExecutor | None, _Pool] = {None: _Pool(DEFAULT_WORKERS, "asyncio")}
         self._unlimited = _Pool(math.inf, "AnyIO worker thread")
-        self._workers: list[_Worker] = []
+        self.workers: list[_Worker] = []
 
     def submit(self, executor: Any, future: asyncio.Future[Any], function: Any, args: tuple[Any, ...]) -> None:
         """Start a job at a moment that the schedule chooses. `executor` may be None or `UNLIMITED`."""
@@ -250,7 +252,7 @@ class Jobs:
 
     def dispose(self) -> None:
         """End all threads."""
-        for worker in self._workers:
+        for worker in self.workers:
             worker.end()
 
     def _pool_of(self, executor: Any) -> _Pool:
@@ -300,8 +302,8 @@ class Jobs:
         worker.resume()
 
     def _new_worker(self, name: str, job: _Job) -> _Worker:
-        self._workers.append(_Worker(self._table, name, job.blocked_signals))
-        return self._workers[-1]
+        self.workers.append(_Worker(self._table, name, job.blocked_signals))
+        return self.workers[-1]
 
     def _anyio_worker(self, job: _Job) -> _Worker:
         """Take the thread that became idle last. Unlike an executor, anyio does so when it submits the job."""
