@@ -26,6 +26,7 @@ from dscheck.traces.checks.histories import (
     assumptions_of,
     built_in_words,
     conventions_of,
+    first_overlap,
     header_caveats,
     misread_results,
     prepare,
@@ -64,7 +65,6 @@ from dscheck.traces.histories.isolation.observations import (
     is_plain,
     transactions_of,
 )
-from dscheck.traces.histories.isolation.session_order import SessionOrder
 from dscheck.traces.histories.isolation.verdicts import Verdicts
 from dscheck.traces.histories.linearizability.formatting import describe_with_location
 from dscheck.traces.histories.models.object_type import Assumptions
@@ -155,7 +155,7 @@ def _limitations(trace: Trace, table: OperationTable, assumed: Assumptions, *, h
 def _session_assumptions(table: OperationTable) -> list[Assumption]:
     """Return an assumption if session order leaves some transactions of a process unordered."""
     text = "Some transactions of a process overlap, and are not ordered."
-    return [Assumption(AssumptionKind.ORDER, text)] if SessionOrder(table).has_overlaps else []
+    return [Assumption(AssumptionKind.ORDER, text)] if first_overlap(table) else []
 
 
 def _dependencies(initial: Mapping[Hashable, Any], table: OperationTable) -> Dependencies:

@@ -32,7 +32,6 @@ from dscheck.traces.checks import (
 from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lossy_value
 from dscheck.traces.event_descriptions import counted_with, listed_values
 from dscheck.traces.events.arrays import Marks, np
-from dscheck.traces.events.confused_values import RECORD_PLAIN_VALUES, ConfusedValues
 from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY, REPORTED_LEADER, Event, Fact, Place, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.lossy_values import (
@@ -265,6 +264,8 @@ def unless_confused(
     for marks in _confusion_marks(trace, initial):
         example = example or marks.get(LOSSY)
         if reason := marks.get(CONFUSED) or (has_own_model and marks.get(ALIKE)):
+            from dscheck.traces.events.confused_values import RECORD_PLAIN_VALUES
+
             problem = str(reason).removesuffix(f" {RECORD_PLAIN_VALUES}")  # A recording saves both as one string.
             return unknown(finding.check, "confused values", Doubt(Cause.AMBIGUOUS, problem, RECORD_PLAIN_VALUES))
     if initial is not UNSET and not has_own_model and trace.format != "records":
@@ -294,6 +295,8 @@ def _confusion_marks(trace: Trace, initial: object) -> Iterator[Mapping[str, obj
         yield trace.events[int(index)].other
     formats = trace.format.split(" and ")
     if "records" in formats or ("recorded" in formats and initial is not UNSET):
+        from dscheck.traces.events.confused_values import ConfusedValues
+
         confused = ConfusedValues(trace.header.initial.get("value") if initial is UNSET else initial)
         for event in trace.events:
             if event.function is not None:

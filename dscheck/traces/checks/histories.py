@@ -647,7 +647,7 @@ def finish_by_program_order(finding: TraceFinding, prepared: PreparedHistory) ->
     finding = replace(finding, evidence=prepared.evidence)
     if finding.outcome is TraceOutcome.ACCEPTED:
         return assuming(finding, *prepared.assumptions)
-    overlapping = _first_overlap(prepared.history.effective)
+    overlapping = first_overlap(prepared.history.effective)
     if finding.outcome is not TraceOutcome.REJECTED or overlapping is None:
         return finding
     problem = f"{overlapping.process} has concurrent operations, so its program order is undefined."
@@ -655,14 +655,17 @@ def finish_by_program_order(finding: TraceFinding, prepared: PreparedHistory) ->
     return unconfirmed(finding, "order", doubt)
 
 
-def _first_overlap(operations: OperationTable) -> Operation | None:
+def first_overlap(operations: OperationTable) -> Operation | None:
     """Return the first operation that a process invoked before its previous successful operation returned."""
-    last_return: dict[str, int] = {}
-    for operation in operations:
-        if operation.call < last_return.get(operation.process, -1):
-            return operation
-        if operation.returned is not None:
-            last_return[operation.process] = operation.returned
+    processes = operations.grouped_by("process").codes
+    last_returns: dict[int, int] = {}
+    for index, (process, call, returned) in enumerate(
+        zip(processes.data, operations.calls.data, operations.returns.data, strict=True)
+    ):
+        if call < last_returns.get(process, call):
+            return operations[index]
+        if returned != NEVER:
+            last_returns[process] = returned
     return None
 
 

@@ -51,6 +51,7 @@ from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
 from dscheck.traces.runner.validation import misspelled_key_findings, require_valid_header, require_valid_options
+from dscheck.traces.runs import Part
 from dscheck.traces.runs.grouping import (
     Runs,
     files_of,
@@ -60,7 +61,6 @@ from dscheck.traces.runs.grouping import (
     with_empty_rotations,
     with_repeat_doubts,
 )
-from dscheck.traces.runs.joining import Part
 from dscheck.traces.runs.trial_merge import (
     Log,
     SeparateRun,

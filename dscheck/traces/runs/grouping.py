@@ -39,7 +39,7 @@ from dscheck.traces.input_files import (
 from dscheck.traces.reading.mapping.mapped_headers import with_located_mapping
 from dscheck.traces.reading.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.reading.skipped_lines import SkippedLines
-from dscheck.traces.runs.joining import Part, joined
+from dscheck.traces.runs import Part
 
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MAX_FILES = 12  # in a note
@@ -143,6 +143,8 @@ class Runs:
         ]
 
     def _join_rotations(self, parts: list[Part], log: Sequence[str]) -> list[Part]:
+        from dscheck.traces.runs.joining import joined
+
         oldest = parts[0].file
         files = listed((part.file for part in parts), _MAX_FILES)
         why = f"The {len(parts)} files are read as one rotated log, oldest first: {files}."
@@ -164,6 +166,8 @@ class Runs:
         return replace(trace, header=replace(trace.header, order=self.reading.order or trace.header.order))
 
     def _together(self, held: list[Part], unclear: TraceError | None) -> Iterator[Part]:
+        from dscheck.traces.runs.joining import joined
+
         first = held[0].file
         why = "The files are checked as one run. --separate checks them one by one."
         try:

@@ -13,7 +13,6 @@ from itertools import chain, pairwise
 from pathlib import Path
 from typing import Any, Literal
 
-from dscheck.base.record import record
 from dscheck.base.wording import listed
 from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
@@ -52,6 +51,7 @@ from dscheck.traces.reading.guards import Spellings
 from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.reading.mapping.mapping_notes import notes_of_run
 from dscheck.traces.reading.skipped_lines import SkippedLines, with_quiet_files_accepted
+from dscheck.traces.runs import Part
 from dscheck.traces.runs.node_order import NodeOrders, resolve_restarts
 from dscheck.traces.runs.rotations import (
     boundary_problems,
@@ -66,14 +66,6 @@ from dscheck.traces.runs.rotations import (
 _OF_ONE_FILE = ("sort", "expect", "by", "line")
 _ONCE = ("skew", "drift_ppm", "delay_min", "delay_max", "spec")
 _MAX_NODES = 3  # in a note
-
-
-@record
-class Part:
-    """A trace, and the file that it was read from."""
-
-    file: str
-    trace: Trace
 
 
 def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool = False) -> Trace:

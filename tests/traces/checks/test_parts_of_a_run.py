@@ -20,7 +20,8 @@ from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_bases import time_bases_of
 from dscheck.traces.formats.writers import shiviz
 from dscheck.traces.reading.skipped_lines import SkippedLines
-from dscheck.traces.runs.joining import Part, joined
+from dscheck.traces.runs import Part
+from dscheck.traces.runs.joining import joined
 
 HEADER = {"format": "dscheck-trace/1"}
 # For each field, a value and the words by which a note names it.

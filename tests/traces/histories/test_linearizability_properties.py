@@ -16,10 +16,11 @@ from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.history import NEVER
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.histories.linearizability.checker import decide, shortcut_for
+from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition
 from dscheck.traces.histories.linearizability.result import PartitionResult, is_linearization
+from dscheck.traces.histories.linearizability.shortcuts import shortcut_for
 from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions

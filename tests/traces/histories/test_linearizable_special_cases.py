@@ -16,12 +16,13 @@ from dscheck.base.limits import WorkBudget
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.histories.linearizability import checker
-from dscheck.traces.histories.linearizability.checker import decide, shortcut_for
+from dscheck.traces.histories.linearizability import shortcuts
+from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition
 from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.linearizability.revisions import METHOD as BY_REVISION
+from dscheck.traces.histories.linearizability.shortcuts import shortcut_for
 from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
@@ -200,7 +201,7 @@ def test_a_wrong_revision_refutes_nothing() -> None:
 
 def check_trace(*calls: Any) -> tuple[TraceOutcome, list[str]]:
     # Without the general refutations, which would decide many of these cases first.
-    with patch.object(checker, "refute_by_values", lambda _: None):
+    with patch.object(shortcuts, "refute_by_values", lambda _: None):
         found = check(history_trace(*calls))
     return found.outcome, found.data["methods"]
 

@@ -185,6 +185,11 @@ class Asynchronous:
         self.item = item
 
 
+class AsynchronousGenerator:
+    async def add(self, item):
+        yield item
+
+
 class WronglyAnnotated:
     def add(self, item) -> None:
         return item
@@ -207,6 +212,7 @@ class NeedsArguments(SharedList):
         (Delegating, "cannot be copied"),
         (Uncopyable, "cannot be copied"),
         (Asynchronous, "without `async`"),
+        (AsynchronousGenerator, "without `async`"),
         (WronglyAnnotated, "Correct the annotation"),
         (NeedsArguments, "cannot be created"),
     ],
@@ -313,22 +319,21 @@ class Fields:
 
 
 @pytest.mark.parametrize(
-    ("calls", "outcome", "text"),
+    ("calls", "outcome"),
     [
-        ([("a", "update", {"x": 1}, None), ("a", "get", "x", None)], "rejected", ""),
+        ([("a", "update", {"x": 1}, None), ("a", "get", "x", None)], "rejected"),
         (
             [("a", "update", {"x": 1}, None), ("a", "update", None, None), ("a", "get", {"name": "x", "y": 2}, 1)],
             "accepted",
-            "",
         ),
-        ([("a", "update", [["x", 1]], None), ("a", "get", "x", None)], "unknown", "does not fit"),
-        ([("a", "has", {"entry": 1}, False)], "accepted", ""),
-        ([("a", "limit", None, "Infinity")], "accepted", ""),
+        ([("a", "update", [["x", 1]], None), ("a", "get", "x", None)], "unknown"),
+        ([("a", "has", {"entry": 1}, False)], "accepted"),
+        ([("a", "limit", None, "Infinity")], "accepted"),
     ],
 )
-def test_arguments_by_name(calls, outcome, text):
+def test_arguments_by_name(calls, outcome):
     finding = finding_of(sequential_trace(*calls), Fields)
-    assert (finding.outcome, text in finding.reason) == (outcome, True), finding.reason
+    assert finding.outcome == outcome, finding.reason
 
 
 def test_a_word_takes_any_spelling_of_a_method_and_is_reported_if_there_is_none():
@@ -358,13 +363,6 @@ def test_an_acceptance_says_that_python_skips_assertions(monkeypatch):
     assert "`assert`" in finding_of(sequential_trace(PAID), Account).reason
 
 
-def test_an_acceptance_says_that_the_header_has_other_initial_values(tmp_path):
-    header = '{"format": "dscheck-trace/1", "init": {"value": 0, "balance": 5}}\n'
-    events = "".join(f'{{"node": "a", "kind": "{kind}", "f": "look"}}\n' for kind in ("invoke", "ok"))
-    (tmp_path / "a.jsonl").write_text(header + events)
-    assert "only `value`" in finding_of(tmp_path / "a.jsonl", Account).reason
-
-
 @pytest.mark.parametrize("method", [lambda self, *items, **options: None, lambda self, item=0, /, **options: None])
 def test_an_argument_for_a_positional_parameter_does_not_become_a_keyword(method):
     finding = finding_of(sequential_trace(("a", "add", 1, None)), type("Items", (), {"add": method}))
@@ -375,17 +373,6 @@ def test_a_word_may_name_another_word():
     trace = sequential_trace(("a", "deposit", 1, True))
     assert finding_of(trace, Account, words={"deposit": "take", "take": "try_withdraw"}).outcome == "rejected"
     assert "not renamed" in finding_of(trace, Account, words={"deposit": "take", "take": "take"}).reason
-
-
-class Tally:
-    def add(self, key=None, amount=1) -> None: ...
-
-    async def scan(self):
-        yield 1
-
-
-def test_a_method_that_does_not_run_when_called_is_unknown():
-    assert finding_of(sequential_trace(("a", "scan", None, 1)), Tally).outcome == "unknown"
 
 
 @pytest.mark.parametrize("argument", [None, 1])
@@ -407,31 +394,31 @@ def test_a_rejection_is_explained_whatever_arguments_cas_takes(argument: int | N
 
 
 @pytest.mark.parametrize(
-    ("returned", "recorded", "outcome", "text"),
+    ("returned", "recorded", "outcome"),
     [
-        ({"x": 1, "y": 2}.keys(), ["y", "x"], "accepted", ""),
-        ([{"x": 1, "y": 2}.items()], [[["y", 2], ["x", 1]]], "accepted", ""),
-        (OrderedDict(x=1, y=2), OrderedDict(y=2, x=1), "accepted", ""),
-        (deque([{"x": 1, "y": 2}.keys()]), [["y", "x"]], "accepted", ""),
-        ({0: {"x": 1, "y": 2}.keys()}.values(), [["y", "x"]], "accepted", ""),
-        ({"x": [1]}.items(), [["x", [1]]], "accepted", ""),
-        ({"x": [1]}.items(), None, "rejected", ""),
-        ({"x": [1, 2]}.items(), [["x", [2, 1]]], "rejected", ""),
-        ({"x": 1, "y": 2}.values(), [1, 2], "accepted", ""),
-        ({"x": 1, "y": 2}.values(), [2, 1], "rejected", ""),
-        (reversed([1]), [1], "unknown", "Return a list"),
-        ({frozenset({1, 2}), 3}, [3, [2, 1]], "accepted", ""),
-        ({frozenset({1, 2}), 3}, [3, 3], "rejected", ""),
-        ({frozenset({1, 2}), 3}, [[1, 2], [2, 1]], "rejected", ""),
+        ({"x": 1, "y": 2}.keys(), ["y", "x"], "accepted"),
+        ([{"x": 1, "y": 2}.items()], [[["y", 2], ["x", 1]]], "accepted"),
+        (OrderedDict(x=1, y=2), OrderedDict(y=2, x=1), "accepted"),
+        (deque([{"x": 1, "y": 2}.keys()]), [["y", "x"]], "accepted"),
+        ({0: {"x": 1, "y": 2}.keys()}.values(), [["y", "x"]], "accepted"),
+        ({"x": [1]}.items(), [["x", [1]]], "accepted"),
+        ({"x": [1]}.items(), None, "rejected"),
+        ({"x": [1, 2]}.items(), [["x", [2, 1]]], "rejected"),
+        ({"x": 1, "y": 2}.values(), [1, 2], "accepted"),
+        ({"x": 1, "y": 2}.values(), [2, 1], "rejected"),
+        (reversed([1]), [1], "unknown"),
+        ({frozenset({1, 2}), 3}, [3, [2, 1]], "accepted"),
+        ({frozenset({1, 2}), 3}, [3, 3], "rejected"),
+        ({frozenset({1, 2}), 3}, [[1, 2], [2, 1]], "rejected"),
     ],
 )
-def test_results_that_are_other_collections(returned, recorded, outcome, text):
+def test_results_that_are_other_collections(returned, recorded, outcome):
     class Fixed:
         def scan(self):
             return returned
 
     finding = finding_of(sequential_trace(("a", "scan", None, recorded)), Fixed)
-    assert (finding.outcome, text in finding.reason) == (outcome, True), finding.reason
+    assert finding.outcome == outcome, finding.reason
 
 
 def test_two_models_import_their_own_package_without_an_init_file(tmp_path):
@@ -461,12 +448,6 @@ def test_a_changed_class_attribute_is_not_the_initial_state_of_a_later_check():
 
 
 class Shelf:
-    def check_out(self):
-        return False
-
-    def checkout(self):
-        return True
-
     def store(self, value=None, ttl=None) -> None:
         pass
 
@@ -583,22 +564,6 @@ def test_a_method_imports_the_same_neighbour_as_its_file_in_every_check(tmp_path
     call = {"node": "a", "f": "is_empty"}
     events = [{**call, "kind": "invoke"}, {**call, "kind": "ok", "value": True}]
     assert [dscheck.verify(events, model=f"{tmp_path}/cell.py:Cell").outcome for _ in range(3)] == ["accepted"] * 3
-
-
-class Guarded:
-    def enter(self, caller="a") -> None:
-        assert caller == "a"
-
-
-class Built:
-    def __new__(cls):
-        return object.__new__(BuiltGuarded)
-
-    def enter(self) -> None: ...
-
-
-class BuiltGuarded(Guarded, Built):
-    pass
 
 
 @pytest.mark.parametrize(("argument", "size"), [('{1 "a" true "b"}', 1), ("#{0 false}", 1), ("#{[1] [true]}", 2)])

@@ -8,8 +8,9 @@ import pytest
 from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.history import history_of
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.histories.linearizability.checker import decide, shortcut_for
+from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.partitioning import partition
+from dscheck.traces.histories.linearizability.shortcuts import shortcut_for
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType
 from tests.support.fixtures.history_traces import history_trace, sequential_trace

@@ -1,7 +1,7 @@
 /* Depth-first search with memoization and just-in-time linearization (Wing & Gong 1993; Lowe 2017).
  *
  * A node holds the number of returns passed, the state, a mask of the open operations that have taken effect, and how
- * many operations of each spare group have. The pruning rules are those of `traces/histories/linearizability/problem.py`:
+ * many operations of each spare group have. The pruning rules are those of `traces/histories/linearizability/search.py`:
  *  - A read-only operation takes effect as soon as it is legal.
  *  - Of equal calls, only the one that returns first is tried.
  *  - A node is dropped if another differs only by having used fewer spare operations.

@@ -26,17 +26,6 @@ class SessionOrder:
         """Each transaction after each of its immediate predecessors."""
         return [(earlier, later) for earlier, later, _ in self.latest_writers(lambda _: (0,), lambda _: (0,))]
 
-    @property
-    def has_overlaps(self) -> bool:
-        """Whether a process invoked a transaction before an earlier one succeeded."""
-        last_returns: dict[int, int] = {}
-        for process, call, returned in zip(self._processes, self._calls, self._returns, strict=True):
-            if call < last_returns.get(process, call):
-                return True
-            if returned != NEVER:
-                last_returns[process] = returned
-        return False
-
     def latest_writers(self, read_keys: Keys, written_keys: Keys) -> Iterator[tuple[int, int, int]]:
         """Yield (writer, reader, key) for the last transactions that wrote a key before a read in their session."""
         calls, returns = self._calls, self._returns

@@ -9,11 +9,11 @@ This requires that each value read can be split into a written value and appende
 
 from collections.abc import Callable, Hashable, Iterator
 from heapq import heappop, heappush
-from math import inf
 from operator import itemgetter
 from typing import Any
 
 from dscheck.base.record import record
+from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.linearizability.zones import INITIAL, order_chains
@@ -40,7 +40,7 @@ def unique_appends(part: Partition) -> PartitionResult | None:
     texts = _texts(part) if part.object.name == "kv" else None
     if texts is None:
         return None
-    _, returned = part.intervals
+    has_returned = (part.ends != NEVER).tolist()
     readers: dict[int, list[int]] = {}  # by the last update that they contain
     revealed_by: dict[int, int] = {}  # a read that contains the update
     values: dict[int, tuple[str, int]] = {}  # the value after the update, as a text and the length of its prefix
@@ -77,10 +77,11 @@ def unique_appends(part: Partition) -> PartitionResult | None:
         return operations
 
     def evidence(operation: int) -> list[int]:
-        return [shown for shown in (operation, revealed_by.get(operation, operation)) if returned[shown] != inf]
+        return [shown for shown in (operation, revealed_by.get(operation, operation)) if has_returned[shown]]
 
     unread = [append for append in texts.appends.values() if append not in revealed_by]
-    heads = [head for head in (*texts.writes.values(), *unread) if head in revealed_by or returned[head] != inf]
+    initial, *writes = texts.writes.values()
+    heads = [initial, *(head for head in (*writes, *unread) if head in revealed_by or has_returned[head])]
     return order_chains(part, map(chain, heads), METHOD, evidence)
 
 
@@ -96,7 +97,7 @@ def _texts(part: Partition) -> _Texts | None:
         return None
     texts = _Texts({initial or "": INITIAL}, {}, {})
     reads, writes, appends = texts.reads, texts.writes, texts.appends
-    returned = part.intervals[1]
+    has_returned = (part.ends != NEVER).tolist()
     for index, (function, argument, result) in enumerate(calls):
         if function == "read":
             text = spell(result) if spell else result
@@ -104,7 +105,7 @@ def _texts(part: Partition) -> _Texts | None:
                 if result not in EMPTY:
                     return None
                 text = ""
-            if returned[index] == inf:
+            if not has_returned[index]:
                 return None
             reads.setdefault(text, []).append(index)
             continue

@@ -8,22 +8,14 @@ turns if the runtime is missing or cannot express the model.
 
 import time
 from collections.abc import Sequence
-from dataclasses import replace
 from math import inf
 
 from dscheck.base.limits import WorkBudget
-from dscheck.traces.histories.linearizability.appends import unique_appends
-from dscheck.traces.histories.linearizability.growing_sets import growing_set
 from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.problem import EncodedHistory
-from dscheck.traces.histories.linearizability.queues import distinct_queue
-from dscheck.traces.histories.linearizability.refutations import refute_by_values
 from dscheck.traces.histories.linearizability.result import PartitionResult
-from dscheck.traces.histories.linearizability.revisions import by_revision
 from dscheck.traces.histories.linearizability.search import LinearizationSearch
-from dscheck.traces.histories.linearizability.stacks import distinct_stack
-from dscheck.traces.histories.linearizability.zones import unique_writes
 from dscheck.traces.long_runs import report_progress
 
 MAX_NODES = 5_000_000
@@ -33,10 +25,6 @@ GROWTH_PER_TURN = 8
 NODES_BETWEEN_CLOCK_READS = 500
 _OPERATIONS_BETWEEN_REPORTS = 20_000
 _NODES_BETWEEN_REPORTS = 10_000
-
-# Each returns a linearization, a set of conflicting operations, or None if it cannot decide. A linearization is
-# replayed by `is_linearization`, so a fault in a special case cannot accept a history; a refutation is trusted.
-SHORTCUTS = (unique_appends, unique_writes, growing_set, distinct_queue, distinct_stack, by_revision)
 
 
 def decide(
@@ -69,7 +57,7 @@ def decide(
         first_turn = search_natively(parts, nodes, deadline=deadline, budget=budget, first_turn_only=True)
         native = first_turn is not None
         results = first_turn or results
-    if shortcuts:
+    if shortcuts and _undecided(results):
         _try_shortcuts(results)
     searches = _PythonSearches(results, budget, deadline)
     if native and not is_long:
@@ -84,15 +72,6 @@ def decide(
     return results
 
 
-def shortcut_for(part: Partition) -> PartitionResult | None:
-    """Return the result of the first special case that applies, or None if a search is needed."""
-    built = replace(part)  # The items of this copy are freed afterwards, which matters for a long history.
-    result = next((result for shortcut in SHORTCUTS if (result := shortcut(built)) is not None), None)
-    if result is None or not result.linearizable:
-        result = refute_by_values(built) or result  # Its refutations come with a reason.
-    return None if result is None else replace(result, part=part)
-
-
 def _undecided(results: Sequence[PartitionResult]) -> list[int]:
     """Return the indices of the partitions that still matter: the undecided ones, unless one is refuted."""
     if any(result.linearizable is False for result in results):
@@ -101,6 +80,8 @@ def _undecided(results: Sequence[PartitionResult]) -> list[int]:
 
 
 def _try_shortcuts(results: list[PartitionResult]) -> None:
+    from dscheck.traces.histories.linearizability.shortcuts import shortcut_for
+
     undecided = _undecided(results)
     total = sum(len(results[number].part) for number in undecided)
     done = reported = 0

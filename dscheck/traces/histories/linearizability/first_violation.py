@@ -9,9 +9,10 @@ from dataclasses import replace
 from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.histories.linearizability import native_search
-from dscheck.traces.histories.linearizability.checker import decide, shortcut_for
+from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
+from dscheck.traces.histories.linearizability.shortcuts import shortcut_for
 
 _WORK_PER_OPERATION = 15  # for building a prefix and running the special cases on it
 _MAX_OPERATIONS_FOR_REASON = 50_000

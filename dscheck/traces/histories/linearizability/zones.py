@@ -1,43 +1,27 @@
 """An O(n log n) linearizability test for registers whose written values are unique.
 
 The zone of a value spans from the first return to the last invocation among the operations that write and read
-it. If the return comes first, the register holds the value throughout this forward zone, so two forward zones
-must not overlap. A backward zone must not lie inside a forward zone. See Gibbons & Korach, *Testing Shared
-Memories* (1997).
+it. The operations on one value are linearized together, and the values in the order of their zones. See Gibbons &
+Korach, *Testing Shared Memories* (1997).
 
 A successful compare-and-set links two values. A chain of linked values starts with a write and has one zone. An
 indeterminate operation takes part only if its value was observed.
 """
 
-from bisect import bisect_right
+import itertools
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import field
-from itertools import pairwise
-from operator import itemgetter
-from typing import Any, NamedTuple
+from typing import Any
 
 from dscheck.base.record import record
+from dscheck.traces.events.arrays import np
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.result import PartitionResult, is_linearization
+from dscheck.traces.histories.linearizability.result import PartitionResult, is_linearization, real_time_violation
 from dscheck.traces.histories.models.registers import EMPTY, Written
 
 METHOD = "zones of unique written values"
 OBJECTS = frozenset({"register", "cas-register", "kv"})
 INITIAL = -1  # a virtual write of the initial value, before all operations
-
-
-class _Zone(NamedTuple):
-    """The operations on a chain of values, in order. `first` returned first, and `last` was invoked last."""
-
-    returned: float
-    called: float
-    first: int
-    last: int
-    operations: Sequence[int]
-
-    def boundaries(self) -> tuple[int, ...]:
-        """Return the write and the operations that delimit the zone."""
-        return self.operations[0], self.first, self.last
 
 
 @record
@@ -58,7 +42,7 @@ def unique_writes(part: Partition) -> PartitionResult | None:
         return None
     unwritten = next((operation for value, operation in _needs(part, uses) if value not in uses.writer), None)
     if unwritten is not None:
-        return PartitionResult(part, False, METHOD, conflicting=(_seen(part, uses, unwritten),))
+        return _refuted(part, uses, [unwritten])
     kept = _taking_part(part, uses)
     chains: list[list[int]] = []
     placed: set[int] = set()
@@ -69,11 +53,8 @@ def unique_writes(part: Partition) -> PartitionResult | None:
                 return chain
             placed.update(chain)
             chains.append(chain)
-    cycle = [operation for operation in kept if operation not in placed]
-    if cycle:  # These compare-and-set operations depend on each other in a cycle.
-        return PartitionResult(
-            part, False, METHOD, conflicting=tuple(sorted({_seen(part, uses, operation) for operation in cycle}))
-        )
+    if cycle := kept - placed:  # These compare-and-set operations depend on each other in a cycle.
+        return _refuted(part, uses, cycle)
     return order_chains(part, chains, METHOD, lambda operation: [_seen(part, uses, operation)])
 
 
@@ -143,18 +124,18 @@ def _chain(part: Partition, uses: _Uses, kept: set[int], value: Hashable) -> lis
         chain += sorted(uses.readers.get(value, ()))
         replacers = [operation for operation in uses.replacers.get(value, ()) if operation in kept]
         if len(replacers) > 1:
-            return PartitionResult(
-                part,
-                False,
-                METHOD,
-                conflicting=tuple(sorted({_seen(part, uses, operation) for operation in replacers[:2]})),
-            )
+            return _refuted(part, uses, replacers[:2])
         if not replacers:
             break
         chain += replacers
         argument: Any = part.items[replacers[0]].call.argument
         value = argument[1]
     return chain
+
+
+def _refuted(part: Partition, uses: _Uses, operations: Iterable[int]) -> PartitionResult:
+    seen = {_seen(part, uses, operation) for operation in operations}
+    return PartitionResult(part, False, METHOD, conflicting=tuple(sorted(seen)))
 
 
 def _seen(part: Partition, uses: _Uses, index: int) -> int:
@@ -178,46 +159,24 @@ def order_chains(
 
     Args:
         part: the history.
-        chains: the sequences. That which begins with `INITIAL` must come first.
+        chains: the sequences. The first begins with `INITIAL`, and stays first.
         method: the name of the calling method.
         evidence: returns the completed operations that show that an operation took effect at its place in a chain.
     """
-
-    def refuted(*operations: int) -> PartitionResult:
-        named = {shown for operation in operations if operation != INITIAL for shown in evidence(operation)}
-        return PartitionResult(part, False, method, conflicting=tuple(sorted(named)))
-
-    # `INITIAL` indexes the last entry.
-    called, returned = [*part.intervals[0], -2], [*part.intervals[1], -1]
-    zones = []
-    for chain in chains:
-        first = last = chain[0]
-        earliest, latest = returned[first], called[last]
-        for operation in chain:
-            end = returned[operation]
-            if end < latest:
-                return refuted(operation, last)
-            if end < earliest:
-                first, earliest = operation, end
-            if called[operation] > latest:
-                last, latest = operation, called[operation]
-        zones.append(_Zone(earliest, latest, first, last, chain))
-    forward = sorted(zone for zone in zones if zone.returned < zone.called)
-    for one, next_one in pairwise(forward):
-        if next_one.returned < one.called:
-            return refuted(*one.boundaries(), *next_one.boundaries())
-    starts = [zone.returned for zone in forward]
-    placed = [(zone.returned, 0, zone.operations) for zone in forward]
-    for zone in zones:
-        if zone.returned < zone.called:
-            continue
-        point = zone.called
-        before = bisect_right(starts, point) - 1
-        if before >= 0 and forward[before].called > point:
-            if zone.returned < forward[before].called:
-                return refuted(*forward[before].boundaries(), *zone.boundaries())
-            point = forward[before].called
-        placed.append((point, 1, zone.operations))
-    placed.sort(key=itemgetter(0, 1))
-    order = [index for _, _, chain in placed for index in chain if index != INITIAL]
-    return PartitionResult(part, True, method, order=order) if is_linearization(part, order) else None
+    initial, *others = chains
+    sizes = np.fromiter(map(len, others), int)
+    members = np.fromiter(itertools.chain.from_iterable(others), int)
+    first_returns = np.minimum.reduceat(part.ends[members], sizes.cumsum() - sizes, dtype=int)
+    last_calls = np.maximum.reduceat(part.called[members], sizes.cumsum() - sizes, dtype=int)
+    # A chain must precede another if its first return precedes the other's last invocation. Unless the converse is true
+    # too, the sum of its two positions is then smaller. So this order respects real time if any does.
+    ranked = members[np.argsort((first_returns + last_calls).repeat(sizes), kind="stable")]
+    order = np.concatenate([np.array(initial[1:], int), ranked]).data
+    if (positions := real_time_violation(part, order)) is None:
+        return PartitionResult(part, True, method, order=order) if is_linearization(part, order) else None
+    operations = [order[position] for position in positions]
+    if len(clashing := [chain for chain in (initial[1:], *others) if any(one in chain for one in operations)]) > 1:
+        for chain in clashing:
+            operations += chain[0], min(chain, key=part.ends.item), max(chain, key=part.called.item)
+    named = {shown for operation in operations for shown in evidence(operation)}
+    return PartitionResult(part, False, method, conflicting=tuple(sorted(named)))
