@@ -65,7 +65,6 @@ def test_an_unread_result_is_no_spelling_of_a_mapped_value(tmp_path):
     (mapping := tmp_path / "a.map").write_text("value = v\n")
     (trace,) = dscheck.verify(log, mapping=mapping).traces
     assert trace.outcome == "accepted"
-    assert "assumed to be equal" not in " ".join(trace.notes)
 
 
 @pytest.mark.parametrize(

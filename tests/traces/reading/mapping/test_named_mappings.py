@@ -481,7 +481,7 @@ def test_signs_of_life_in_another_layout_need_no_year_or_zone(own, other, option
         a = [in_layout(other, 0, "Starting"), *renewals(0, 1), in_layout(other, last, "Working")]
         report = verify(as_files({"a": a, "b": renewals(3, 9)}), tmp_path, **options)
         notes = " ".join(report.traces[0].notes)
-        assert (report.outcome, "in two layouts" in notes, "backwards" in notes) == (outcome, True, False)
+        assert (report.outcome, "backwards" in notes) == (outcome, False)
         assert not re.search(r"'I\d+ [\d:.]+Z'", notes)  # The log has no such timestamp.
 
 

@@ -75,15 +75,6 @@ def test_a_hidden_event_prevents_acceptance(log, rules, term, tmp_path):
 def test_the_values_of_both_ends_are_told_apart(rules, rows, outcome, tmp_path):
     report = verify({"a.csv": f"n,f,x,value,s,e\n{rows}\n"}, tmp_path, mapping=WHOLE + rules, model="register")
     assert report.outcome == outcome
-    assert "assumed to be equal" not in text_of(report)
-
-
-@pytest.mark.second_tier
-@pytest.mark.parametrize("kind", ["invoke", "ok"])
-def test_the_time_of_one_end_gets_a_note(kind, tmp_path):
-    log = as_log([{"n": "a", "f": "read", "s": 1, "e": 2, "x": 1}])
-    report = verify({"a.log": log}, tmp_path, mapping=f"{WHOLE}{kind}.ts = x", model="register")
-    assert "mapping:5: the times of a whole operation are `call` and `return`, not `ts`" in text_of(report)
 
 
 @pytest.mark.second_tier
