@@ -28,6 +28,7 @@ from dscheck.clocks.vector import VectorClock
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.confused_values import ConfusedValues
 from dscheck.traces.events.event import ORDERS, Event, EventKind, OrderKind, Place, Trace, TraceHeader, draft, finished
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import nodes_in
 from dscheck.traces.events.recorded_values import SCALAR_TYPES
 from dscheck.traces.events.snapshots import Snapshots
@@ -45,7 +46,6 @@ _FIRST_LINE = 2  # line 1 of a file is the header
 _FIELD_OF_ATTRIBUTE = {attribute: name for name, (attribute, _) in FIELDS.items()}
 _NO_CLOCK: VectorClock[str] = VectorClock()
 _MESSAGE_ID = re.compile(r"m(\d+)-([0-9a-f]{8})")
-_OPERATION_KINDS = ("invoke", "ok", "fail", "info")
 _PARSED_FIELDS = ("init", "clock", "delay", "gaps", "nodes")  # No check would read them from `TraceHeader.other`.
 _FORKED = (
     "a forked process recorded in its copy of an in-memory TraceRecorder, so the event is missing from the trace; "
@@ -187,7 +187,7 @@ class TraceRecorder:
             ValueError: `kind` is not a kind of event.
         """
         if kind not in KINDS:
-            raise ValueError(f"kind must be one of {', '.join(_OPERATION_KINDS)}, not {kind!r}; `with` needs call()")
+            raise ValueError(f"kind must be one of {', '.join(OPERATION_KINDS)}, not {kind!r}; `with` needs call()")
         node = _node_name(node)
         with self._lock:
             if kind == "invoke" or node not in self._open_operations:

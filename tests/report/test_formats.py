@@ -328,7 +328,7 @@ def test_itf_of_a_spec_has_sets_and_maps_and_the_loop(tmp_path):
     trace = dscheck.read_trace(path)
     assert trace.events[2].variables["Node[0].queue"] == {"Node[0]": 1, "Node[1]": 1}
     assert trace.events[4].variables["Node[1].heard"] == frozenset({"Node[0]"})
-    assert trace.notes == ("After the last state, the execution loops back to state 2. That step is not checked.",)
+    assert trace.header.other["loop"] == 2
 
 
 def test_value_text_distinguishes_kinds_of_array():

@@ -118,3 +118,16 @@ def test_translated_file_names_are_compared(tmp_path: Path) -> None:
     mapping = "node = @file\n  /^(..)/ -> \\1\nrole = role\nterm = term\n"
     assert dscheck.verify(files, mapping=mapping, merge=True).exit_code() == 1
     assert dscheck.verify([dscheck.read_trace(file, mapping=mapping) for file in files], merge=True).exit_code() == 3
+
+
+def test_another_log_may_settle_the_order_of_sorted_rotations(tmp_path: Path) -> None:
+    def sorted_log(*events: dict[str, int]) -> str:
+        records = [{"format": "dscheck-trace/1", "sort": "time"}, *({"node": "a", **event} for event in events)]
+        return "".join(json.dumps(record) + "\n" for record in records)
+
+    texts = {
+        "x.log.2": sorted_log({"lc": 3, "ts": 22}, {"lc": 4, "ts": 23}),
+        "x.log.1": sorted_log({"lc": 2, "ts": 21, "seq": 2}),
+        "y.log": sorted_log({"lc": 1, "ts": 21, "seq": 1}),
+    }
+    assert dscheck.verify(written(tmp_path, texts), merge=True).outcome == "accepted"

@@ -17,7 +17,7 @@ from dscheck.traces.events.event import Event, Fact, Trace
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import kinds_of, marks_of, packed, sequence_numbers, times_of
 from dscheck.traces.facts import with_facts
-from dscheck.traces.formats.header_fields import header_value, header_with_field, header_with_order, is_from_recorder
+from dscheck.traces.formats.header_fields import RECORDER, has_mark, header_value, header_with_field, header_with_order
 from dscheck.traces.options import VerifyOptions
 
 _RECORD_TIMES = "Record `ts` for all operations."
@@ -209,7 +209,7 @@ def after_skipped_number(trace: Trace) -> Event | None:
 
 def _rests_on_lines(trace: Trace) -> bool:
     """Whether only the order of the lines relates the operations of different processes."""
-    is_recorded = trace.format == "recorded" or is_from_recorder(trace.header)  # as the events happen
+    is_recorded = trace.format == "recorded" or has_mark(trace.header, RECORDER)  # as the events happen
     if _is_spread_over_files(trace) or (is_recorded and trace.header.order == "causal") or _is_timed(trace):
         return False
     return len({row.node for row in packed(trace.events).rows() if row.kind == "invoke"}) > 1

@@ -63,7 +63,7 @@ from dscheck.traces.finding import (
     unknown,
     with_omissions,
 )
-from dscheck.traces.formats.header_fields import header_value, is_from_recorder
+from dscheck.traces.formats.header_fields import RECORDER, has_mark, header_value
 from dscheck.traces.formats.time_bases import MIXED_AT, scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
@@ -564,5 +564,5 @@ def _only_own_clocks_checked(trace: Trace, findings: Sequence[TraceFinding]) -> 
     applied = [
         (finding.check, finding.outcome) for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED
     ]
-    from_recorder = trace.format == "recorded" or is_from_recorder(trace.header)
+    from_recorder = trace.format == "recorded" or has_mark(trace.header, RECORDER)
     return from_recorder and applied == [(causality.CHECK, TraceOutcome.ACCEPTED)]

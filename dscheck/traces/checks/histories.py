@@ -43,7 +43,7 @@ from dscheck.traces.finding import (
     unknown,
 )
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.header_fields import has_any_initial, has_guessed_types, header_value
+from dscheck.traces.formats.header_fields import ANY_INITIAL, GUESSED_TYPES, has_mark, header_value
 from dscheck.traces.formats.tagged_values import as_saved, may_be_saved_as_text
 from dscheck.traces.histories.drains import with_expanded_drains
 from dscheck.traces.histories.linearizability.data_independence import shapes_of
@@ -178,7 +178,7 @@ def conventions_of(trace: Trace, options: VerifyOptions) -> Conventions:
 def may_start_with_data(trace: Trace) -> bool:
     """Whether a history comes from the log of a running service, which may begin when its store holds data."""
     is_of_test = trace.has_header or any(name.startswith(_FORMATS_OF_TESTS) for name in trace.format.split(" and "))
-    return not is_of_test or has_any_initial(trace.header)
+    return not is_of_test or has_mark(trace.header, ANY_INITIAL)
 
 
 def _with_transactions(trace: Trace, options: VerifyOptions) -> dict[str, str]:
@@ -399,7 +399,7 @@ def _is_jepsen(trace: Trace) -> bool:
 
 def guesses_types(trace: Trace) -> bool:
     """Whether some events come from a log or a table, which leaves the types of their values to a guess."""
-    is_marked = trace.is_guessed or has_guessed_types(trace.header)
+    is_marked = trace.is_guessed or has_mark(trace.header, GUESSED_TYPES)
     return is_marked or not _UNTYPED_FORMATS.isdisjoint(trace.format.split(" and "))
 
 

@@ -293,6 +293,8 @@ class FileEdges:
         merges_histories: the operations come from several logs, whatever their `src` says.
         numbered: for each node that records `seq`, whether each of its last events lacks it; empty if none does.
         as_read: for a node of several joined files, what these record about the order of its events.
+        guessed_orders: the nodes whose files allow another order, or disagree about it.
+        unordered: the nodes on whose order no acceptance may rest, unless further files settle it.
         facts: the decisions about these files on which later steps depend.
         reading: for a log, where the fields of its events come from, as a phrase such as "`node`, `role`, `term`".
         lines: for a log, what became of its lines.
@@ -317,6 +319,8 @@ class FileEdges:
     merges_histories: bool = False
     numbered: Mapping[str, Sequence[bool]] = field(default_factory=dict)
     as_read: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
+    guessed_orders: Sequence[str] = ()
+    unordered: Sequence[str] = ()
     facts: frozenset[Fact] = frozenset()
     reading: str = ""
     lines: LineCounts | None = None

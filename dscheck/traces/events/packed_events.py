@@ -10,7 +10,6 @@ from array import array
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from copy import copy, deepcopy
 from dataclasses import MISSING, fields
-from functools import cache
 from itertools import chain, count, filterfalse
 from operator import attrgetter
 from typing import Any, NamedTuple, overload
@@ -31,7 +30,7 @@ from dscheck.traces.events.event import (
     draft,
     finished,
 )
-from dscheck.traces.events.recorded_values import SCALAR_TYPES, exact_number, frozen
+from dscheck.traces.events.recorded_values import SCALAR_TYPES, fast_decode, frozen
 
 MAX_RESTORABLE_EVENTS = 50_000  # Up to this length, unread fields are set aside instead of being dropped.
 # Variables that the checks read even without a spec, and the event attributes that they stand for.
@@ -202,7 +201,7 @@ class _Values:
     def __getitem__(self, code: int) -> Any:
         entry = self.entries[code]
         if isinstance(entry, bytes):
-            return _json_decoder()(entry)
+            return fast_decode()(entry)
         return entry if isinstance(entry, str) else entry[0]
 
     def code(self, value: Any) -> int:
@@ -248,13 +247,6 @@ def _by_position(
         return ()
     offsets = np.flatnonzero(templates.translated(map(bool, entries), 0))
     return zip((start + offsets).tolist(), map(entries.__getitem__, templates.codes[offsets].tolist()), strict=True)
-
-
-@cache
-def _json_decoder() -> Callable[[bytes], Any]:
-    import msgspec
-
-    return msgspec.json.Decoder(float_hook=exact_number).decode
 
 
 class PackedEvents(Sequence[Event]):
@@ -577,7 +569,7 @@ class PackedEvents(Sequence[Event]):
         """Return the hashable forms of the values that some codes stand for."""
         entries: list[Any] = list(map(self._values.entries.__getitem__, codes.tolist()))
         texts = [entry for entry in entries if entry.__class__ is bytes]  # They are faster to decode together.
-        decoded = iter(_json_decoder()(b"[%b]" % b",".join(texts)) if texts else ())
+        decoded = iter(fast_decode()(b"[%b]" % b",".join(texts)) if texts else ())
         values = [
             next(decoded) if one.__class__ is bytes else one if isinstance(one, str) else one[0] for one in entries
         ]
@@ -647,10 +639,6 @@ class PackedEvents(Sequence[Event]):
             in_other = frozenset[str]().union(*[more["other"] for more in self._more.values() if "other" in more])
             self._named = (self._more, len(self), _Names(fields, in_other, {}))
         return self._named[2]
-
-    def kinds(self) -> tuple[tuple[str, ...], Numbers]:
-        """Return the kinds that occur, and each event's index into them."""
-        return self._coded(1)
 
     def numbers(self, attribute: str) -> Numbers:
         """Return the column `seq`, `time` or `lamport`. Absent values are `ABSENT`, and oversized ones are clamped."""

@@ -11,6 +11,7 @@ from collections.abc import Set as AbstractSet
 from dataclasses import fields, is_dataclass
 from decimal import Decimal
 from enum import Enum
+from functools import cache
 from numbers import Integral
 from typing import Any
 
@@ -116,6 +117,19 @@ def exact_number(text: str, *, is_decimal: bool = False) -> float | str:
         return int(written)
     text = f"{written:f}" if value else text  # An underflow may have any number of leading zeros.
     return text if "e" in text.lower() or "." not in text else text.rstrip("0")
+
+
+@cache
+def fast_decode() -> Callable[[str | bytes], Any]:
+    """Return msgspec's decoder, which is about four times as fast as the standard library's.
+
+    The two agree on every text that msgspec accepts. It rejects some valid JSON, such as lone surrogates, so
+    callers fall back to the standard library, which also gives better errors.
+    """
+    import msgspec
+
+    decode: Callable[[str | bytes], Any] = msgspec.json.Decoder(float_hook=exact_number).decode
+    return decode
 
 
 def frozen(value: Any) -> Hashable:

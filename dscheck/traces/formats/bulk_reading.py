@@ -14,7 +14,8 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.arrays import Numbers, first_occurrences, np
 from dscheck.traces.events.event import Event
 from dscheck.traces.events.packed_events import CodedColumn, EventColumns, EventList
-from dscheck.traces.formats.json_text import fast_decode, is_unambiguous
+from dscheck.traces.events.recorded_values import fast_decode
+from dscheck.traces.formats.json_text import is_unambiguous
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.formats.tagged_values import may_have_tags
 from dscheck.traces.native.library import native_library

@@ -97,10 +97,7 @@ def names_of_entries(
     entries = max(map(_entries, files))
     nodes = tuple(dict.fromkeys(node for events in files for node in nodes_in(events)))
     if not entries:
-        names = _by_number(files, nodes)
-        return names, (
-            "The numbered entries of vector clocks are those of the nodes with these numbers.",
-        ) if names else ()
+        return _by_number(files, nodes), ()
     order = declared if len(declared) == len(set(declared)) == entries else _order(nodes, entries)
     if order is None:
         raise TraceError(

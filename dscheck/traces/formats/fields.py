@@ -24,10 +24,11 @@ from dscheck.traces.events.event import (
     draft,
     finished,
 )
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ABSENT, EventColumns, PackedEvents
 from dscheck.traces.formats.clock_parsing import clock_in_text, listed
 from dscheck.traces.formats.json_text import DECODER
-from dscheck.traces.formats.numbering import OPERATION_KINDS, Pairing, numbered
+from dscheck.traces.formats.numbering import Pairing, numbered
 from dscheck.traces.formats.tagged_values import decode
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults, TimestampParser
 
@@ -343,7 +344,7 @@ class EventBuilder:
         if event_draft.op is not None:
             self._has_ids = True
         elif event_draft.kind in OPERATION_KINDS:
-            event_draft.op = self.pairing.operation(node, event_draft.kind, event_draft.place)
+            event_draft.op = self.pairing.operation(node, event_draft.kind)
         return finished(event_draft)
 
     def complete_columns(self, columns: EventColumns) -> EventColumns | None:
@@ -401,19 +402,20 @@ class EventBuilder:
             raise TraceError(place, message, f"write an integer number of {self._unit}, or omit `unit`")
         return time
 
-    def in_order(self, events: PackedEvents) -> "tuple[PackedEvents, EventBuilder]":
-        """Renumber and re-pair reordered events, and return them with the builder that holds the new pairing."""
-        builder = EventBuilder()
+    def in_order(self, events: PackedEvents) -> PackedEvents:
+        """Renumber and re-pair reordered events."""
+        pairing = Pairing()
+        last: dict[str, int] = {}
 
         def renumbered(event: Event) -> Event:
-            seq = event.seq if event.node in self.numbered_nodes else builder._last.get(event.node, 0) + 1
-            builder._last[event.node] = seq
+            seq = event.seq if event.node in self.numbered_nodes else last.get(event.node, 0) + 1
+            last[event.node] = seq
             op = event.op
             if not self._has_ids and event.kind in OPERATION_KINDS:
-                op = builder.pairing.operation(event.node, event.kind, event.place)
+                op = pairing.operation(event.node, event.kind)
             return replace(event, seq=seq, op=op)
 
-        return events.mapped(renumbered), builder
+        return events.mapped(renumbered)
 
 
 def _with_entry(other: Any, name: str, value: Any) -> dict[str, Any]:

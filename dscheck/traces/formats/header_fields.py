@@ -13,7 +13,7 @@ from pathlib import Path, PurePath
 from typing import Any
 
 from dscheck.base.wording import listed
-from dscheck.traces.durations import in_unit
+from dscheck.traces.durations import NANOSECONDS, in_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ORDERS, OrderKind, Place, TraceHeader
 from dscheck.traces.formats.json_text import DECODER
@@ -67,7 +67,7 @@ GUESSED = "guessed"  # the field in which `dscheck convert` saves `Trace.is_gues
 ANY_INITIAL = "any_initial"  # that in which it saves that the keys of a store may start with any value
 GUESSED_TYPES = "guessed_types"  # that in which it saves that a history comes from a log or a table
 MERGED = "merged"  # that in which it saves `FileEdges.merges_histories`
-UNITS = ("ns", "us", "ms", "s")
+RECORDER = "recorder"  # says that `TraceRecorder` wrote the trace, and therefore generated its vector clocks
 KINDS = OF_TRACE | HEADER_FIELDS
 
 
@@ -77,7 +77,7 @@ def _is_whole(value: Any, least: float = -inf, beyond: float = inf) -> bool:
 
 _VALIDATORS: dict[str, tuple[str, Callable[[Any], bool]]] = {
     "order": (f"one of {', '.join(ORDERS)}", lambda value: value in ORDERS),
-    "unit": (f"one of {', '.join(UNITS)}", lambda value: value in UNITS),
+    "unit": (f"one of {', '.join(NANOSECONDS)}", lambda value: value in tuple(NANOSECONDS)),
     "truth": ("one of true, false", lambda value: isinstance(value, bool)),
     "text": ("a string", _is_text),
     "number": ("an integer", _is_whole),
@@ -114,34 +114,14 @@ def has_durations(header: TraceHeader) -> bool:
     return any((header.skew, header.delay_min, header.delay_max, header_value(header, "lease")))
 
 
-def has_guessed_types(header: TraceHeader) -> bool:
-    """Whether `dscheck convert` wrote the trace from a history in a log or a table."""
-    return bool(header.other.get(GUESSED_TYPES))
-
-
-def has_any_initial(header: TraceHeader) -> bool:
-    """Whether `dscheck convert` wrote the trace from a log of a store whose keys may start with any value."""
-    return bool(header.other.get(ANY_INITIAL))
-
-
-def is_from_guessed_log(header: TraceHeader) -> bool:
-    """Whether `dscheck convert` wrote the trace from a log whose fields were recognized by their names."""
-    return bool(header.other.get(GUESSED))
-
-
-def is_from_merged_logs(header: TraceHeader) -> bool:
-    """Whether `dscheck convert` wrote the trace from several logs with operations."""
-    return bool(header.other.get(MERGED))
+def has_mark(header: TraceHeader, mark: str) -> bool:
+    """Whether the writer of a trace has set a field such as `GUESSED`."""
+    return bool(header.other.get(mark))
 
 
 def has_settings(header: TraceHeader) -> bool:
     """Whether the header records the settings of a spec, as that of a generated run does."""
     return "settings" in header.other
-
-
-def is_from_recorder(header: TraceHeader) -> bool:
-    """Whether `TraceRecorder` wrote the trace, and therefore generated its vector clocks."""
-    return bool(header.other.get("recorder"))
 
 
 def header_with_field(header: TraceHeader, name: str, value: Any) -> TraceHeader:

@@ -3,13 +3,12 @@
 import json
 import re
 from collections.abc import Callable, Iterable, Iterator
-from functools import cache
 from itertools import count
 from typing import Any, NoReturn
 
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
-from dscheck.traces.events.recorded_values import exact_number, frozen
+from dscheck.traces.events.recorded_values import exact_number, fast_decode, frozen
 
 CUT_OFF = "the file ends in the middle of a value; remove the incomplete record and close any open brackets"
 ONLY_RECORDS = "expected JSON here"
@@ -45,19 +44,6 @@ STRICT_RECORD_DECODER = json.JSONDecoder(
     parse_constant=str, parse_float=exact_number, object_pairs_hook=_refuse_repetition
 )
 _MEMBERS_DECODER = json.JSONDecoder(parse_constant=str, parse_float=exact_number, object_pairs_hook=tuple)
-
-
-@cache
-def fast_decode() -> Callable[[str | bytes], Any]:
-    """Return msgspec's decoder, which is about four times as fast as the standard library's.
-
-    The two agree on every text that msgspec accepts. It rejects some valid JSON, such as lone surrogates, so
-    callers fall back to the standard library, which also gives better errors.
-    """
-    import msgspec
-
-    decode: Callable[[str | bytes], Any] = msgspec.json.Decoder(float_hook=exact_number).decode
-    return decode
 
 
 def parse(text: str, file: str, line: int) -> Any:

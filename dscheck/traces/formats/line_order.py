@@ -131,8 +131,8 @@ def _fully_numbered(trace: Trace) -> set[str]:
 
 def in_order_of_time(
     events: Sequence[Event], builder: EventBuilder, header: TraceHeader, *, keeps_direction: bool = False
-) -> tuple[Sequence[Event], EventBuilder, tuple[Fact, ...]]:
-    """Sort or reverse the events if needed, and return them with their builder and what was done.
+) -> tuple[Sequence[Event], tuple[Fact, ...]]:
+    """Sort or reverse the events if needed, and return them with what was done.
 
     A node that records `seq` keeps it. A log is not reversed if all events do, or if it declares an order.
 
@@ -153,22 +153,22 @@ def in_order_of_time(
             order, facts = order[::-1], [Fact.SORTED, Fact.NEWEST_FIRST]
         order = order[np.argsort(times[order], kind="stable")]
         numbered.update(in_new_order(numbered, packed(events), order))
-        events, builder = builder.in_order(packed(events).reordered(order))
+        events = builder.in_order(packed(events).reordered(order))
         if _first_numbered(events, numbered, -1):
             facts.append(Fact.SEQ_AGAINST_TIMES)
-        return events, builder, tuple(facts)
+        return events, tuple(facts)
     is_numbered = bool(numbered) and not any(numbered.values()) and numbered.keys() >= set(nodes_in(events))
     if header.order != "per-node" or is_numbered or keeps_direction or not newest_first(events):
-        return events, builder, ()
+        return events, ()
     order = np.arange(len(events))[::-1]
     backwards = packed(events).reordered(order)
     if changed := in_new_order(numbered, packed(events), order):
         if not _recount(backwards, numbered | changed):
-            return events, builder, ()
+            return events, ()
         numbered.update(changed)
     elif _first_numbered(events, numbered, 1) is not None:
-        return events, builder, ()
-    return *builder.in_order(backwards), (Fact.NEWEST_FIRST,)
+        return events, ()
+    return builder.in_order(backwards), (Fact.NEWEST_FIRST,)
 
 
 def _recount(backwards: PackedEvents, numbered: Mapping[str, Sequence[bool]]) -> bool:

@@ -7,10 +7,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from dscheck.traces.events.arrays import Marks, Numbers, grouped_order, np
-from dscheck.traces.events.event import EventKind, Place
+from dscheck.traces.events.event import EventKind
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import ABSENT, CodedColumn, EventColumns, PackedEvents
 
-OPERATION_KINDS = frozenset({"invoke", "ok", "fail", "info"})
 _MAX_CONTINUED_SEQ = 1 << 62  # Counting on from a larger sequence number could overflow a column.
 
 
@@ -20,22 +20,15 @@ class Pairing:
     def __init__(self) -> None:
         self._open: dict[str, str] = {}
         self._count = 0
-        self._first_odd = ""
 
-    def operation(self, process: str, kind: EventKind, place: Place) -> str:
+    def operation(self, process: str, kind: EventKind) -> str:
         """Return the operation id for the next event of a process.
 
         A second invocation leaves the first one open, and a completion without an invocation gets a new id. Both
-        are noted but not refused, because part of the log may be missing.
+        are left to the checks, because part of the log may be in another file.
         """
-        is_open = process in self._open
-        if is_open and kind != "invoke":
+        if process in self._open and kind != "invoke":
             return self._open.pop(process)
-        if (is_open or kind != "invoke") and not self._first_odd:
-            problem = (
-                "begins an operation before its last one has ended" if is_open else "ends one that it did not begin"
-            )
-            self._first_odd = f"Operations have no ids, and at {place}, {process} {problem}."
         self._count += 1
         name = f"{process}#{self._count}"
         if kind == "invoke":
@@ -78,10 +71,6 @@ class Pairing:
             if invokes[last]:
                 self._open[process] = f"{process}#{ids[last]}"
         return ids
-
-    def notes(self) -> tuple[str, ...]:
-        """Return a note on the first event that did not pair up."""
-        return (self._first_odd,) if self._first_odd else ()
 
 
 def numbered(columns: EventColumns, last_seq: dict[str, int], pairing: Pairing) -> EventColumns | None:

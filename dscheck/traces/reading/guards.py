@@ -20,9 +20,9 @@ from typing import Any, NamedTuple
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Subject
 from dscheck.traces.errors import shortened
 from dscheck.traces.events.event import GROUP_SYNONYMS, REPORTED_LEADER, Place, Trace
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import column_of
 from dscheck.traces.formats.fields import typed
-from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, unescaped
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,

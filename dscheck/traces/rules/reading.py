@@ -280,7 +280,7 @@ class RuleReader:
             note = f"The field `seq` is taken to order events, against the lines at {Place(source.name, against)}."
             skipped.assume(Assumption(AssumptionKind.READING, note, EVERY_SUBJECT))
         header = mapping.header(TraceHeader(options.order or "per-node", unit=timing.unit), None, options.order)
-        ordered, _, facts = in_order_of_time(timing.events, builder, header, keeps_direction=form == journald.NAME)
+        ordered, facts = in_order_of_time(timing.events, builder, header, keeps_direction=form == journald.NAME)
         ordered, notes = with_names(ordered, header.nodes, source.name, among_others=options.among_others)
         header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(ordered)))))
         trace = Trace(source.name, form, why, header, packed(ordered), (*timing.notes, *notes), time_bases=timing.bases)

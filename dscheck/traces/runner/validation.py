@@ -10,7 +10,7 @@ from dscheck.base.wording import closest
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import MODELS, NAMES, WrongQuestion, names_a_spec
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.durations import has_unit
+from dscheck.traces.durations import NANOSECONDS, has_unit
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import ORDERS, Place, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
@@ -22,7 +22,6 @@ from dscheck.traces.formats.header_fields import (
     KINDS,
     MERGED,
     OF_TRACE,
-    UNITS,
     expected,
 )
 from dscheck.traces.formats.readers import json_lines
@@ -31,7 +30,7 @@ from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
 
 _CHOICES: dict[str, Collection[str]] = {
     "order": ORDERS,
-    "unit": UNITS,
+    "unit": NANOSECONDS,
     "delivery": DELIVERY_WORDS,
     "model": MODELS,
     "by": (*NAMES, INPUT),

@@ -52,7 +52,7 @@ from dscheck.traces.reading.mapping.counted_messages import with_recounted_messa
 from dscheck.traces.reading.mapping.mapping_notes import notes_of_run
 from dscheck.traces.reading.skipped_lines import SkippedLines, with_quiet_files_accepted
 from dscheck.traces.runs import Part
-from dscheck.traces.runs.node_order import NodeOrders, resolve_restarts
+from dscheck.traces.runs.node_order import resolve_restarts
 from dscheck.traces.runs.rotations import (
     boundary_problems,
     carry_problems,
@@ -120,7 +120,7 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),
         "unit_doubt": max(trace.unit_doubt for trace in traces),
-        "overlap": max(trace.overlap for trace in traces),
+        "overlap": max("" if trace.edges.unordered else trace.overlap for trace in traces),
         "edges": joined_edges(traces, rotated=rotated),
         "declared_nodes": max((trace.declared_nodes for trace in traces), key=len),
     }
@@ -165,22 +165,24 @@ def joined(parts: list[Part], why: str, doubts: SkippedLines, *, rotated: bool =
     merges_histories = not rotated and sum(kinds_of(trace.events, OPERATION_KINDS).any() for trace in traces) > 1
     merges_histories |= any(trace.edges.merges_histories for trace in traces)
     as_read = {node: read for trace in traces for node, read in trace.edges.as_read.items() if node not in several}
+    unordered = [node for trace in traces for node in trace.edges.unordered if node not in several]
     events, new = _events(traces, several, wrapping, header, rotated=rotated)
-    if new.guessed:
-        note = f"The files do not settle the order of {listed(new.guessed, _MAX_NODES)}, so another order is possible."
+    if guessed := listed(new.guessed_orders, _MAX_NODES):
+        note = f"The files do not settle the order of {guessed}, so another order is possible."
         notes += (Assumption(AssumptionKind.ORDER, note),)
-    if new.unordered:
-        unread["overlap"] = f"The files of {listed(new.unordered, _MAX_NODES)} cannot be ordered by timestamp."
+    if unordered := [*unordered, *new.unordered]:
+        unread["overlap"] = f"The files of {listed(unordered, _MAX_NODES)} cannot be ordered by timestamp."
     unread["edges"] = replace(
         unread["edges"],
-        numbered=unread["edges"].numbered | new.edges.numbered,
-        as_read={**as_read, **new.edges.as_read},
+        numbered=unread["edges"].numbered | new.numbered,
+        as_read={**as_read, **new.as_read},
+        unordered=unordered if rotated else (),
         is_one_log=is_one_log,
         merges_histories=bool(merges_histories),
     )
     header = replace(header, nodes=tuple(nodes))
     whole = Trace(name, " and ".join(formats), chosen, header, events, notes, files, **unread)
-    whole = with_facts(whole, *new.edges.facts)
+    whole = with_facts(whole, *new.facts)
     if Fact.CLOCKS_RESTART in whole.edges.facts:  # Also if found within a part, since the others count its events.
         events.forget_clocks()
     if continued and has_falling_times(whole):
@@ -256,7 +258,7 @@ def _with_spec_fields(part: Part, spec: str) -> Part:
 
 def _events(
     traces: list[Trace], several: Collection[str], wrapping: Collection[str], header: TraceHeader, *, rotated: bool
-) -> tuple[PackedEvents, NodeOrders]:
+) -> tuple[PackedEvents, FileEdges]:
     """Combine the events, by timestamp if possible. Histories are left for `known_order` to sort.
 
     Returns:
@@ -274,11 +276,10 @@ def _events(
     while traces:
         events.absorb(packed(traces.pop(0).events))
     resolve = partial(resolve_restarts, by_time=by_time, rotated=rotated, gaps=header.gaps)
-    new = resolve(events, sizes, edges, several, wrapping) if several else NodeOrders(FileEdges())
+    new = resolve(events, sizes, edges, several, wrapping) if several else FileEdges()
     if timed:
         order = np.argsort(np.concatenate(latest), kind="stable")
-        numbered = {**new.edges.numbered, **in_new_order(new.edges.numbered, events, order)}
-        new = replace(new, edges=replace(new.edges, numbered=numbered))
+        new = replace(new, numbered={**new.numbered, **in_new_order(new.numbered, events, order)})
         events.arrange(order)
     return events, new
 

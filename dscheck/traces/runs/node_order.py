@@ -61,21 +61,6 @@ class _Evidence:
         return bool((latest[:-1] > earliest[1:])[np.diff(self.file[order]) != 0].any())
 
 
-@record
-class NodeOrders:
-    """The outcome of ordering some nodes.
-
-    Attributes:
-        edges: their entries of `numbered` and `as_read`, and a fact if all vector clocks must be dropped.
-        guessed: those whose files allow another order, or disagree about it.
-        unordered: those on whose order no acceptance may rest.
-    """
-
-    edges: FileEdges
-    guessed: Sequence[str] = ()
-    unordered: Sequence[str] = ()
-
-
 def resolve_restarts(
     events: PackedEvents,
     sizes: Sequence[int],
@@ -86,7 +71,7 @@ def resolve_restarts(
     by_time: bool,
     rotated: bool,
     gaps: bool,
-) -> NodeOrders:
+) -> FileEdges:
     """Number the events of some nodes in their order, and detect vector clocks that restart.
 
     Args:
@@ -98,6 +83,9 @@ def resolve_restarts(
         by_time: the user asked to sort by timestamp.
         rotated: the parts are the rotations of one log, oldest first.
         gaps: events may be missing.
+
+    Returns:
+        What `FileEdges` records about the order of these nodes, and a fact if all vector clocks must be dropped.
     """
     names, node = events.nodes()
     seq, times, timed, clocks = events.numbers("seq"), times_of(events), events.marks("time"), events.own_entries()
@@ -138,7 +126,7 @@ def resolve_restarts(
             ranks = np.argsort(np.argsort(seq[own], kind="stable"))
             as_read[name] = ranks, numbers, is_recorded, begins_file, begins_log
     facts = frozenset([Fact.CLOCKS_RESTART] if clocks_restart else [])
-    return NodeOrders(FileEdges(numbered=numbered, as_read=as_read, facts=facts), guessed, unordered)
+    return FileEdges(numbered=numbered, as_read=as_read, guessed_orders=guessed, unordered=unordered, facts=facts)
 
 
 def _are_ordered_by(entries: Numbers, evidence: _Evidence) -> bool:

@@ -29,7 +29,7 @@ Events = tuple[int, ...]
 Logs = tuple[tuple[Events, ...], ...]  # in argument order, each with its oldest rotation first
 GUESS = "another order is possible"
 MAX_LAYOUTS = 2000
-DOUBTS = (GUESS, "goes against the timestamps", "follows `seq` rather", "is read from its first line")
+DOUBTS = (GUESS, "is read from its first line")
 
 
 def subsets(events: Events) -> list[Events]:

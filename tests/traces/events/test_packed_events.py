@@ -18,9 +18,10 @@ from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.checks import NAMES
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import EventList, PackedEvents, nodes_in
+from dscheck.traces.events.recorded_values import fast_decode
 from dscheck.traces.formats import bulk_reading
 from dscheck.traces.formats.fields import KINDS, EventBuilder
-from dscheck.traces.formats.json_text import DECODER, fast_decode
+from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of

@@ -222,12 +222,6 @@ def test_messages_are_sorted_in_the_given_zone(verify, terms, outcome):
     assert verify("timestamp,message\n" + text, time_zone="Europe/Berlin").outcome == outcome
 
 
-def test_sorting_of_local_times_is_noted(verify):
-    rows = ("01:59:58,node=b", 1), ("02:59:59,node=a", 3), ("02:00:01,node=a", 2)
-    text = "".join(f"2025-10-26 {row} role=leader term={term}\n" for row, term in rows)
-    assert "no clock was set back" in said(verify("timestamp,message\n" + text, time_zone="Europe/Berlin"))
-
-
 @pytest.mark.parametrize(("node", "outcome"), [("a", "unknown"), ("c", "accepted")])
 def test_one_millisecond_in_two_streams(verify, node, outcome):
     events = [

@@ -55,7 +55,6 @@ def test_parts_of_a_history_may_be_missing() -> None:
         "{:process 1 :type :ok :f :read :value 1}{:process 1 :type :invoke :f :read}{:process 1 :type :invoke :f :read}"
     )
     assert [event.op for event in trace.events] == ["1#1", "1#2", "1#3"]
-    assert len(trace.notes) == 1
 
 
 @pytest.mark.parametrize(

@@ -97,13 +97,6 @@ def test_a_pattern_of_a_sidecar_omits_nothing_silently() -> None:
             expected_of(sidecar, sidecar)
 
 
-def test_a_trace_in_memory_beside_its_own_file_gets_a_note() -> None:
-    write({"a.log": ADD, "b.log": SHIP})
-    for files, is_repeated in ((["a.log", "b.log"], True), (["b.log"], False)):
-        (result,) = dscheck.verify([dscheck.read_trace("a.log"), *files], "shop.dsc", merge=True).traces
-        assert any(note.startswith("a.log is part of several inputs") for note in result.notes) == is_repeated
-
-
 @pytest.mark.parametrize("copied", ["a.log", "b.log.1", "b.1.log"])
 @pytest.mark.parametrize("step", [1, -1])
 def test_a_run_with_a_compressed_copy_is_not_accepted(copied: str, step: int) -> None:
@@ -231,15 +224,13 @@ def test_a_later_execution_is_not_accepted_beside_itself_under_another_name(othe
 
 
 @pytest.mark.parametrize(
-    ("files", "chosen", "is_repeated"),
-    [(["a.log", "a.log"], (0, 1), True), (["two.log"], (1, 1), True), (["two.log"], (0, 1), False)],
+    ("files", "chosen"), [(["a.log", "a.log"], (0, 1)), (["two.log"], (1, 1)), (["two.log"], (0, 1))]
 )
-def test_a_repeated_execution_gets_a_note(files: list[str], chosen: tuple[int, int], *, is_repeated: bool) -> None:
+def test_a_repeated_execution_counts_as_further_events(files: list[str], chosen: tuple[int, int]) -> None:
     write_executions()
     traces = dscheck.read_traces(files)
     (result,) = dscheck.verify([*(traces[at] for at in chosen), "b.log"], "shop.dsc", merge=True).traces
     assert result.outcome == "accepted"
-    assert any(note.startswith(f"{files[0]} is part of several inputs") for note in result.notes) == is_repeated
 
 
 @pytest.mark.parametrize("newest", ["node.1.log", "node.2.log", "node.3.log", "node.old.log"])

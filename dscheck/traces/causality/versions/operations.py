@@ -8,7 +8,7 @@ from dscheck.traces.causality.versions.records import names_a_read
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import OPERATION_KINDS, recorded_id
 from dscheck.traces.events.packed_events import kinds_of
-from dscheck.traces.formats.header_fields import is_from_merged_logs
+from dscheck.traces.formats.header_fields import MERGED, has_mark
 from dscheck.traces.input_files import group_rotations
 
 
@@ -28,7 +28,7 @@ def paired_operations(trace: Trace) -> dict[int, int]:
     settled = {-1}  # failed writes, and the invocations that have a completion with their id in their log
     events = {at: trace.events[at] for at in index[kinds_of(trace.events, OPERATION_KINDS)[index]].tolist()}
     files = list(dict.fromkeys((*trace.files, *(event.place.file for event in events.values()))))
-    is_merged = trace.edges.merges_histories or is_from_merged_logs(trace.header)
+    is_merged = trace.edges.merges_histories or has_mark(trace.header, MERGED)
     log_of = {files[at]: log for log, rotations in enumerate(group_rotations(files)) for at in rotations if is_merged}
     for at, event in events.items():
         pending, name = by_node.setdefault(event.node, {}), recorded_id(event)

@@ -18,7 +18,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache, partial
 from typing import Any, NamedTuple
 
-from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
+from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.json_text import JsonCursor, conflicting_keys, object_or_none, repeated_keys
@@ -59,9 +59,6 @@ _SEPARATOR = lazy_pattern(r"[,;\t]")
 _REQUIRED = (lazy_pattern(r'"@?message"'), lazy_pattern(r'"@?timestamp"'))
 _STATES = frozenset({"role", "hold", "kind"})
 _STATE = lazy_pattern(r"(?i)role|lead|follow|candida")
-_SORTED = Assumption(
-    AssumptionKind.ORDER, "The messages are sorted by time, assuming that no clock was set back.", EVERY_SUBJECT
-)
 _UNORDERED = "has an event whose order within its millisecond the export does not show"
 # What Fluent Bit adds about the container and the parts of a line.
 _OF_WRAPPER = lazy_pattern(
@@ -122,8 +119,6 @@ def lines(source: Source, skipped: SkippedLines, defaults: TimeDefaults = NO_DEF
     dates = [envelope[TIME] for _, envelope, _ in ordered]
     is_in_utc = all(map(_IN_UTC.fullmatch, dates))
     times = dates if is_in_utc else _comparable(dates, defaults, source.name, skipped)
-    if not is_in_utc and times != sorted(times):
-        skipped.assume(_SORTED)
     falls = len(set(times)) > 1 and times == sorted(times, reverse=True)
     if falls and (is_query or len(set(times)) > 2):  # elsewhere, a single fall is rather the start of another batch
         ordered.reverse()  # Logs Insights lists the newest event first, also within a millisecond.

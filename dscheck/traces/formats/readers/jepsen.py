@@ -291,7 +291,7 @@ class _History:
         event = _drafted(operation, node, place)
         event.seq = self._last_seq[node] = self._last_seq.get(node, 0) + 1
         if node != _NEMESIS:
-            event.op = self._pairing.operation(node, event.kind, place)
+            event.op = self._pairing.operation(node, event.kind)
         self.events.append(finished(event))
 
     def report_repetition(self, line: int, key: str) -> None:
@@ -324,7 +324,7 @@ class _History:
             raise no_event(self._file, "no operation was found")
         events, key_notes = with_independent_keys(self.events.events())
         timing = self._timing(events)
-        notes = (*self._pairing.notes(), *timing.notes, *key_notes)
+        notes = (*timing.notes, *key_notes)
         if (twice := self.names.ambiguous_name(events)) is not None:
             self._source.doubt(
                 0, f"has both a keyword and a string {shortened(twice)}, which are read as equal", Cause.AMBIGUOUS

@@ -24,6 +24,7 @@ from dscheck.traces.events.event import (
     Trace,
     TraceHeader,
 )
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import (
     CHECKED_OTHER_FIELDS,
     EventColumns,
@@ -39,13 +40,14 @@ from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.fields import FIELDS, EventBuilder, miscased_fields
 from dscheck.traces.formats.header_fields import (
     FORMAT_FAMILY,
+    GUESSED,
     HEADER_FIELDS,
     KINDS,
     REQUIREMENTS,
     expected,
+    has_mark,
     header_duration,
     header_with_field,
-    is_from_guessed_log,
 )
 from dscheck.traces.formats.json_text import (
     RECORD_DECODER,
@@ -56,7 +58,6 @@ from dscheck.traces.formats.json_text import (
     starts_array_of_objects,
 )
 from dscheck.traces.formats.line_order import in_order_of_time
-from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, no_event
 from dscheck.traces.formats.service_logs.log_lines import StackTraces
 from dscheck.traces.formats.sources import Source
@@ -162,7 +163,7 @@ def _with_text_keys(value: Any, file: str, line: int, *, in_list: bool = False) 
 def with_converted_fields(trace: Trace, file: str) -> Trace:
     """Apply what `dscheck convert` has saved in the header about the original log."""
     trace = with_declared_time_bases(trace, file)
-    return replace(trace, is_guessed=True) if is_from_guessed_log(trace.header) else trace
+    return replace(trace, is_guessed=True) if has_mark(trace.header, GUESSED) else trace
 
 
 class _NativeReader:
@@ -295,12 +296,12 @@ class _NativeReader:
         if self._sorts and _can_be_sorted(timing.events, header):
             header = header_with_field(header, "sort", "time")
         declared = replace(header, order=self._options.order or header.order)
-        events, builder, order_facts = in_order_of_time(timing.events, self._builder, declared)
+        events, order_facts = in_order_of_time(timing.events, self._builder, declared)
         events, clock_notes = with_names(events, header.nodes, self._file, among_others=among_others)
         if not header.nodes:
             header = replace(header, nodes=nodes_in(events))
         name = f"{self._file} ({len(self._traces) + 1})" if self._traces else self._file
-        notes = (*builder.pairing.notes(), *timing.notes, *clock_notes, *self._builder.unread())
+        notes = (*timing.notes, *clock_notes, *self._builder.unread())
         # Plain integers are exact in this format.
         bases = {node: base for node, base in timing.bases.items() if base != TimeBase()}
         trace = Trace(name, NAME, self._why, header, events, notes, time_bases=bases, has_header=bool(self._header))

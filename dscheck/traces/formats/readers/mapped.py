@@ -13,6 +13,7 @@ from typing import Any
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Subject
 from dscheck.traces.errors import NothingRecognized, TraceError, shortened
 from dscheck.traces.events.event import REPORTED_LEADER, Event, Fact, FileEdges, Place, Trace, TraceHeader
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.events.packed_events import EventList, kinds_of
 from dscheck.traces.events.role_names import is_member_role
 from dscheck.traces.facts import with_facts
@@ -29,7 +30,6 @@ from dscheck.traces.formats.line_order import (
     in_order_of_time,
     newest_first,
 )
-from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE, LOGGER, TEXT, LogRecord, TextRecord
 from dscheck.traces.formats.time_bases import Timing, timing_of
@@ -176,7 +176,7 @@ class MappedReader:
                 problem = "has no node, and `carry` cannot choose one if the newest line is first"
                 self.skipped.doubt(place.line, problem, Cause.ORDER)
         declared = self._header(TraceHeader(order, unit=timing.unit))
-        events, builder, order_facts = in_order_of_time(
+        events, order_facts = in_order_of_time(
             timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL
         )
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
@@ -188,7 +188,6 @@ class MappedReader:
         for path in self.mapping.source_paths:
             self._builder.unknown.pop(path, None)
         notes = (
-            *builder.pairing.notes(),
             *timing.notes,
             *self._notes,
             *self._guards.writers.notes,

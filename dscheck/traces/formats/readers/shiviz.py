@@ -154,7 +154,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             if appended and _SECOND in {event.node: event.seq for event in reversed(events)}.values():
                 header = replace(header, gaps=True)
                 assumed = (*assumed, _FIRST_EVENTS_MISSING)
-            notes = (*reader.notes(), *timing.notes, *assumed)
+            notes = (*reader.builder.unread(), *timing.notes, *assumed)
             trace = Trace(
                 name, NAME, why, header, named, notes, time_bases=timing.bases, spellings=reader.spellings.first
             )
@@ -331,9 +331,4 @@ class _Execution:
         if self.header is None:
             return events, ()
         header = replace(self.header, order=self.mapping.header(self.header, order=order).order)
-        events, builder, facts = in_order_of_time(events, self.builder, header)
-        self.builder.pairing = builder.pairing
-        return events, facts
-
-    def notes(self) -> tuple[str, ...]:
-        return (*self.builder.pairing.notes(), *self.builder.unread())
+        return in_order_of_time(events, self.builder, header)

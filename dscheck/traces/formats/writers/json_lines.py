@@ -6,7 +6,7 @@ from typing import Any
 
 from dscheck.traces.events.event import Event, Trace, TraceHeader
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.header_fields import is_from_recorder
+from dscheck.traces.formats.header_fields import RECORDER, has_mark
 from dscheck.traces.formats.readers.json_lines import FORMAT, OF_HEADER
 from dscheck.traces.formats.tagged_values import encode
 
@@ -51,7 +51,7 @@ def header_record(header: TraceHeader) -> dict[str, Any]:
         record["init"] = encode(dict(header.initial))
     other = {name: value for name, value in header.other.items() if name not in OF_HEADER}
     record.update(json.loads(json.dumps(other, default=encode)))  # A program may pass values such as sets.
-    if is_from_recorder(header):  # It keeps a 0 in place of bounds, which the reader must doubt too.
+    if has_mark(header, RECORDER):  # It keeps a 0 in place of bounds, which the reader must doubt too.
         record.update({name: 0 for name in ("clock", "delay") if header.other.get(name) == 0})
     return record
 

@@ -15,8 +15,8 @@ from typing import Any, NamedTuple
 
 from dscheck.base.wording import closest
 from dscheck.traces.events.event import Place
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS, KINDS, is_valid, typed
-from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
 from dscheck.traces.formats.service_logs.log_lines import NESTED_TIME, TEXT, TIME, LogRecord, TextRecord, nested_object
 from dscheck.traces.formats.timestamps import LOCAL, parse_date

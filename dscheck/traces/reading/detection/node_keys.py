@@ -6,7 +6,7 @@ One key is chosen for the whole file. Choosing per line could give one node two 
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from dscheck.traces.formats.numbering import OPERATION_KINDS
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, LOGGER
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import normalized

@@ -18,9 +18,9 @@ from typing import Any, Literal
 from dscheck.base.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import REPORTED_LEADER, OrderKind, Place, TraceHeader
+from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.formats.fields import FIELDS, KINDS, typed
 from dscheck.traces.formats.header_fields import check_setting, constant, header_with
-from dscheck.traces.formats.numbering import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.formats.tagged_values import decoded_if_valid
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults

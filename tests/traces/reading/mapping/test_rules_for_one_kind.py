@@ -45,7 +45,6 @@ def test_a_rule_for_call_does_not_hide_the_unit_of_a_column(tmp_path):
 def test_other_kinds_keep_their_logged_node(files, setting, tmp_path):
     report = verify(files, tmp_path, mapping=f"send.node = s\n{setting}")
     assert report.outcome == "rejected"
-    assert "take the place of" not in text_of(report)
 
 
 @pytest.mark.second_tier
