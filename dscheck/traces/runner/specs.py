@@ -32,7 +32,7 @@ from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import FAULT_INJECTOR
-from dscheck.traces.events.packed_events import column_of, packed
+from dscheck.traces.events.packed_events import column_of, kinds_of, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.histories.models.object_type import ObjectType
@@ -315,6 +315,8 @@ class TraceSpecs:
         unused += [f"`{name}` of the header's `init`" for name in initial if name not in known]
         if self._options.processes or header_value(trace.header, "processes"):
             unused.append("the assignment of nodes to processes")
+        if kinds_of(trace.events, ("internal", "send", "recv")).any():
+            unused.append("events that are not operations")
         if unused:
             yield f"Not applied to the model: {'; '.join(unused)}."
         if names := [

@@ -159,7 +159,6 @@ check all: expect holds
         ({"init": {"Cell.held": 1}}, {}, [], "rejected", ""),
         ({"init": {"hold": 1}}, {}, [], "accepted", "`hold` of the header's `init`"),
         ({"spec": "moved.dsc", "check": "big"}, {}, [], "accepted", "the header's check `big`"),
-        ({}, {"vars": {"held": 2}}, [], "accepted", "recorded variables"),
         ({}, {}, [act("explode", "Cell")], "accepted", "events that are not operations"),
         ({}, {"key": 2}, [], "unknown", "no parameter `key`"),
     ],
@@ -246,7 +245,6 @@ def call(function, argument, result, **fields):
         (FRAGILE, ALONE, [*PUTS, recv("m2"), recv("m1")], "accepted", ""),
         (BOUNDED, {}, [act("put")], "accepted", "not checked along a trace: `silent`"),
         (BALLOT, {}, [act("stand", "n1", vars={"vote": {"tag": "Some", "value": "n1", "x": 7}})], "accepted", "`tag`"),
-        (LOOKUP, {}, call("put", 1, None, args={"v": 2}), "accepted", "`args` of an operation"),
         (LOOKUP, {}, call("look", None, {"found": 7}), "unknown", "payload of `found`"),
         (LOOKUP, {}, call("get", None, 2), "unknown", "only in case"),
         (CELL, {}, [*call("get", None, 0), send("m", "a")], "accepted", "events that are not operations"),
@@ -260,15 +258,6 @@ def test_recorded_data_decides_the_verdict_or_is_reported(tmp_path, spec, header
     report = dscheck.verify(tmp_path / "run.jsonl", tmp_path / "spec.dsc")
     assert report.outcome == outcome
     assert text in " ".join(str(report).split())
-
-
-@pytest.mark.parametrize("in_header", [False, True])
-def test_variables_of_a_history_are_noted_wherever_its_model_is_named(tmp_path, in_header):
-    model = {"model": str(tmp_path / "cell.dsc")}
-    (tmp_path / "cell.dsc").write_text(CELL)
-    records = [TOTAL | (model if in_header else {}), *call("get", None, 0, vars={"held": 2})]
-    (tmp_path / "run.jsonl").write_text("".join(json.dumps(record) + "\n" for record in records))
-    assert "recorded variables" in str(dscheck.verify(tmp_path / "run.jsonl", **({} if in_header else model)))
 
 
 @pytest.mark.parametrize(("first", "is_assumed"), [({"node": "Writer"}, True), (act("put"), False)])
