@@ -16,7 +16,7 @@ from dscheck.cli.trace_options import READING_OPTIONS, reading_from, reject_spec
 from dscheck.host.files import path_relative_to
 from dscheck.results.verdict import EXIT_MET
 from dscheck.traces.causality.history_order import why_files_overlap
-from dscheck.traces.causality.rebuilt_clocks import with_vector_clocks
+from dscheck.traces.causality.vector_clocks import with_vector_clocks
 from dscheck.traces.checks.histories import guesses_types, may_start_with_data
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace

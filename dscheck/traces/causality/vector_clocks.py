@@ -1,4 +1,4 @@
-"""Validation of the vector clocks of a trace, with a small core of events for each error."""
+"""The vector clocks of a trace: validates those that it records, and reconstructs those that it does not."""
 
 from dataclasses import replace
 
@@ -7,6 +7,7 @@ from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of,
 from dscheck.traces.causality.happens_before import (
     NoOrder,
     check_recorded_vectors,
+    happens_before,
     may_receive,
     program_order,
     with_messages,
@@ -24,9 +25,10 @@ from dscheck.traces.causality.vector_rules import (
     VectorFault,
     VectorResult,
 )
+from dscheck.traces.errors import TraceError
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of
 from dscheck.traces.finding import Fault, Witness
 
@@ -141,3 +143,28 @@ def _explained(columns: Columns, rows: Numbers, fault: VectorFault) -> Fault:
         core.append(witness(columns.event(row), role))
     reason = template.format(node=node, found=fault.found, expected=fault.expected, other=other)
     return Fault(fault.kind, f"{placed(offender)} {reason}", tuple(core))
+
+
+def with_vector_clocks(trace: Trace) -> Trace:
+    """Return the trace with a vector clock on every event.
+
+    The trace is unchanged if it already has them. It is also unchanged if nothing relates its nodes, because
+    clocks would claim that they never communicated.
+
+    Raises:
+        TraceError: the trace has a causal cycle, or the clocks do not fit in memory.
+    """
+    if all(event.vector is not None for event in trace.events):
+        return trace
+    order = happens_before(trace)
+    if isinstance(order, NoOrder):
+        help_text = "dscheck verify --checks causality shows the location"
+        raise TraceError(Place(trace.name, 0), f"vector clocks cannot be computed: {order.reason}", help_text)
+    if order.basis == "program order" and len(order.columns.nodes) > 1:
+        return trace
+    names = order.columns.nodes
+    stamped = []
+    for event, row in zip(trace.events, order.columns.row.tolist(), strict=True):
+        clock = {name: count for name, count in zip(names, order.known[row].tolist(), strict=True) if count}
+        stamped.append(replace(event, vector=clock))
+    return replace(trace, events=tuple(stamped))

@@ -420,7 +420,6 @@ def _order_fault(trace: Trace, columns: Columns, matching: Matching, counts: dic
 
 DEFINITION = TraceCheck(
     CHECK,
-    "The logical clocks are valid, and causes precede their effects.",
     lambda trace, _: check(trace),
     subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),
 )

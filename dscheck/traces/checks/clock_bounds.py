@@ -228,7 +228,6 @@ def _validate(options: VerifyOptions) -> None:
 
 DEFINITION = TraceCheck(
     CHECK,
-    "The timestamps are consistent with the bounds on clocks and message delays.",
     _run,
     options=("skew", "drift_ppm", "delay_min", "delay_max", "lease"),
     header_fields=("lease",),

@@ -191,7 +191,6 @@ def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:
 
 DEFINITION = TraceCheck(
     CHECK,
-    "One event can have happened before another.",
     _run,
     options=("could_precede", "skew", "drift_ppm", "delay_min", "delay_max"),
     by_name=True,

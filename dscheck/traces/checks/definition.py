@@ -23,7 +23,6 @@ class TraceCheck:
 
     Attributes:
         name: the name that `--checks` accepts.
-        about: the property that it checks.
         options: the main fields of `VerifyOptions` that it reads.
         header_fields: the entries of `HEADER_FIELDS` that it reads.
         required_by: those of its options and header fields that make no sense without it. If one is set, a trace to
@@ -40,7 +39,6 @@ class TraceCheck:
     """
 
     name: str
-    about: str
     run: RunCheck
     options: tuple[str, ...] = ()
     header_fields: tuple[str, ...] = ()

@@ -501,7 +501,6 @@ def _validate(options: VerifyOptions) -> None:
 
 DEFINITION = TraceCheck(
     CHECK,
-    "Each message is received after it is sent, and at most once.",
     _run,
     options=("delivery",),
     header_fields=("delivery", "sort"),

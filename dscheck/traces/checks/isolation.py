@@ -77,7 +77,6 @@ def _validate(options: VerifyOptions) -> None:
 
 DEFINITION = TraceCheck(
     CHECK,
-    "The transactions have no anomaly that the isolation level forbids.",
     in_possible_orders(_run),
     options=("isolation", "session_order", "initial", "timeout"),
     header_fields=("words",),

@@ -242,7 +242,6 @@ def _validate(options: VerifyOptions) -> None:
 
 DEFINITION = TraceCheck(
     CHECK,
-    "Some legal order of the operations respects real time.",
     in_possible_orders(_run),
     options=("model", "object", "initial", "timeout"),
     header_fields=("model", "words", "lease"),

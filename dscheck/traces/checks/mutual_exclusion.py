@@ -252,7 +252,6 @@ def _misuse(trace: Trace, use: LockUse) -> Exclusion | None:
 
 DEFINITION = TraceCheck(
     CHECK,
-    "At most one node holds each lock at a time.",
     lambda trace, options: check(trace, words_of(trace, options)),
     header_fields=("lease",),
     subjects=frozenset({Subject.LOCKS, Subject.MESSAGES, Subject.TIMES}),

@@ -223,7 +223,6 @@ def _explained_rejection(whole: _Programs, counts: dict[str, int]) -> TraceFindi
 
 DEFINITION = TraceCheck(
     CHECK,
-    "Some legal order of the operations respects program order.",
     run,
     options=("model", "object", "initial", "timeout"),
     header_fields=("model", "words"),

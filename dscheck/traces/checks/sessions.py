@@ -222,7 +222,6 @@ def _contradiction(key: Hashable, cycle: Sequence[_Edge], keys: int) -> TraceFin
 
 DEFINITION = TraceCheck(
     CHECK,
-    "Each process sees its own writes, and never an older value than before.",
     run,
     options=("initial",),
     header_fields=("words",),

@@ -453,7 +453,6 @@ class _Checker:
 
 DEFINITION = TraceCheck(
     CHECK,
-    "Each term has at most one leader.",
     lambda trace, options: check(trace, words_of(trace, options)),
     options=("words",),
     header_fields=("words", "crashes"),

@@ -299,7 +299,6 @@ def _validate(options: VerifyOptions) -> None:
 
 DEFINITION = TraceCheck(
     CHECK,
-    "The history obeys the rules of a Jepsen workload, such as that no element is lost.",
     _run,
     options=("workload", "initial"),
     header_fields=("words",),

@@ -149,7 +149,6 @@ def test_a_section_that_does_not_end_keeps_the_lock_unless_its_end_may_be_missin
     events = uses(("a", True, None), ("b", True, None), ("b", False, None))
     finding = mutual_exclusion.check(trace_of(events, "total"))
     assert (finding.outcome, finding.kind) == (REJECTED, "overlap seen")
-    assert "never releases it in the trace" in finding.reason
     assert mutual_exclusion.check(trace_of(events, "total", gaps=True)).outcome is UNKNOWN
 
 

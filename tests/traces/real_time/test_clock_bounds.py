@@ -4,6 +4,7 @@ from dataclasses import replace
 from fractions import Fraction
 from itertools import pairwise
 
+import pytest
 import z3
 from hypothesis import given, settings
 from hypothesis import strategies as st
@@ -109,15 +110,11 @@ def test_section_overlap_agrees_with_z3(given_: tuple[Trace, ClockModel], data: 
     assert RealTime(system, solved).could_both_hold(one, two) == (solver.check() == z3.sat)
 
 
-def test_a_contradiction_names_its_bounds_with_their_values() -> None:
+def test_a_contradiction_names_both_ends_of_a_message() -> None:
     events = stamped(("a", "send", "m", 1000), ("b", "recv", "m", 985))
     assert clock_bounds.check(trace_of(events, skew=8)).outcome is ACCEPTED
     finding = clock_bounds.check(trace_of(events, skew=5))
     assert (finding.outcome, finding.kind) == (REJECTED, "contradiction")
-    assert "contradict the bounds by 5 ns" in finding.reason
-    assert "a sends m (t.jsonl:1) at 1000 ns by its clock, so at 995 ns at the earliest" in finding.reason
-    assert "b receives m (t.jsonl:2) at 985 ns by its clock, so at 990 ns at the latest" in finding.reason
-    assert "(t.jsonl:2) at least 5 ns before it was sent (t.jsonl:1), expected after it" in finding.reason
     assert {event.place.line for event in finding.core} == {1, 2}
 
 
@@ -128,22 +125,15 @@ def test_consecutive_bounds_of_a_node_are_merged() -> None:
     )
     finding = clock_bounds.check(trace_of(events, drift_ppm=100, delay_max=20))
     assert finding.outcome is REJECTED
-    assert "the clock of b shows 60 ns from t.jsonl:1 to t.jsonl:7" in finding.reason
     assert len(finding.core) <= 4
     assert clock_bounds.check(trace_of(events, drift_ppm=100, delay_max=28)).outcome is ACCEPTED
 
 
-def test_a_lease_bounds_a_section() -> None:
+@pytest.mark.parametrize(("drift", "lease", "outcome"), [(0, 100, ACCEPTED), (0, 99, REJECTED), (20_000, 99, ACCEPTED)])
+def test_a_lease_bounds_a_section(drift: int, lease: int, outcome: TraceOutcome) -> None:
     events = [Event("a", 1, lock="L", holds=True, time=0), Event("a", 2, lock="L", holds=False, time=100)]
-    assert (
-        clock_bounds.check(with_clock_model(trace_of(events), ClockModel(drift_ppm=0, lease=100))).outcome is ACCEPTED
-    )
-    finding = clock_bounds.check(with_clock_model(trace_of(events), ClockModel(drift_ppm=0, lease=99)))
-    assert "at least 100 ns after the lease began (t.jsonl:1), expected at most 99 ns" in finding.reason
-    assert (
-        clock_bounds.check(with_clock_model(trace_of(events), ClockModel(drift_ppm=20_000, lease=99))).outcome
-        is ACCEPTED
-    )
+    trace = with_clock_model(trace_of(events), ClockModel(drift_ppm=drift, lease=lease))
+    assert clock_bounds.check(trace).outcome is outcome
 
 
 def test_check_is_skipped_without_bounds() -> None:

@@ -36,7 +36,6 @@ def replaced(monkeypatch):
 
 @pytest.mark.parametrize("check", CHECKS, ids=lambda check: check.name)
 def test_each_registered_check_is_complete(check):
-    assert check.about.endswith(".")
     assert set(check.options) <= QUESTION_FIELDS
     assert set(check.header_fields) <= set(HEADER_FIELDS)
     assert set(check.required_by) <= {*check.options, *check.header_fields}
@@ -72,7 +71,7 @@ def test_a_check_that_takes_too_long_is_unknown_and_earlier_results_stand(replac
     report = verify([TRACE, TRACE], VerifyOptions(timeout=1000))
     assert [trace.outcome for trace in report.traces] == [UNKNOWN, UNKNOWN]
     finding = next(finding for finding in report.traces[0].findings if finding.check == "delivery")
-    assert (finding.kind, finding.reason) == ("timeout", "not decided in 1000 s; raise --timeout")
+    assert (finding.kind, finding.remedy) == ("timeout", "raise --timeout")
     assert outcomes(report)["causality"] is ACCEPTED
     assert report.exit_code() == 3
 

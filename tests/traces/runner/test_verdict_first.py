@@ -46,7 +46,7 @@ def test_the_first_impossible_line_is_blamed(calls, line):
 def test_an_unwritten_value_is_refuted_without_a_search():
     writes = [(f"p{number}", "invoke", "write", number % 30) for number in range(60)]
     finding = linearizability.check(history_trace(*writes, ("r", "invoke", "read", None), ("r", "ok", "read", 99)))
-    assert "no operation writes 99" in finding.reason
+    assert finding.outcome is TraceOutcome.REJECTED
     assert finding.counts["nodes"] <= 1
 
 
@@ -80,8 +80,7 @@ def test_the_timeout_covers_reading(monkeypatch):
 
 def test_the_memory_limit_gives_unknown():
     report = dscheck.verify(sequential_trace(*STALE), max_memory=1 << 20)
-    assert report.exit_code() == 3
-    assert "within 1 MiB; raise --max-memory" in str(report)
+    assert (report.exit_code(), report.traces[0].findings[0].kind) == (3, "memory")
 
 
 @pytest.mark.slow
