@@ -26,7 +26,7 @@ from dscheck.host.files import path_relative_to
 from dscheck.language.analysis import read_spec
 from dscheck.model.durations import refuse_physical_clocks
 from dscheck.results.verdict import EXIT_MET
-from dscheck.traces.runner.specs import STEPPER, run_notes, system_of
+from dscheck.traces.runner.specs import run_notes, system_of
 from dscheck.traces.simulation import as_json_lines
 from dscheck.traces.simulation import simulate as walks
 
@@ -118,7 +118,7 @@ def simulate(
     refuse_physical_clocks(checked, "without --judge, runs cannot be simulated for a spec")
     spec = file if output is None else path_relative_to(Path(output).parent, file)
     with open_output(output, [file]) as target, interrupts():
-        traces = list(walks(system, runs or 1, steps, seed, make=STEPPER))
+        traces = list(walks(system, runs or 1, steps, seed))
         text = "".join(as_json_lines(system, trace, spec, name, constants) for trace in traces)
         write_output(text, target)
     if target is not None:

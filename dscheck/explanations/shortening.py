@@ -82,7 +82,7 @@ class Shrinker:
     def __init__(self, system: System) -> None:
         self._questions = queries_of(system)
         self.stepper = GeneratedStepper(system, self._questions.formulas)
-        steps = Steps(system, GeneratedStepper)
+        steps = Steps(system)
         self._transitions = lru_cache(maxsize=10_000)(lambda rule, state: tuple(steps.of_rule(rule, state, {})))
         self._findings_in = lru_cache(maxsize=10_000)(lambda state: tuple(self._findings(state)))
 

@@ -29,7 +29,7 @@ from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor, Steps, process_set
 from dscheck.traces.events.event import NETWORK
 from dscheck.traces.events.recorded_values import plain
-from dscheck.traces.runner.specs import STEPPER, run_notes, system_as_declared, system_of
+from dscheck.traces.runner.specs import run_notes, system_as_declared, system_of
 from dscheck.verdicts.scenarios.replay import steps_before
 
 _HIDDEN_FIELDS = ("@", "·")
@@ -106,7 +106,7 @@ class SpecRuns:
         self.check = check
         self.constants = dict(constants or {})
         self.notes: tuple[str, ...] = ()
-        self.steps = Steps(system, STEPPER)
+        self.steps = Steps(system)
         self._known: dict[State, tuple[Label, ...]] = {}
         self._observer = StepMatcher(system, match_nodes(system, self.nodes))
         monitored = [prop for prop in system.properties if KINDS[prop.kind].is_monitored]

@@ -21,7 +21,6 @@ from dscheck.model.domains import Domain, Message, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import TALLY, UNOBSERVED_KINDS, System
 from dscheck.model.values import as_json
-from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import EvaluatedNote, Transition, initial_states, message_events, rule_transitions
 from dscheck.traces.conformance.steps import Actor, Steps, messages_of, persistent_kinds, process_set
 from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
@@ -37,7 +36,6 @@ def simulate(
     steps: int,
     seed: int,
     *,
-    make: StepperFactory | None = None,
     of: Steps | None = None,
     everything: bool = False,
 ) -> Iterator[Trace]:
@@ -48,11 +46,10 @@ def simulate(
         runs: the number of traces.
         steps: the maximum number of steps per trace.
         seed: the random seed. Equal seeds give equal traces.
-        make: the engine that computes successors; None for the slower reference semantics.
         of: the compiled steps of the system, if they are already available.
         everything: record all variables of the acting process, instead of only those that changed.
     """
-    compiled = of or Steps(system, make)
+    compiled = of or Steps(system)
     initial = initial_states(system)[0]
     for run in range(runs):
         random = Random(f"{seed} {run}")  # noqa: S311  (nothing secret)
@@ -114,7 +111,7 @@ def _chosen(compiled: Steps, state: State, random: Random) -> tuple[Actor, Trans
         (actor, rule, edge)
         for actor in compiled.actors
         for rule, edge in compiled.edges(actor, state)
-        if (edge.successor if isinstance(edge, Transition) else edge[1]) is not None
+        if edge[1] is not None
     ]
     if not possible:
         return None

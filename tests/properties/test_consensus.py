@@ -8,7 +8,6 @@ from dscheck.model.lowering import persistent_messages
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import TraceOutcome
-from dscheck.traces.runner.specs import STEPPER
 from dscheck.traces.simulation import simulate
 from tests.support.oracles.unreduced_search import compared, systems
 from tests.support.oracles.voting import (
@@ -142,7 +141,7 @@ def test_run_once_optimisation_preserves_outcomes(seed, monkeypatch):
 @pytest.mark.parametrize("seed", seeds(5, 100))
 def test_a_simulated_run_is_a_behaviour(seed):
     (system,) = systems(troubled(seed, PROPERTIES + PROGRESS if seed % 2 else "final: true"))
-    steps = Steps(system, STEPPER)
+    steps = Steps(system)
     for trace in simulate(system, 4, 15, seed, of=steps):
         found = conforms(trace, system, steps=steps, invariants=False)
         assert found.outcome is TraceOutcome.ACCEPTED, found.reason

@@ -4,7 +4,6 @@ from collections.abc import Iterator
 
 import pytest
 
-from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.traces.checks import causality, delivery
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
@@ -63,7 +62,7 @@ def written_and_read(traces: list[Trace]) -> Iterator[Trace]:
 @pytest.mark.parametrize(("spec", "check"), CASES)
 def test_simulated_trace_is_read_and_accepted(spec: str, check: str) -> None:
     of = system_of(spec, check)
-    steps = Steps(of, GeneratedStepper)
+    steps = Steps(of)
     walks = [trace for trace in simulate(of, 4, 25, 11, of=steps) if trace.events]
     assert walks
     for before, after in zip(walks, written_and_read(walks), strict=True):
@@ -79,7 +78,7 @@ def test_simulated_trace_is_read_and_accepted(spec: str, check: str) -> None:
 
 def test_every_fault_is_an_event_of_its_victim_or_of_the_network() -> None:
     (of,) = systems_of(FAULTY)
-    steps = Steps(of, GeneratedStepper)
+    steps = Steps(of)
     seen = set()
     for trace in simulate(of, 40, 25, 5, of=steps):
         for event in trace.events:
@@ -99,7 +98,7 @@ def test_every_fault_is_an_event_of_its_victim_or_of_the_network() -> None:
 
 def test_event_locations_match_the_written_file() -> None:
     of = system_of("ricart_agrawala", "three")
-    (walk,) = simulate(of, 1, 12, 2, make=GeneratedStepper)
+    (walk,) = simulate(of, 1, 12, 2)
     lines = "".join(writer.write([walk])).splitlines()
     for event in walk.events:
         assert f'"node":"{event.node}","seq":{event.seq}' in lines[event.place.line - 1]

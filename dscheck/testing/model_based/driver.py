@@ -29,7 +29,6 @@ from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.events.event import NETWORK, Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.recorder import save_trace
-from dscheck.traces.runner.specs import STEPPER
 
 MAX_CANDIDATE_STATES = 20_000
 _FIRST_LINE = 2  # Line 1 of a trace file is the header.
@@ -493,7 +492,7 @@ def _difference(runs: SpecRuns, trace: Trace, roles: Roles, values: Mapping[str,
 def _rejection(runs: SpecRuns, trace: Trace, roles: Roles, *, invariants: bool) -> str | None:
     """Return the reason for which `dscheck verify` rejects a trace, or None if it does not."""
     hidden = sorted(roles.spontaneous)
-    finding = conforms(trace, runs.system, make=STEPPER, steps=runs.steps, hidden=hidden, invariants=invariants)
+    finding = conforms(trace, runs.system, steps=runs.steps, hidden=hidden, invariants=invariants)
     return finding.reason if finding.outcome is TraceOutcome.REJECTED else None
 
 

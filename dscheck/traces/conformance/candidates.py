@@ -127,4 +127,5 @@ def with_messages(matcher: StepMatcher, item: RecordedStep, rule: Rule, known: C
     fields = {name: value for name, value in pattern.fields.items() if name in names or name.isdecimal()}
     own = MessagePattern(frozenset((rule.about,)), fields, pattern.peer)
     messages = set(state[matcher.layout.slot(channel.variable, (pattern.peer[1], item.actor[1]))])
-    return {**known, 2: frozenset(one for one in messages if matcher.is_message(own, one, pattern.peer, item.actor))}
+    ends = (pattern.peer, item.actor)
+    return {**known, 2: frozenset(one for one in messages if matcher.is_message(own, one, ends))}

@@ -15,9 +15,7 @@ from dataclasses import replace
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.host.interpreter import gc_paused
-from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, System
-from dscheck.search.stepper import StepperFactory
 from dscheck.semantics.step import initial_states
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.causality.happens_before import matching_of
@@ -33,7 +31,7 @@ from dscheck.traces.conformance.coverage import (
 )
 from dscheck.traces.conformance.event_classes import EventClasses, flat_value
 from dscheck.traces.conformance.event_translation import EventTranslator
-from dscheck.traces.conformance.explanation import NAME, explain_initial_mismatch
+from dscheck.traces.conformance.explanation import NAME, rejected
 from dscheck.traces.conformance.grouping import GroupedSteps, group_steps
 from dscheck.traces.conformance.moves import Moves
 from dscheck.traces.conformance.name_matching import (
@@ -53,6 +51,7 @@ from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import EVERYWHERE, NETWORK, Event, Trace
 from dscheck.traces.events.packed_events import sequence_numbers
+from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
     TraceFinding,
     TraceOutcome,
@@ -98,7 +97,6 @@ def conforms(
     trace: Trace,
     system: System,
     *,
-    make: StepperFactory | None = None,
     steps: Steps | None = None,
     nodes: Mapping[str, str] | None = None,
     words: Mapping[str, str] | None = None,
@@ -114,7 +112,6 @@ def conforms(
     Args:
         trace: may record any subset of the fields and variables.
         system: the spec, with its constants fixed.
-        make: the engine that computes successors. The default is the slower reference semantics.
         steps: compiled rules to reuse when several traces are validated against one system.
         nodes: maps node names to processes. Other nodes are matched by name.
         words: maps names in the trace to actions and messages of the spec.
@@ -136,7 +133,7 @@ def conforms(
         return _NO_STEPS
     if not is_declared_total(trace):
         chosen = np.array(chosen)[np.argsort(sequence_numbers(trace.events)[chosen], kind="stable")].tolist()
-    steps = steps or Steps(system, make)
+    steps = steps or Steps(system)
     problem = _Problem(
         trace, steps if sends_only else steps.with_receipts, nodes or {}, words or {}, hidden, sends_only, invariants,
         effort, classes, chosen, list(distinct.values()),
@@ -271,11 +268,12 @@ def _validate_steps(
     pattern = matcher.variables.initial(trace.header.initial)
     initial = [state for state in initial_states(system)[0] if not any(matcher.values(pattern, state))]
     if not initial:
-        return replace(explain_initial_mismatch(system, pattern), counts=counts)
-    properties = Properties(system if problem.invariants else replace(system, properties=()), problem.steps.engine)
+        shown = ", ".join(f"{one.name} = {text_of(one.recorded)}" for one in pattern) or "no initial state at all"
+        reason = f"no run of {system.protocol} starts with the header's initial values: {shown}"
+        return replace(rejected("initial", reason), counts=counts)
+    properties = Properties(system if problem.invariants else replace(system, properties=()))
     moves = Moves(problem.steps, matcher, hidden, grouped, sends_only=problem.sends_only)
-    validation = Validation(trace, grouped, moves, properties, initial, problem.effort)
-    finding = validation.run()
+    finding = Validation(trace, grouped, moves, properties, initial, problem.effort).run()
     finding = replace(finding, counts={**counts, **finding.counts})
     if finding.outcome is TraceOutcome.REJECTED and grouped.detached:
         place = grouped.events[grouped.detached[0]].place
@@ -295,26 +293,15 @@ def _validate_steps(
         data["other_fields"] = others
     gaps = uncovered(system, grouped, hidden, moves.deliveries.assumed, coverage["blank"])
     assumptions = [Assumption(AssumptionKind.COMPLETENESS, text) for text in gaps]
-    assumptions += limitations(*_unchecked(matcher, validation.final_state))
+    assumptions += limitations(*_unchecked(system))
     return accepted(NAME, f"{finding.reason}: {', '.join(compared)}", *assumptions, counts=finding.counts, data=data)
 
 
-def _unchecked(matcher: StepMatcher, final: State) -> Iterator[str]:
+def _unchecked(system: System) -> Iterator[str]:
     """Yield sentences on the parts of the spec that an acceptance did not test."""
-    system = matcher.system
     yield from (f"It is assumed that {text}." for text in system.assumptions)
-    if byzantine := _byzantine_processes(matcher, final):
-        yield f"It is assumed that {listed_values(byzantine, 3)} {'are' if byzantine[1:] else 'is'} Byzantine."
     if names := [f"`{declared.name}`" for declared in system.properties if declared.kind in ("bound", "temporal")]:
         yield f"Cost bounds and temporal formulas are not checked along a trace: {listed_values(names, 3)}."
-
-
-def _byzantine_processes(matcher: StepMatcher, state: State) -> list[str]:
-    return [
-        matcher.system.process_name(variable.indices[0].process, indices[0])
-        for (variable, indices), is_honest in zip(matcher.layout.slots, state, strict=True)
-        if variable.role == "honest" and not is_honest
-    ]
 
 
 def _guessed_nodes(problem: _Problem, matcher: StepMatcher) -> Iterator[str]:

@@ -15,9 +15,10 @@ START = -1  # in place of a rule, for the messages that `on start` sends
 TORN_START = -2  # likewise, if the process crashes in the middle of it
 STARTS = (START, TORN_START)
 Ticket = int | str  # stands for a message id; see `message_links`
+Ends = tuple[Process, Process]  # the sender and the receiver of a message
 
 
-def ends_of(note: EvaluatedNote) -> tuple[Process, Process]:
+def ends_of(note: EvaluatedNote) -> Ends:
     """Return the sender and the receiver of a message that a transition handles."""
     sender = (process_set(note.note.sender.domain), note.sender)
     return sender, (process_set(note.note.receiver.domain), note.receiver)
@@ -49,10 +50,16 @@ class SentMessage:
 
     rule: int
     message: Value
-    receiver: tuple[str, int]
+    sender: Process
+    receiver: Process
     number: int = 0
     origin: State | None = None
     choices: tuple[Binding, ...] = ()
+
+    @property
+    def ends(self) -> Ends:
+        """The sender and the receiver."""
+        return self.sender, self.receiver
 
 
 @record
@@ -64,14 +71,14 @@ class Mismatch:
         recorded: its value in the trace.
         spec: its value in the spec.
         domain: the domain of `spec`; None if both are already formatted, or `recorded` is a set of alternatives.
-        place: the state slot of a variable, or -1.
+        is_variable: it is a variable, and not a message or an argument.
     """
 
     what: str
     recorded: Any
     spec: Any
     domain: Domain | None = None
-    place: int = -1
+    is_variable: bool = False
 
 
 _NO_VALUE: Any = object()
@@ -105,6 +112,7 @@ class MessagePattern:
     kinds: frozenset[str] | None
     fields: Mapping[str, Any]
     peer: Actor
+    is_send: bool = False
 
 
 @record

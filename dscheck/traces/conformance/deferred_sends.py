@@ -28,14 +28,14 @@ class SendLedger:
     """Sorted multisets of the messages that the spec has sent.
 
     Attributes:
-        pending: those that no send event has matched yet, each with its sender.
+        pending: those that no send event has matched yet.
         released: those that were matched and are still in flight.
         lost: those that were pending when their sender crashed.
     """
 
-    pending: tuple[tuple[Process, SentMessage], ...] = ()
+    pending: tuple[SentMessage, ...] = ()
     released: tuple[Message, ...] = ()
-    lost: tuple[tuple[Process, SentMessage], ...] = ()
+    lost: tuple[SentMessage, ...] = ()
 
     def after_step(self, steps: Steps, matcher: StepMatcher, state: State, step: Transition) -> "SendLedger | None":
         """Return the ledger after a transition from `state`, or None if the transition needs a pending message."""
@@ -56,32 +56,29 @@ class SendLedger:
         pending, lost = self.pending, self.lost
         if rule.kind in ("crash", "recover") or rule.torn:  # The sends of a torn step are pending until the recovery.
             crashed = (rule.process, step.bindings[0].value)
-            lost = _sorted((*lost, *(entry for entry in pending if entry[0] == crashed)))
-            pending = tuple(entry for entry in pending if entry[0] != crashed)
-        return SendLedger(_sorted((*pending, *_sent(matcher, step))), _sorted(released), lost)
+            lost = _sorted((*lost, *(sent for sent in pending if sent.sender == crashed)))
+            pending = tuple(sent for sent in pending if sent.sender != crashed)
+        return SendLedger(_sorted((*pending, *_unnumbered(matcher.sent(step)))), _sorted(released), lost)
 
     def after_send(self, matcher: StepMatcher, item: RecordedStep) -> Iterator["SendLedger"]:
         """Yield the ledger after a send event, once for each pending message or multicast that the event matches."""
         assert item.first.message is not None
-        actor = item.actor
-        own = dict.fromkeys(sent for sender, sent in self.pending if sender == actor)
-        matching = [sent for sent in own if matcher.is_sent(item.first, actor, sent)]
+        own = dict.fromkeys(sent for sent in self.pending if sent.sender == item.actor)
+        matching = [sent for sent in own if matcher.is_sent(item.first, sent)]
         for sent in matching:
-            assert actor is not None
             if item.first.is_broadcast:
-                for copies in matcher.broadcasts(actor, sent, matching):
-                    yield self._releasing(matcher, actor, copies)
+                yield from (self._releasing(matcher, copies) for copies in matcher.broadcasts(sent, matching))
                 continue
             # An event without a peer may be a multicast.
             if item.first.message.peer is None and len(copies := matcher.copies(sent, matching)) > 1:
-                yield self._releasing(matcher, actor, copies)
-            yield self._releasing(matcher, actor, [sent])
+                yield self._releasing(matcher, copies)
+            yield self._releasing(matcher, [sent])
 
-    def _releasing(self, matcher: StepMatcher, sender: Process, messages: list[SentMessage]) -> "SendLedger":
+    def _releasing(self, matcher: StepMatcher, messages: list[SentMessage]) -> "SendLedger":
         pending = list(self.pending)
         for sent in messages:
-            pending.remove((sender, sent))
-        released = (_message(matcher, sender, sent.receiver, sent.message) for sent in messages)
+            pending.remove(sent)
+        released = (_message(matcher, *sent.ends, sent.message) for sent in messages)
         return SendLedger(tuple(pending), _sorted((*self.released, *released)), self.lost)
 
     def _is_unsent(self, matcher: StepMatcher, message: Message) -> bool:
@@ -90,7 +87,7 @@ class SendLedger:
         if sender == receiver:
             return False
         unsent = (*self.pending, *self.lost)
-        return any(message == _message(matcher, by, sent.receiver, sent.message) for by, sent in unsent)
+        return any(message == _message(matcher, *sent.ends, sent.message) for sent in unsent)
 
     def _has_quorum(self, steps: Steps, matcher: StepMatcher, state: State, step: Transition) -> bool:
         """Return whether enough of the persistent messages that a step reads have really been sent."""
@@ -109,14 +106,12 @@ class SendLedger:
 def initial_ledgers(matcher: StepMatcher) -> Iterator[tuple[State, SendLedger]]:
     """Yield each initial state with a ledger of the messages that `on start` sent."""
     for state, notes in initial_notes(matcher.system):
-        sent = matcher.sent_at_start(state, notes)
-        yield state, SendLedger(_sorted((sender, replace(one, number=0)) for sender, one in sent))
+        yield state, SendLedger(_unnumbered(matcher.sent_at_start(state, notes)))
 
 
-def _sent(matcher: StepMatcher, step: Transition) -> list[tuple[Process, SentMessage]]:
-    """Return the messages of a transition with their senders. They are not numbered, so that equal ones are equal."""
-    senders = [ends_of(note)[0] for note in step.notes if note.note.kind in SENT_KINDS]
-    return [(sender, replace(sent, number=0)) for sender, sent in zip(senders, matcher.sent(step), strict=True)]
+def _unnumbered(messages: Iterable[SentMessage]) -> tuple[SentMessage, ...]:
+    """Forget the positions of messages in their step, so that equal ones are equal."""
+    return _sorted(replace(sent, number=0) for sent in messages)
 
 
 def _message(matcher: StepMatcher, sender: Process, receiver: Process, content: Value) -> Message:

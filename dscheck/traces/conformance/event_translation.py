@@ -149,7 +149,8 @@ class EventTranslator:
             elif event.kind == "send" and field not in declared:
                 self.matcher.choices_of_sends.add(field)
         peer = known.node if known and event.peer not in self._names.actors else event.peer
-        return MessagePattern(kinds, fields, self._names.actors.get(peer) if peer is not None else None)
+        actor = None if peer is None else self._names.actors.get(peer)
+        return MessagePattern(kinds, fields, actor, is_send=event.kind == "send")
 
     def _is_sender(self, name: str, delivery: Event, kinds: frozenset[str] | None) -> bool:
         """Return whether every handler that may take a delivery calls its sender by this name."""

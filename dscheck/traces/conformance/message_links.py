@@ -4,19 +4,19 @@ Both ends of a link get the same ticket, which `message_tags` attaches to a mess
 ticket is reused after its last use, so that the steps of a long trace still repeat and share their cached successors.
 """
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from heapq import heappop, heappush
 from itertools import count
-from typing import NamedTuple
 
 from dscheck.traces.causality.messages import SendOf
-from dscheck.traces.conformance.constraints import Link
+from dscheck.traces.conformance.constraints import Link, Ticket
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.steps import Actor
 
 # The index of a send, or the id if it does not single out one; and the receiver.
 _Key = tuple[int | str, Actor]
+_Pair = tuple[str, Actor]  # a sending node and a receiver
 Precedes = Callable[[int, int], bool]
 _WITHOUT_TICKETS = Link(())
 
@@ -85,7 +85,10 @@ class MessageLinks:
                 if index in sends:
                     own += (self._of_send(index, step, tickets),)
                 elif index in keys:
-                    own += (tickets.of_delivery(keys[index], step, is_last=index in self._last_deliveries),)
+                    is_last = index in self._last_deliveries
+                    own += (
+                        Link(((keys[index][1], tickets.of_delivery(keys[index], step, is_last=is_last)),), is_last),
+                    )
                 else:
                     own += (self._unsent.get(index),)
             if any(own):
@@ -96,10 +99,8 @@ class MessageLinks:
         keys: Sequence[_Key] = self._receivers.get(index, ())
         if self._sends[index] in self._receivers:
             keys = [*keys, *(key for key in self._receivers[self._sends[index]] if not tickets.has_expired(key, step))]
-        if len(keys) == 1:
-            return tickets.of_send(keys[0], self._nodes[index], step)
         if keys:
-            return Link(tuple([tickets.of_send(key, self._nodes[index], step).tickets[0] for key in keys]))
+            return Link(tuple([(key[1], tickets.of_send(key, self._nodes[index], step)) for key in keys]))
         return _WITHOUT_TICKETS if self.has_unsent else None
 
 
@@ -120,55 +121,41 @@ def _copies(classes: EventClasses, deliveries: Collection[int]) -> Iterator[list
     yield from (group for group in groups.values() if len(group) > 1)
 
 
-class _Numbered(NamedTuple):
-    """A numbered ticket with its links, and the queue to put it in when it is released."""
-
-    number: int
-    link: Link
-    last_link: Link
-    released: "deque[tuple[_Numbered, int]]"
-
-
 class _Tickets:
     """Allocates the lowest free ticket of each pair of sender and receiver. An id with several sends is its own."""
 
     def __init__(self, precedes: Precedes) -> None:
         self._precedes = precedes
         self._numbers = count()
-        self._in_use: dict[_Key, _Numbered] = {}
+        self._in_use: dict[_Key, tuple[int, _Pair]] = {}
         self._expired: dict[_Key, int] = {}
-        # A heap of free tickets, and the released ones with the steps that the next send may not yet come after.
-        self._pools: dict[tuple[str, Actor], tuple[list[_Numbered], deque[tuple[_Numbered, int]]]] = {}
+        self._free: defaultdict[_Pair, list[int]] = defaultdict(list)  # heaps
+        # A released ticket is free only for the sends that follow the step which released it.
+        self._released: defaultdict[_Pair, deque[tuple[int, int]]] = defaultdict(deque)
 
-    def of_send(self, key: _Key, sender: str, step: int) -> Link:
+    def of_send(self, key: _Key, sender: str, step: int) -> Ticket:
         source, receiver = key
         if isinstance(source, str):
-            return Link(((receiver, source),))
-        pair = (sender, receiver)
-        free, released = self._pools.get(pair) or self._pools.setdefault(pair, ([], deque()))
+            return source
+        free, released = self._free[sender, receiver], self._released[sender, receiver]
         while released and self._precedes(released[0][1], step):
             heappush(free, released.popleft()[0])
-        ticket = self._in_use[key] = heappop(free) if free else self._new(receiver, released)
-        return ticket.link
+        ticket = heappop(free) if free else next(self._numbers)
+        self._in_use[key] = ticket, (sender, receiver)
+        return ticket
 
-    def of_delivery(self, key: _Key, step: int, *, is_last: bool) -> Link:
-        source, receiver = key
-        if isinstance(source, str):
+    def of_delivery(self, key: _Key, step: int, *, is_last: bool) -> Ticket:
+        if isinstance(source := key[0], str):
             if is_last:
                 self._expired[key] = step
-            return Link(((receiver, source),), is_last)
-        # A delivery that comes before its send gets a ticket that no message has.
-        ticket = self._in_use.get(key) or self._new(receiver, deque())
-        if not is_last:
-            return ticket.link
-        self._in_use.pop(key, None)
-        ticket.released.append((ticket, step))
-        return ticket.last_link
+            return source
+        if key not in self._in_use:  # A delivery that comes before its send gets a ticket that no message has.
+            return next(self._numbers)
+        ticket, pair = self._in_use[key]
+        if is_last:
+            del self._in_use[key]
+            self._released[pair].append((ticket, step))
+        return ticket
 
     def has_expired(self, key: _Key, step: int) -> bool:
         return key in self._expired and self._precedes(self._expired[key], step)
-
-    def _new(self, receiver: Actor, released: deque[tuple[_Numbered, int]]) -> _Numbered:
-        number = next(self._numbers)
-        tickets = ((receiver, number),)
-        return _Numbered(number, Link(tickets), Link(tickets, is_last=True), released)

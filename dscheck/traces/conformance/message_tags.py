@@ -188,7 +188,7 @@ class MessageTags:
 
     # Send events
 
-    def named(self, tags: Tags, sender: Process, messages: Sequence[SentMessage], link: Link | None) -> Tags | None:
+    def named(self, tags: Tags, messages: Sequence[SentMessage], link: Link | None) -> Tags | None:
         """Replace the marks of the messages that a send event records with the tickets of the event.
 
         Returns:
@@ -196,11 +196,11 @@ class MessageTags:
         """
         way = dict(tags)
         for sent in messages:
-            route, _ = self._route(sender, sent.receiver, sent.message)
+            route, _ = self._route(*sent.ends, sent.message)
             tickets = frozenset(() if link is None else (ticket for to, ticket in link.tickets if to == sent.receiver))
             replacement = _UNTAGGED if link is None else tickets | self._flags
             mark = (sent.number,)
-            if (taken := (sender, sent.receiver, _TAKEN)) in way:
+            if (taken := (*sent.ends, _TAKEN)) in way:
                 if link is not None and any(mark in own for _, own in way[taken]):
                     return None
                 way[taken] = tuple(entry for entry in way[taken] if mark not in entry[1])
@@ -209,9 +209,7 @@ class MessageTags:
             )
         return self._frozen(way)
 
-    def ahead_of(
-        self, sender: Process, recorded: Sequence[SentMessage], sent: Sequence[SentMessage]
-    ) -> list[SentMessage]:
+    def ahead_of(self, recorded: Sequence[SentMessage], sent: Sequence[SentMessage]) -> list[SentMessage]:
         """Return the messages of a step that no event can record after the `recorded` ones.
 
         Events follow the order of sending in a FIFO channel, and among messages that differ only in their causal past.
@@ -220,7 +218,7 @@ class MessageTags:
             return []
 
         def lane(one: SentMessage) -> object:
-            return one.receiver if self.is_fifo else self._route(sender, one.receiver, one.message)
+            return one.receiver if self.is_fifo else self._route(*one.ends, one.message)
 
         numbers = {lane(one): one.number for one in recorded}
         return [one for one in sent if one.number < numbers.get(lane(one), 0)]

@@ -4,7 +4,7 @@ Configurations are created once and cache their successors, so a step that recur
 compared with the spec only the first time.
 """
 
-from collections.abc import Collection, Hashable, Iterator
+from collections.abc import Collection, Hashable, Iterable, Iterator
 from dataclasses import replace
 from functools import lru_cache
 
@@ -20,8 +20,6 @@ from dscheck.traces.conformance.step_matcher import RECEIVED_KINDS, SENT_KINDS, 
 from dscheck.traces.conformance.steps import Actor, Steps
 
 _Sent = tuple[SentMessage, ...]
-# For each process, the messages of its last step that no send event has matched yet.
-Unrecorded = tuple[tuple[Actor, _Sent], ...]
 # A successor, and the state after each transition that leads there. An observation or a lone send takes none.
 Move = tuple["Configuration", tuple[State, ...]]
 
@@ -32,6 +30,7 @@ class Configuration:
     """A state of the spec with the sent messages that no event has matched yet. Equal ones are the same object.
 
     Attributes:
+        unrecorded: the messages of the last step of each process that no send event has matched yet.
         tags: which messages of the state the recorded sends produced.
         votes: the messages that the recorded deliveries have made available to quorum handlers.
         ledger: replaces `unrecorded`, `tags` and `votes` when only sends and actions are validated.
@@ -39,9 +38,7 @@ class Configuration:
 
     __slots__ = ("ledger", "state", "tags", "unrecorded", "votes")
 
-    def __init__(
-        self, state: State, unrecorded: Unrecorded, tags: Tags, votes: Votes, ledger: SendLedger | None
-    ) -> None:
+    def __init__(self, state: State, unrecorded: _Sent, tags: Tags, votes: Votes, ledger: SendLedger | None) -> None:
         self.state = state
         self.unrecorded = unrecorded
         self.tags = tags
@@ -78,7 +75,7 @@ class Moves:
     def _configuration(
         self,
         state: State,
-        unrecorded: Unrecorded = (),
+        unrecorded: _Sent = (),
         tags: Tags = (),
         votes: Votes = NO_VOTES,
         ledger: SendLedger | None = None,
@@ -102,12 +99,9 @@ class Moves:
             start = Transition(START, (), state, notes=notes)
             (tags,) = self.tags.after_step((), None, start, None, marks=self._follows_ids)
             sent = self.matcher.sent_at_start(state, notes)
-            unrecorded: Unrecorded = ()
-            for actor in dict.fromkeys(sender for sender, _ in sent):
-                if actor in senders:
-                    unrecorded = _with(unrecorded, actor, tuple(one for sender, one in sent if sender == actor))
-                else:
-                    tags = self.tags.unmarked(tags, actor)
+            for actor in {one.sender for one in sent}.difference(senders):
+                tags = self.tags.unmarked(tags, actor)
+            unrecorded = _by_sender(one for one in sent if one.sender in senders)
             configurations.append(self._configuration(state, unrecorded, tags))
         return configurations + [self._configuration(state) for state, is_done in found.items() if not is_done]
 
@@ -119,10 +113,9 @@ class Moves:
         moves = self._matches.get(key)
         if moves is None:
             # A delivery is more likely that of a new vote than a redelivery.
-            moves = tuple(self._matching(source, item))
-            if len(moves) > 1:
-                moves = tuple(sorted(moves, key=lambda move: -len(move[0].votes)))
-            self._matches[key] = moves
+            moves = self._matches[key] = tuple(
+                sorted(self._matching(source, item), key=lambda move: -len(move[0].votes))
+            )
         return moves
 
     def _matching(self, source: Configuration, item: RecordedStep) -> Iterator[Move]:
@@ -149,35 +142,35 @@ class Moves:
                 others, tags = self._without_last_step(source, actor)
             states = tuple([one.successor for one in (arrival, step) if one is not None and one.successor is not None])
             for after, votes in self.delivering(item, tags, source, arrival, step):
-                if self.deliveries.mismatch(state if arrival is None else states[0], step, votes) is None:
+                if self.deliveries.shortfall(state if arrival is None else states[0], step, votes) is None:
                     for left, named in self._after_sends(item, state, whole, after):
                         yield self._successor(item, actor, step.successor, others, left, named, votes), states
 
     def _matching_last_step(self, source: Configuration, item: RecordedStep) -> Iterator[Move]:
         """Yield the moves in which a lone send records a message of the previous step of its process."""
         state = source.state
-        mine = dict(source.unrecorded).get(item.actor, ())
+        mine = tuple(sent for sent in source.unrecorded if sent.sender == item.actor)
         if not mine or any(self.matcher.values(item.first.after, state)):
             return
         if self.matcher.earlier_values(item.first, mine[0].origin, state):
             return
-        others = tuple(entry for entry in source.unrecorded if entry[0] != item.actor)
+        others = tuple(sent for sent in source.unrecorded if sent.sender != item.actor)
         for left, tags in self._after_send(item, item.first, item.links[0] if item.links else None, mine, source.tags):
             yield self._successor(item, item.actor, state, others, left, tags, source.votes), ()
 
-    def _without_last_step(self, source: Configuration, actor: Actor) -> tuple[Unrecorded, Tags]:
+    def _without_last_step(self, source: Configuration, actor: Actor) -> tuple[_Sent, Tags]:
         """Give up the unmatched messages of a process that takes another step. They stay in flight without an id."""
-        others = tuple(entry for entry in source.unrecorded if entry[0] != actor)
+        others = tuple(sent for sent in source.unrecorded if sent.sender != actor)
         if len(others) == len(source.unrecorded):
             return others, source.tags
         return others, self.tags.unmarked(source.tags, actor)
 
     def _successor(
-        self, item: RecordedStep, actor: Actor, state: State, others: Unrecorded, left: _Sent, tags: Tags, votes: Votes
+        self, item: RecordedStep, actor: Actor, state: State, others: _Sent, left: _Sent, tags: Tags, votes: Votes
     ) -> Configuration:
         """Return the configuration after a step, which keeps unmatched messages if a lone send may match them."""
         if left and item.precedes_lone_send:
-            return self._configuration(state, _with(others, actor, left), tags, votes)
+            return self._configuration(state, _by_sender((*others, *left)), tags, votes)
         if left and tags:
             tags = self.tags.unmarked(tags, actor)
         return self._configuration(state, others, tags, votes)
@@ -189,7 +182,7 @@ class Moves:
         if item.first.event.kind != "recv":
             return [(after, source.votes) for after in self._tags_after(item, tags, source.state, None, step)]
         ways = []
-        for note, narrowed in self._delivered_by(item, arrival or step):
+        for note, narrowed in self.delivered_by(item, arrival or step):
             if is_bypassed(self.steps, narrowed.rule, note, source.state):
                 continue
             votes = self.deliveries.after_delivery(source.votes, note)
@@ -197,12 +190,7 @@ class Moves:
             ways += [(after, votes) for after in self._tags_after(item, tags, source.state, *pair)]
         return ways
 
-    def bypasses(self, item: RecordedStep, step: Transition, state: State) -> bool:
-        """Return whether a transition cannot stand for a recorded delivery, because it only counts the message."""
-        notes = self._delivered_by(item, step) if item.first.event.kind == "recv" else ()
-        return bool(notes) and all(is_bypassed(self.steps, step.rule, note, state) for note, _ in notes)
-
-    def _delivered_by(self, item: RecordedStep, step: Transition) -> list[tuple[EvaluatedNote, Transition]]:
+    def delivered_by(self, item: RecordedStep, step: Transition) -> list[tuple[EvaluatedNote, Transition]]:
         """Return each message of a transition that a delivery may record, and the transition without the others."""
         received = [note for note in step.notes if note.note.kind in RECEIVED_KINDS]
         if len(received) == 1:
@@ -285,8 +273,7 @@ class Moves:
         sent = self.matcher.sent(step, state if self._keeps_origins else None)
         if len(sent) == len(item.sends) == 1 and item.links:
             # The common case leaves no choice: the one send event has been compared with the one message.
-            assert item.actor is not None
-            named = self.tags.named(tags, item.actor, sent, item.links[1])
+            named = self.tags.named(tags, sent, item.links[1])
             return [] if named is None else [((), named)]
         ways = {(sent, tags): None}
         for at, event in enumerate((item.first, *item.sends)):
@@ -299,9 +286,8 @@ class Moves:
         self, item: RecordedStep, event: EventConstraint, link: Link | None, sent: _Sent, tags: Tags
     ) -> Iterator[tuple[_Sent, Tags]]:
         """Yield the unmatched messages and the tags, once for each choice of what a send event records."""
-        assert item.actor is not None
         assert event.message is not None
-        matching = [one for one in sent if self.matcher.is_sent(event, item.actor, one)]
+        matching = [one for one in sent if self.matcher.is_sent(event, one)]
         receivers = set() if link is None or event.message.peer else {receiver for receiver, _ in link.tickets}
         if not event.is_broadcast:
             matching = [one for one in matching if one.receiver in receivers] or matching
@@ -313,26 +299,20 @@ class Moves:
             if is_repeated and not (self._follows_ids and self.tags.ordered):
                 continue
             if event.is_broadcast:
-                choices = self.matcher.broadcasts(item.actor, one, matching)
+                choices = self.matcher.broadcasts(one, matching)
+            elif link is not None and len(receivers) > 1:  # Several nodes receive its id, so it is a multicast.
+                choices = [copies := self.matcher.copies(one, matching)]
+                if len(copies) > 1 and any(isinstance(ticket, str) for _, ticket in link.tickets):
+                    choices.append([one])  # Other sends with the same id may record the copies.
             else:
-                choices = list(self._multicasts(one, matching, link)) if len(receivers) > 1 else [[one]]
+                choices = [[one]]
             for recorded in choices:
-                skipped = [] if item.is_interrupted else self.tags.ahead_of(item.actor, recorded, sent)
-                named = self.tags.named(tags, item.actor, skipped, None) if skipped else tags
-                if named and (named := self.tags.named(named, item.actor, recorded, link)) is None:
+                skipped = [] if item.is_interrupted else self.tags.ahead_of(recorded, sent)
+                named = self.tags.named(tags, skipped, None) if skipped else tags
+                if named and (named := self.tags.named(named, recorded, link)) is None:
                     continue
                 gone = {other.number for other in (*skipped, *recorded)}
                 yield tuple([other for other in sent if other.number not in gone]), named or ()
-
-    def _multicasts(
-        self, message: SentMessage, matching: list[SentMessage], link: Link | None
-    ) -> Iterator[list[SentMessage]]:
-        """Yield the messages that a send without a peer may record if several nodes receive its id."""
-        assert link is not None
-        copies = self.matcher.copies(message, matching)
-        yield copies
-        if len(copies) > 1 and any(isinstance(ticket, str) for _, ticket in link.tickets):
-            yield [message]  # Other sends with the same id may record the copies.
 
     # Hidden steps
 
@@ -375,5 +355,5 @@ def _joined(arrival: Transition, step: Transition) -> Transition:
     return replace(step, bindings=(*step.bindings, *choices), notes=(*_sends(arrival), *step.notes))
 
 
-def _with(others: Unrecorded, actor: Actor, mine: _Sent) -> Unrecorded:
-    return tuple(sorted((*others, (actor, mine)), key=lambda entry: str(entry[0])))
+def _by_sender(messages: Iterable[SentMessage]) -> _Sent:
+    return tuple(sorted(messages, key=lambda sent: sent.sender))

@@ -6,11 +6,12 @@ from operator import itemgetter
 
 from dscheck.base.property_kinds import KINDS, Method
 from dscheck.base.record import record
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, System
-from dscheck.search.stepper import Formulas, StepperFactory
-from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
+from dscheck.search.stepper import Formulas
+from dscheck.semantics.evaluate import StepFailed
 
 
 @record
@@ -25,12 +26,10 @@ class PropertyViolation:
 class Properties:
     """The invariants and step properties of a system."""
 
-    def __init__(self, system: System, make: StepperFactory | None = None) -> None:
-        """Compile the properties with the engine `make`, or use the reference semantics if it is None."""
-        self._system = system
+    def __init__(self, system: System) -> None:
         self._monitored = tuple(declared for declared in system.properties if KINDS[declared.kind].is_monitored)
         conditions = tuple(declared.condition for declared in self._monitored)
-        self._stepper = None if make is None else make(replace(system, rules=()), Formulas(steps=conditions))
+        self._stepper = GeneratedStepper(replace(system, rules=()), Formulas(steps=conditions))
         slots = layout_of(system).slots
         variables = [read_by(system, condition) for condition in conditions]
         self._read = tuple(
@@ -60,9 +59,7 @@ class Properties:
 
     def _is_true(self, number: int, before: State, after: State) -> bool:
         try:
-            if self._stepper is not None:
-                return self._stepper.step_holds(number, before, after)
-            return bool(evaluate(self._monitored[number].condition, scope_of(self._system, after, before)))
+            return self._stepper.step_holds(number, before, after)
         except StepFailed:
             return False
 

@@ -18,7 +18,7 @@ from dscheck.model.layout import State, layout_of
 from dscheck.model.system import TALLY
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.step import EvaluatedNote, Transition
-from dscheck.traces.conformance.constraints import Mismatch, RecordedStep, ends_of
+from dscheck.traces.conformance.constraints import RecordedStep, ends_of
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.steps import Process, Steps, process_set
 from dscheck.traces.events.event import Trace
@@ -141,7 +141,7 @@ class RecordedDeliveries:
     """Relates quorum handlers to the recorded deliveries. Hidden handlers are exempt.
 
     Attributes:
-        assumed: the kinds for which `mismatch` let a handler fire because none of their deliveries is recorded.
+        assumed: the kinds for which `shortfall` let a handler fire because none of their deliveries is recorded.
     """
 
     def __init__(self, steps: Steps, items: Iterable[RecordedStep], hidden: frozenset[int]) -> None:
@@ -172,8 +172,8 @@ class RecordedDeliveries:
         vote = (sender, receiver, note.message)
         return votes | {vote} if (receiver[0], note.message[0]) in self._handlers and vote not in votes else votes
 
-    def mismatch(self, before: State, step: Transition, votes: Votes) -> Mismatch | None:
-        """Return the mismatch if a quorum handler fires with too few of the `votes`, and None otherwise."""
+    def shortfall(self, before: State, step: Transition, votes: Votes) -> str | None:
+        """Describe what a quorum handler lacks if it fires with too few of the `votes`, and return None otherwise."""
         if step.rule not in self._quorums:
             return None
         rule = self._system.rules[step.rule]
@@ -190,4 +190,4 @@ class RecordedDeliveries:
             return None
         names = ", ".join(self._system.process_name(*entry) for entry in sorted(senders))
         recorded = f"a delivery from {names} alone" if senders else f"no delivery of such a {rule.about}"
-        return Mismatch("its quorum", recorded, str(needed))
+        return f"a quorum of {needed}, and {recorded} is recorded"

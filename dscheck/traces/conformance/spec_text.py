@@ -1,31 +1,30 @@
 """Formatting of the variables, values and messages of a spec, and of their differences from a trace."""
 
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-from dscheck.model.domains import Domain, Value
-from dscheck.model.layout import State, layout_of
+from dscheck.model.domains import Domain, Record, Value
+from dscheck.model.layout import layout_of
 from dscheck.model.system import System
 from dscheck.model.values import show
 from dscheck.traces.conformance.constraints import EventConstraint, Mismatch, SentMessage
-from dscheck.traces.conformance.steps import Actor, Process, messages_between
+from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.recorded_values import text_of
+
+MAX_VALUES = 4  # in one explanation
 
 
 class SpecText:
-    """Formats the parts of one system for reports."""
+    """Formats the parts of one system, whose messages have some kinds, for reports."""
 
-    def __init__(self, system: System) -> None:
+    def __init__(self, system: System, kinds: Mapping[str, Record]) -> None:
         self._system = system
         self._layout = layout_of(system)
-        self._messages = messages_between(system)
+        self._kinds = kinds
 
     def value(self, value: Value, domain: Domain) -> str:
         """Format a value in the syntax of specs."""
         return show(value, domain, self._system.singletons)
-
-    def at(self, slot: int, state: State) -> str:
-        """Format the value of a slot."""
-        return self.value(state[slot], self._layout.slots[slot][0].domain)
 
     def slot(self, slot: int) -> str:
         """Return the display name of a slot, such as `Node[1].mode`."""
@@ -35,15 +34,13 @@ class SpecText:
         owner = self._system.process_name(variable.indices[0].process, indices[0])
         return f"{owner}.{variable.name.partition('.')[2] or variable.name.partition(' ')[0]}"
 
-    def message(self, sender: Actor, sent: SentMessage) -> str:
+    def message(self, sent: SentMessage) -> str:
         """Format a sent message: `Request(3) to Node[1]`."""
-        assert sender is not None
-        text = self.value(sent.message, self._messages[sender[0], sent.receiver[0]])
-        return f"{text} to {self._system.process_name(*sent.receiver)}"
+        return f"{self.content(sent.message)} to {self._system.process_name(*sent.receiver)}"
 
-    def content(self, content: Value, sender: Process, receiver: Process) -> str:
+    def content(self, content: Value) -> str:
         """Format the declared fields of a message, which may lack the others: `Request(3)`."""
-        fields = zip(self._messages[sender[0], receiver[0]].kind(content[0]).fields, content[1:], strict=False)
+        fields = zip(self._kinds[content[0]].fields, content[1:], strict=False)
         values = ", ".join(self.value(value, of) for (name, of), value in fields if not name.startswith(("@", "·")))
         return f"{content[0]}({values})" if values else str(content[0])
 
@@ -57,9 +54,12 @@ class SpecText:
         text = f"{kind}({fields})" if fields else kind
         if message.peer is None:
             return f"{text} to every node" if constraint.is_broadcast else text
-        return (
-            f"{text} {'from' if constraint.event.kind == 'recv' else 'to'} {self._system.process_name(*message.peer)}"
-        )
+        direction = "from" if constraint.event.kind == "recv" else "to"
+        return f"{text} {direction} {self._system.process_name(*message.peer)}"
+
+    def differences(self, mismatches: Sequence[Mismatch]) -> str:
+        """Format the first few of some differences."""
+        return "; ".join(map(self.difference, mismatches[:MAX_VALUES])) + "; …" * (len(mismatches) > MAX_VALUES)
 
     def difference(self, mismatch: Mismatch) -> str:
         """Format a difference: `Vote.reject is true, where false is recorded`."""
@@ -76,5 +76,4 @@ class SpecText:
 
 def recorded_text(recorded: Any) -> str:
     """Format a recorded value in at most 60 characters."""
-    text = text_of(recorded)
-    return text if len(text) <= 60 else text[:59] + "…"
+    return shortened(text_of(recorded))

@@ -6,15 +6,17 @@ without that field is either a step of its own or a message of the node's previo
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import chain
 from typing import Any
 
-from dscheck.model.domains import Map, Value
+from dscheck.model.domains import Domain, Map, Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
 from dscheck.traces.conformance.constraints import (
     START,
     TORN_START,
+    Ends,
     EventConstraint,
     MessagePattern,
     Mismatch,
@@ -27,7 +29,7 @@ from dscheck.traces.conformance.name_matching import Naming, aliases, argument_n
 from dscheck.traces.conformance.recorded_ids import RecordedIds
 from dscheck.traces.conformance.recorded_variables import RecordedVariables
 from dscheck.traces.conformance.spec_text import SpecText, recorded_text
-from dscheck.traces.conformance.steps import Actor, Process, channels_of, messages_between
+from dscheck.traces.conformance.steps import channels_of, messages_between
 from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.typed_values import TypedValues, first_unpaired
 
@@ -49,20 +51,20 @@ class StepMatcher:
         self.system = system
         self.names = names
         self.ignored: dict[str, None] = {}
-        self.text = SpecText(system)
+        messages = messages_between(system)
+        self.kinds = {kind.name: kind for message in messages.values() for kind in message.kinds}
+        self.text = SpecText(system, self.kinds)
         self.variables = RecordedVariables(system, names, self.text, self.ignore)
         self.ids = RecordedIds(system, events)
         self.recorded = TypedValues(names, system.singletons, self.ignore, ids=self.ids.values)
         self.agrees = self.recorded.agrees
         self.layout = layout_of(system)
         self.channels = channels_of(system)
-        self._messages = messages_between(system)
-        self.kinds = {kind.name: kind for message in self._messages.values() for kind in message.kinds}
         self.fields = {name for kind in self.kinds.values() for name, _ in kind.fields}
-        self._field_layouts = {
+        self._field_layouts = {  # The clocks that a message carries depend on its sender and receiver.
             (*pair, kind.name): {name: (at, domain) for at, (name, domain) in enumerate(kind.fields, 1)}
-            for pair, messages in self._messages.items()
-            for kind in messages.kinds
+            for pair, message in messages.items()
+            for kind in message.kinds
         }
         self.arguments = tuple(map(argument_names, system.rules))
         self._aliases = tuple(map(aliases, system.rules))
@@ -75,7 +77,9 @@ class StepMatcher:
     def mismatches(self, item: RecordedStep, before: State, step: Transition) -> Iterator[Mismatch]:
         """Yield the differences between a recorded step and a transition of the same process."""
         if step.successor is None:
-            yield Mismatch("the outcome", "success", "a failure" if step.failed is None else _failure(step))
+            assert step.failed is not None
+            failure = step.failed.failure.message.replace("{value}", step.failed.value)
+            yield Mismatch("the outcome", "success", f"a failure ({failure})")
             return
         yield from self.values(item.first.before, before)
         constraint = item.first
@@ -97,16 +101,14 @@ class StepMatcher:
         if item.sends:
             sent = self.sent(step)
             recorded = [send for send in (constraint, *item.sends) if send.event.kind == "send"]
-            left = first_unpaired(recorded, sent, lambda send, one: self.is_sent(send, item.actor, one))
+            left = first_unpaired(recorded, sent, self.is_sent)
             if left is not None and not (differences and recorded[left] is constraint):
-                text = ", ".join(self.text.message(item.actor, one) for one in sent) or "nothing"
+                text = ", ".join(map(self.text.message, sent)) or "nothing"
                 yield Mismatch("what is sent", self.text.pattern(recorded[left]), text)
         for send in (constraint, *item.sends):
-            if send.is_broadcast and item.actor is not None:
-                matching = [one for one in self.sent(step) if self.is_sent(send, item.actor, one)]
-                if matching and not any(self.broadcasts(item.actor, one, matching) for one in matching):
-                    text = ", ".join(self.text.message(item.actor, one) for one in matching)
-                    yield Mismatch("what is sent", self.text.pattern(send), text)
+            matching = [one for one in self.sent(step) if self.is_sent(send, one)] if send.is_broadcast else ()
+            if matching and not any(self.broadcasts(one, matching) for one in matching):
+                yield Mismatch("what is sent", self.text.pattern(send), ", ".join(map(self.text.message, matching)))
 
     def accepts(self, item: RecordedStep, before: State, step: Transition) -> bool:
         """Return whether a transition matches the recorded step."""
@@ -121,7 +123,7 @@ class StepMatcher:
             if value == observed.last_match or self.agrees(observed.recorded, value, observed.domain):
                 observed.last_match = value
             else:
-                yield Mismatch(observed.name, observed.recorded, value, observed.domain, observed.slot)
+                yield Mismatch(observed.name, observed.recorded, value, observed.domain, is_variable=True)
 
     def earlier_values(self, send: EventConstraint, origin: State | None, state: State) -> list[Mismatch]:
         """Compare `vars_before` of a send that does not begin its step.
@@ -135,21 +137,20 @@ class StepMatcher:
     # Sent messages
 
     def sent(self, step: Transition, origin: State | None = None) -> tuple[SentMessage, ...]:
-        """Return the messages that a transition from the state `origin` sent, with their receivers."""
+        """Return the messages that a transition from the state `origin` sent."""
         notes = [note for note in step.notes if note.note.kind in SENT_KINDS]
         names = self.choices_of_sends
         choices = tuple(self._choices(step, names)) if names else ()
         return tuple(
-            [SentMessage(step.rule, one.message, ends_of(one)[1], at, origin, choices) for at, one in enumerate(notes)]
+            SentMessage(step.rule, one.message, *ends_of(one), at, origin, choices) for at, one in enumerate(notes)
         )
 
-    def sent_at_start(self, state: State, notes: tuple[EvaluatedNote, ...]) -> list[tuple[Process, SentMessage]]:
-        """Return the messages that `on start` sent on the way to an initial state, with their senders."""
-        senders = [ends_of(note)[0] for note in notes if note.note.kind in SENT_KINDS]
+    def sent_at_start(self, state: State, notes: tuple[EvaluatedNote, ...]) -> list[SentMessage]:
+        """Return the messages that `on start` sent on the way to an initial state."""
         slots = zip(self.layout.slots, state, strict=True)
         crashed = {(one.indices[0].process, at[0]) for (one, at), is_up in slots if one.role == "up" and not is_up}
-        sent = zip(senders, self.sent(Transition(START, (), state, notes=notes)), strict=True)
-        return [(sender, replace(one, rule=TORN_START) if sender in crashed else one) for sender, one in sent]
+        sent = self.sent(Transition(START, (), state, notes=notes))
+        return [replace(one, rule=TORN_START) if one.sender in crashed else one for one in sent]
 
     def copies(self, sent: SentMessage, others: Iterable[SentMessage]) -> list[SentMessage]:
         """Return a message, and for each other receiver one of the `others` that has the same declared fields."""
@@ -160,31 +161,27 @@ class StepMatcher:
                 copies.setdefault(other.receiver, other)
         return list(copies.values())
 
-    def broadcasts(self, sender: Process, sent: SentMessage, others: Iterable[SentMessage]) -> list[list[SentMessage]]:
+    def broadcasts(self, sent: SentMessage, others: Iterable[SentMessage]) -> list[list[SentMessage]]:
         """Return a list of the `copies` of a message if they form a broadcast, and otherwise an empty one.
 
         A broadcast reaches every other process of the sets that it is sent to, or of the whole spec if it is sent
         only to singletons. A crash may cut it short.
         """
         copies = self.copies(sent, others)
-        reached = {sender, *(one.receiver for one in copies)}
+        reached = {sent.sender, *(one.receiver for one in copies)}
         sizes = self.system.processes
         sets = {one.receiver[0] for one in copies} - self.system.singletons or sizes.keys()
         is_complete = all((name, index) in reached for name in sets for index in range(sizes[name]))
         return [copies] if is_complete or self.is_torn(sent) else []
 
-    def is_sent(self, constraint: EventConstraint, sender: Actor, sent: SentMessage) -> bool:
+    def is_sent(self, constraint: EventConstraint, sent: SentMessage) -> bool:
         """Return whether a send event matches a sent message, and the choices of the step that sent it."""
         pattern = constraint.message
-        if pattern is None or sender is None:
-            return False
-        if constraint.rules is not None and sent.rule not in constraint.rules:
+        if pattern is None or (constraint.rules is not None and sent.rule not in constraint.rules):
             return False
         if constraint.torn is not None and constraint.torn != self.is_torn(sent):
             return False
-        if sent.choices:
-            return not self._with_choices(pattern, sent.choices, sent.message, sender, sent.receiver, sent.receiver)
-        return self.is_message(pattern, sent.message, sender, sent.receiver, sent.receiver)
+        return not any(self._with_choices(pattern, sent.choices, sent.message, sent.ends))
 
     def is_torn(self, sent: SentMessage) -> bool:
         """Return whether the sender of a message crashed in the step that sent it."""
@@ -192,22 +189,9 @@ class StepMatcher:
 
     # Contents of messages
 
-    def is_message(
-        self, pattern: MessagePattern, message: Value, sender: Process, receiver: Process, peer: Actor = None
-    ) -> bool:
-        """Return whether a message matches a pattern. `peer` defaults to the sender."""
-        if pattern.kinds is not None and message[0] not in pattern.kinds:
-            return False
-        if pattern.peer is not None and pattern.peer != (peer or sender):
-            return False
-        layout = self._field_layouts[sender[0], receiver[0], message[0]]
-        for name, recorded in pattern.fields.items():
-            if name not in layout:  # a position or an unknown name
-                return next(self.differences(pattern, message, sender, receiver, peer), None) is None
-            at, domain = layout[name]
-            if not self.agrees(recorded, message[at], domain):
-                return False
-        return True
+    def is_message(self, pattern: MessagePattern, message: Value, ends: Ends) -> bool:
+        """Return whether a message matches a pattern."""
+        return not any(self.differences(pattern, message, ends))
 
     def receives(self, item: RecordedStep, step: Transition) -> bool:
         """Return whether a transition consumes the message of a delivery, whose event may record another one too."""
@@ -220,53 +204,49 @@ class StepMatcher:
             constraint = replace(constraint, message=replace(pattern, fields=fields))
         return not self._message_mismatches(constraint, step, RECEIVED_KINDS)
 
-    def differences(
-        self, pattern: MessagePattern, message: Value, sender: Process, receiver: Process, peer: Actor = None
-    ) -> Iterator[Mismatch]:
-        """Yield the differences between a message and a pattern. `peer` defaults to the sender."""
+    def differences(self, pattern: MessagePattern, message: Value, ends: Ends) -> Iterator[Mismatch]:
+        """Yield the differences between a message and a pattern."""
         if pattern.kinds is not None and message[0] not in pattern.kinds:
             yield Mismatch("the message", pattern.kinds, message[0])
             return
-        peer = peer or sender
-        if pattern.peer is not None and pattern.peer != peer:
+        if pattern.peer is not None and pattern.peer != (peer := ends[1] if pattern.is_send else ends[0]):
             yield Mismatch("the other end", self.system.process_name(*pattern.peer), self.system.process_name(*peer))
-        fields = self._messages[sender[0], receiver[0]].kind(message[0]).fields
-        places = {name: at for at, (name, _) in enumerate(fields)}
-        for name, recorded in pattern.fields.items():
-            at = int(name) if name.isdecimal() and int(name) < len(fields) else places.get(name)
-            if at is None:
+        layout = self._layout_of(message, ends)
+        for key, recorded in pattern.fields.items():
+            name = list(layout)[int(key)] if key.isdecimal() and int(key) < len(layout) else key
+            if name not in layout:
                 yield Mismatch(name, recorded_text(recorded), f"not a field of {message[0]}")
-            elif not self.agrees(recorded, message[at + 1], fields[at][1]):
-                yield Mismatch(f"{message[0]}.{fields[at][0]}", recorded, message[at + 1], fields[at][1])
+                continue
+            at, domain = layout[name]
+            if not self.agrees(recorded, message[at], domain):
+                yield Mismatch(f"{message[0]}.{name}", recorded, message[at], domain)
+
+    def _layout_of(self, message: Value, ends: Ends) -> Mapping[str, tuple[int, Domain]]:
+        """Return the position and the domain of each field of a message."""
+        return self._field_layouts[ends[0][0], ends[1][0], message[0]]
 
     def _with_choices(
-        self, pattern: MessagePattern, choices: Iterable[Binding], message: Value, *ends: Process
-    ) -> list[Mismatch]:
+        self, pattern: MessagePattern, choices: Sequence[Binding], message: Value, ends: Ends
+    ) -> Iterator[Mismatch]:
         """Return the `differences` from a pattern whose other fields may record the choices of the step."""
-        declared = dict(self.kinds[message[0]].fields)
+        if not choices:
+            return self.differences(pattern, message, ends)
+        declared = self._layout_of(message, ends)
         chosen = _by_name(one for one in choices if one.name in pattern.fields and one.name not in declared)
         fields = {name: value for name, value in pattern.fields.items() if name not in chosen}
-        of_message = MessagePattern(pattern.kinds, fields, pattern.peer)
         of_choices = (self._argument_mismatch(name, pattern.fields[name], chosen[name]) for name in chosen)
-        return [*self.differences(of_message, message, *ends), *filter(None, of_choices)]
+        return chain(self.differences(replace(pattern, fields=fields), message, ends), filter(None, of_choices))
 
     def _message_mismatches(self, constraint: EventConstraint, step: Transition, kinds: set[str]) -> list[Mismatch]:
         """Return the differences from the closest message that a transition sends or receives."""
         pattern = constraint.message
         assert pattern is not None
-        is_delivery = constraint.event.kind == "recv"
-        choices = list(self._choices(step, pattern.fields))
-        transfers = []
-        for note in step.notes:
-            if note.note.kind in kinds:
-                sender, receiver = ends_of(note)
-                transfers.append((note.message, sender, receiver, sender if is_delivery else receiver))
-                if not choices and self.is_message(pattern, *transfers[-1]):
-                    return []
+        transfers = [(note.message, ends_of(note)) for note in step.notes if note.note.kind in kinds]
         if not transfers:
-            absent = f"absent (the step {'receives' if is_delivery else 'sends'} nothing)"
+            absent = f"absent (the step {'sends' if pattern.is_send else 'receives'} nothing)"
             return [Mismatch("the message", self.text.pattern(constraint), absent)]
-        return min((self._with_choices(pattern, choices, *transfer) for transfer in transfers), key=len)
+        choices = list(self._choices(step, pattern.fields))
+        return min((list(self._with_choices(pattern, choices, *transfer)) for transfer in transfers), key=len)
 
     # Arguments
 
@@ -298,8 +278,7 @@ class StepMatcher:
         if not handled:
             return
         rule, first = self.system.rules[step.rule], handled[0]
-        sender, receiver = ends_of(first)
-        layout = self._field_layouts[sender[0], receiver[0], first.message[0]]
+        layout = self._layout_of(first.message, ends_of(first))
         taken = set(bound)
         for name, (at, domain) in layout.items():
             if all(other.message[at] == first.message[at] for other in handled):
@@ -340,8 +319,3 @@ def _by_name(bindings: Iterable[Binding]) -> dict[str, list[Binding]]:
     for binding in bindings:
         found.setdefault(binding.name, []).append(binding)
     return found
-
-
-def _failure(step: Transition) -> str:
-    assert step.failed is not None
-    return f"a failure ({step.failed.failure.message.replace('{value}', step.failed.value)})"

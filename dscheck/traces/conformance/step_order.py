@@ -147,10 +147,9 @@ def _lane(steps: Mapping[int, RecordedStep], indices: list[int], links: Mapping[
         step = steps[index]
         node = step.first.event.node
         _, is_followed, own = key = (step.index, lone_send_follows.get(node, False), links.get(index, ()))
-        variant = variants.get(key)
-        if variant is None:
-            variant = variants[key] = step.linked(own, precedes_lone_send=is_followed) if is_followed or own else step
-        backwards.append(variant)
+        if key not in variants:
+            variants[key] = step.linked(own, precedes_lone_send=is_followed) if is_followed or own else step
+        backwards.append(variants[key])
         if not step.observes:
             lone_send_follows[node] = step.is_lone_send
     return Lane(backwards[::-1], indices)

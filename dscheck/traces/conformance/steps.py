@@ -1,21 +1,22 @@
-"""Transitions labelled with their parameters, choices and messages, computed by any engine.
+"""Transitions labelled with their parameters, choices and messages.
 
 An engine's edge only has a rule and a successor state. The rest is decoded from a log (`model.analysis.step_log`).
 """
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from functools import cached_property
+from functools import cache, cached_property
 
 from dscheck.base.record import record
+from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.analysis.step_log import LOG, Logged, append_to_log, with_logging
 from dscheck.model.domains import Bag, Domain, Id, Int, List, Message, Set, Value, element_of
 from dscheck.model.effects import Choose, Note, Write
 from dscheck.model.expressions import Expression, Literal, tuple_of
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import TALLY, Rule, System, Variable
-from dscheck.search.stepper import Edge, Formulas, StepperFactory
-from dscheck.semantics.step import Binding, EvaluatedNote, Transition, transitions
+from dscheck.search.stepper import Edge, Formulas
+from dscheck.semantics.step import Binding, EvaluatedNote, Transition
 from dscheck.traces.known_parameters import with_known
 
 Process = tuple[str, int]  # process set and index
@@ -91,21 +92,17 @@ def process_set(domain: Domain) -> str:
 class Steps:
     """Computes the labelled transitions of a system."""
 
-    def __init__(self, system: System, make: StepperFactory | None = None) -> None:
-        """Use the engine `make`, or the slower reference semantics if it is None."""
+    def __init__(self, system: System) -> None:
         self.system = system
-        self.engine = make
         self._tags: list[Logged] = []
         self._width = len(layout_of(system).slots)
-        self._found: dict[tuple[int, frozenset[int]], _RuleStepper] = {}
+        self._stepper = cache(self._compiled)
 
     def of(self, actor: Actor, state: State, rules: frozenset[int] | None = None) -> list[Transition]:
         """Return the enabled transitions of an actor in a deterministic order, optionally only for some rules."""
         return [self.decoded(rule, edge) for rule, edge in self.edges(actor, state, rules)]
 
-    def edges(
-        self, actor: Actor, state: State, rules: frozenset[int] | None = None
-    ) -> Iterator[tuple[int, Edge | Transition]]:
+    def edges(self, actor: Actor, state: State, rules: frozenset[int] | None = None) -> Iterator[tuple[int, Edge]]:
         """Yield the rule index and the undecoded edge of each transition that `of` would return."""
         process, known = (None, {}) if actor is None else (actor[0], {0: frozenset((actor[1],))})
         for index, rule in enumerate(self.system.rules):
@@ -125,16 +122,24 @@ class Steps:
             for edge in self._edges(rule, state, known):
                 yield self.decoded(rule, edge)
 
-    def _edges(self, rule: int, state: State, known: Mapping[int, frozenset[Value]]) -> Iterable[Edge | Transition]:
-        key = (rule, frozenset(known))
-        if key not in self._found:
-            self._found[key] = _RuleStepper(self, rule, tuple(sorted(known)))
-        return self._found[key].edges(state, known)
+    def _edges(self, rule: int, state: State, known: Mapping[int, frozenset[Value]]) -> Iterable[Edge]:
+        positions = tuple(sorted(known))
+        return self._stepper(rule, positions).edges((*state, (), *map(known.__getitem__, positions)))
 
-    def decoded(self, rule: int, edge: Edge | Transition) -> Transition:
+    def _compiled(self, rule: int, known: tuple[int, ...]) -> GeneratedStepper:
+        """Compile one rule that logs its label, and whose `known` parameters range over values in the state."""
+        with_log = replace(self.system, variables=(*self.system.variables, LOG))
+        logging = with_logging(self.system.rules[rule], self._log_entry, notes=True)
+        return GeneratedStepper(with_known(with_log, logging, known), Formulas())
+
+    def _log_entry(self, what: Logged, values: tuple[Expression, ...]) -> Write:
+        """Return the effect that logs an index into `_tags`, followed by some values."""
+        number = len(self._tags)
+        self._tags.append(what)
+        return append_to_log(tuple_of((Literal(number, Int(number, number)), *values)))
+
+    def decoded(self, rule: int, edge: Edge) -> Transition:
         """Decode an edge to a labelled transition."""
-        if isinstance(edge, Transition):
-            return replace(edge, rule=rule, successor=None if edge.successor is None else edge.successor[: self._width])
         _, successor, _, failed = edge
         if successor is None:
             return Transition(rule, (), None, failed)
@@ -160,7 +165,7 @@ class Steps:
         system = self.system
         if not system.receipts:
             return self
-        return Steps(replace(system, rules=(*system.rules, *system.receipts), receipts=()), self.engine)
+        return Steps(replace(system, rules=(*system.rules, *system.receipts), receipts=()))
 
     @cached_property
     def quorums(self) -> frozenset[int]:
@@ -188,35 +193,3 @@ class Steps:
         if any(rule.process is None for rule in self.system.rules):
             found.append(None)
         return tuple(found)
-
-    def instrumented(self, rule: Rule) -> Rule:
-        """Make a rule log its label. Each entry is an index into `_tags`, followed by the logged values."""
-
-        def log(what: Logged, values: tuple[Expression, ...]) -> Write:
-            number = len(self._tags)
-            self._tags.append(what)
-            return append_to_log(tuple_of((Literal(number, Int(number, number)), *values)))
-
-        return with_logging(rule, log, notes=True)
-
-
-class _RuleStepper:
-    """Computes the edges of one rule for a fixed set of restricted parameters."""
-
-    def __init__(self, steps: Steps, index: int, known: tuple[int, ...]) -> None:
-        system = steps.system
-        rule = steps.system.rules[index]
-        self._known = known
-        self._stepper = None
-        if steps.engine is None:
-            self._system = with_known(system, rule, known)
-            self._layout = layout_of(self._system)
-        else:
-            with_log = replace(system, variables=(*system.variables, LOG))
-            self._stepper = steps.engine(with_known(with_log, steps.instrumented(rule), known), Formulas())
-
-    def edges(self, state: State, known: Mapping[int, frozenset[Value]]) -> Iterable[Edge | Transition]:
-        values = [known[at] for at in self._known]
-        if self._stepper is None:
-            return transitions(self._system, (*state, *values), self._layout)
-        return self._stepper.edges((*state, (), *values))

@@ -38,11 +38,7 @@ _RECORD_MORE = "Record more variables, events or message ids."
 
 
 class Validation:
-    """Decides whether some interleaving of the recorded steps is an execution that satisfies the properties.
-
-    Attributes:
-        final_state: the end of the last execution that matched all steps.
-    """
+    """Decides whether some interleaving of the recorded steps is an execution that satisfies the properties."""
 
     def __init__(
         self,
@@ -61,7 +57,6 @@ class Validation:
         self._initial = initial
         self._limit = effort * (1 + len(grouped.steps) // 1_000)
         self._independence = Independence(moves.steps.system, grouped.steps, moves.hidden, grouped.links.is_certain)
-        self.final_state: State = ()
 
     def run(self) -> TraceFinding:
         """Return the verdict. If it depends on whether clocks without a declared skew agree, it is unknown."""
@@ -84,7 +79,7 @@ class Validation:
         if (fault := fifo_fault(columns, matching, messages.selected(np.flatnonzero(is_validated)))[0]) is None:
             return None
         reason = f"the channels of {self._moves.steps.system.protocol} are FIFO, but {fault.reason}"
-        return _with_basis(rejected(reason, fault.core[:1], fault.core, fault.kind), by_timestamps=False)
+        return rejected(fault.kind, reason, fault.core, by_timestamps=False)
 
     def _by_searches(self) -> TraceFinding:
         trace = self._trace
@@ -120,11 +115,12 @@ class Validation:
             if not order.cycle:
                 return None
             events = tuple(witness(self._trace.events[index]) for index in order.cycle)
-            return _with_basis(rejected(order.reason, events, events[:4], "no order"), by_timestamps=False)
+            return replace(rejected("no order", order.reason, events, by_timestamps=False), events=events)
         certain = certain_order(self._trace) if order.contradiction else order
         if isinstance(certain, KnownOrder) and certain.contradiction:
             events = tuple(witness(self._trace.events[index]) for index in reversed(certain.contradiction))
-            return rejected(f"the events have no order: {certain.describe_contradiction()}", events, events, "no order")
+            reason = f"the events have no order: {certain.describe_contradiction()}"
+            return replace(rejected("no order", reason, events), events=events)
         return None
 
     def _in_partial_order(self, order: KnownOrder) -> TraceFinding:
@@ -165,7 +161,6 @@ class Validation:
         if found.steps < order.length:
             finding = explain_rejection(self._trace, search, found)
         else:
-            self.final_state = found.furthest[0].state
             tested = f"{counted(found.steps, 'step')} of {self._moves.steps.system.protocol}"
             finding = violation_finding(self._trace, search, found) or accepted(NAME, tested)
         return replace(finding, counts={"explained": found.steps, "explanations": found.widest})

@@ -222,7 +222,6 @@ class TraceSpecs:
         validate = partial(
             conforms,
             trace,
-            make=STEPPER,
             nodes={**of_spec("processes", {}), **options.processes},
             words=words,
             hidden=(*of_spec("hidden", ()), *options.hidden),
@@ -354,7 +353,7 @@ class TraceSpecs:
             checked, constants = without_ranges(checked), {**constants, **{one: str(raised[one]) for one in raised}}
         key = (path, name, keeps_pauses, bool(raised), *sorted(constants.items()))
         if key not in self._steps:  # Traces with equal settings share compiled code.
-            self._steps[key] = Steps(self._lowered(checked, name, constants, keeps_pauses=keeps_pauses), STEPPER)
+            self._steps[key] = Steps(self._lowered(checked, name, constants, keeps_pauses=keeps_pauses))
         return self._steps[key]
 
     def _overrides_header(self, trace: Trace, file: str) -> bool:

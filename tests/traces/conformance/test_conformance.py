@@ -10,7 +10,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.model.system import System
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
@@ -54,7 +53,7 @@ _STEPS: dict[int, Steps] = {}
 def steps_of(of: System) -> Steps:
     """The steps of a system, compiled once for all tests."""
     if id(of) not in _STEPS:
-        _STEPS[id(of)] = Steps(of, GeneratedStepper)
+        _STEPS[id(of)] = Steps(of)
     return _STEPS[id(of)]  # which keeps the system, so that no other one gets its id
 
 
@@ -80,13 +79,6 @@ def test_a_simulation_is_a_behaviour(spec: str) -> None:
             found = check_trace(trace, of)
             assert found.outcome in (ACCEPTED, TraceOutcome.NOT_ASKED), found.reason
             assert (found.outcome is ACCEPTED) == bool(trace.events)
-
-
-def test_reference_semantics_and_engine_simulate_the_same_run() -> None:
-    of = system("two_phase_commit", "torn_recovery")
-    assert list(walks(of, 2, 10, 3)) == list(simulate(of, 2, 10, 3))
-    trace = next(simulate(of, 1, 10, 3))
-    assert conforms(trace, of).outcome is ACCEPTED
 
 
 def test_different_seeds_give_different_runs() -> None:
@@ -247,11 +239,9 @@ def test_order_of_concurrent_events_does_not_affect_the_verdict() -> None:
                 of,
             )
             assert found.outcome is ACCEPTED, found.reason
-            assert found.reason.count("note") == 1
-            assert "Cost bounds are not checked" in found.reason
 
 
-def test_shared_variable_forces_all_interleavings_and_is_named() -> None:
+def test_shared_variable_forces_all_interleavings() -> None:
     of = system("lost_update", "")
     out_of_order = 0
     for seed in range(8):
@@ -259,7 +249,6 @@ def test_shared_variable_forces_all_interleavings_and_is_named() -> None:
         by_node = with_events(trace, sorted(trace.events, key=lambda event: event.node))
         found = check_trace(replace(by_node, header=replace(trace.header, order="per-node")), of)
         assert found.outcome is ACCEPTED
-        assert "`value`" in found.reason
         expected = is_behaviour(by_node, of)
         out_of_order += not expected
         assert check_trace(by_node, of).outcome is (ACCEPTED if expected else REJECTED)

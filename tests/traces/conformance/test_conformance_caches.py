@@ -47,7 +47,7 @@ def test_findings_are_those_of_a_search_without_sharing(spec, check, seeds, monk
     of = system(spec, check)
     traces = []
     for seed in seeds:
-        run = next(walks(of, 1, 30, seed))
+        run = next(walks(of, 1, 30 if seed else 12, seed))
         run = with_events(run, [replace(event, place=Place("log", at)) for at, event in enumerate(run.events, 1)])
         for trace in (run, *(mutant for _, mutant in mutations(run, Random(seed)))):
             unlabelled = [replace(event, other={**event.other, "step": None}) for event in trace.events]

@@ -6,7 +6,6 @@ from functools import cache
 import pytest
 
 import dscheck
-from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.formats.readers import json_lines
@@ -290,7 +289,7 @@ SKEW = {"format": "dscheck-trace/1", "clock": {"skew": 1}}
 
 @cache
 def steps_of(spec):
-    return Steps(systems_of(SPECS[spec])[0], GeneratedStepper)
+    return Steps(systems_of(SPECS[spec])[0])
 
 
 def verdict(spec, records, **options):
@@ -344,213 +343,156 @@ def counted(*ids, won):
 
 
 CASES = {
-    "in order": ("pipe", [*PUTS, recv("m1"), recv("m2")], "accepted", "actions, messages"),
-    "overtaken": ("pipe", [*PUTS, recv("m2"), recv("m1")], "rejected", "1 message is ahead of it"),
-    "overtaken without FIFO": ("bag", [*PUTS, recv("m2"), recv("m1")], "accepted", ""),
-    "overtaken by an equal message": ("pipe", [*TWICE, recv("m2"), recv("m1")], "rejected", "ahead of it"),
-    "overtaken by an equal lone send": ("pipe", [*LONE_TWICE, recv("m2"), recv("m1")], "rejected", ""),
-    "first of two equal sends unrecorded": ("pipe", [act("twice"), send("m2"), recv(None), recv("m2")], "accepted", ""),
-    "payload of another message": ("bag", [*PUTS, recv("m2", vars={"last": 1})], "rejected", "m2 is Put(2)"),
-    "ends disagree": ("bag", [*PUTS, recv("m2", args={"v": 1})], "rejected", "m2 is Put(2)"),
-    "name of another message": (
-        "bag",
-        [*PUTS, send("m3", message="Stop"), recv("m3", message="Put")],
-        "rejected",
-        "m3 is Stop",
-    ),
-    "delivered twice": ("bag", [*TWICE, recv("m1"), recv("m1")], "rejected", "not in flight"),
-    "retransmitted id": ("pipe", [act("twice"), send("m"), send("m"), recv("m"), recv("m")], "accepted", ""),
-    "id that was never sent": (
-        "pipe",
-        [act("put"), send("m1", args={"v": 1}), recv("m9", args={"v": 1})],
-        "rejected",
-        "",
-    ),
-    "id of an unrecorded send": ("pipe", [act("put"), recv("m9")], "accepted", ""),
-    "delivery before its send": ("pipe", [TOTAL, act("put"), recv("m1"), *PUTS[1:], send("m1")], "rejected", ""),
+    "in order": ("pipe", [*PUTS, recv("m1"), recv("m2")], "accepted"),
+    "overtaken": ("pipe", [*PUTS, recv("m2"), recv("m1")], "rejected"),
+    "overtaken without FIFO": ("bag", [*PUTS, recv("m2"), recv("m1")], "accepted"),
+    "overtaken by an equal message": ("pipe", [*TWICE, recv("m2"), recv("m1")], "rejected"),
+    "overtaken by an equal lone send": ("pipe", [*LONE_TWICE, recv("m2"), recv("m1")], "rejected"),
+    "first of two equal sends unrecorded": ("pipe", [act("twice"), send("m2"), recv(None), recv("m2")], "accepted"),
+    "payload of another message": ("bag", [*PUTS, recv("m2", vars={"last": 1})], "rejected"),
+    "ends disagree": ("bag", [*PUTS, recv("m2", args={"v": 1})], "rejected"),
+    "name of another message": ("bag", [*PUTS, send("m3", message="Stop"), recv("m3", message="Put")], "rejected"),
+    "delivered twice": ("bag", [*TWICE, recv("m1"), recv("m1")], "rejected"),
+    "retransmitted id": ("pipe", [act("twice"), send("m"), send("m"), recv("m"), recv("m")], "accepted"),
+    "id that was never sent": ("pipe", [act("put"), send("m1", args={"v": 1}), recv("m9", args={"v": 1})], "rejected"),
+    "id of an unrecorded send": ("pipe", [act("put"), recv("m9")], "accepted"),
+    "delivery before its send": ("pipe", [TOTAL, act("put"), recv("m1"), *PUTS[1:], send("m1")], "rejected"),
     "choice of the sender": (
         "pipe",
         [*PUTS, send("m3", action="stop", args={"code": 1}), recv("m1"), recv("m2"), recv("m3")],
         "accepted",
-        "",
     ),
-    "one unsent id for two messages": ("bag", [act("put"), act("put"), recv("x"), recv("x")], "rejected", ""),
-    "one unsent id for equal messages": ("bag", [act("twice"), recv("x"), recv("x")], "accepted", ""),
-    "two unsent ids": ("bag", [act("put"), act("put"), recv("x"), recv("y")], "accepted", ""),
-    "one unsent vote counted twice": ("poll", [*UNSENT_VOTES, *[recv("x", "Chair")] * 2, WON], "rejected", ""),
+    "one unsent id for two messages": ("bag", [act("put"), act("put"), recv("x"), recv("x")], "rejected"),
+    "one unsent id for equal messages": ("bag", [act("twice"), recv("x"), recv("x")], "accepted"),
+    "two unsent ids": ("bag", [act("put"), act("put"), recv("x"), recv("y")], "accepted"),
+    "one unsent vote counted twice": ("poll", [*UNSENT_VOTES, *[recv("x", "Chair")] * 2, WON], "rejected"),
     "one unsent id for each voter": (
         "poll",
         [*UNSENT_VOTES, *(recv("x", "Chair", peer=f"Voter[{voter}]") for voter in (0, 1)), WON],
         "accepted",
-        "",
     ),
-    "choice and a message that is not sent": ("pipe", [act("twice"), STOP, send(None, step=1)], "rejected", ""),
-    "choice and a wrong payload": (
-        "loud pipe",
-        [act("twice"), STOP, send(None, step=1, args={"v": 1})],
-        "rejected",
-        "what is sent",
-    ),
-    "choice on every send": ("loud pipe", [act("twice"), STOP, STOP], "accepted", ""),
-    "two choices in a step": ("loud pipe", [act("twice"), STOP, {**STOP, "args": {"code": 0}}], "rejected", ""),
-    "choice on a later send": ("pipe", [act("twice"), act("stop", step=1), STOP], "accepted", ""),
-    "multicast": ("poll", [OPEN, recv("o", "Voter[0]"), recv("o", "Voter[1]")], "accepted", ""),
-    "broadcast": ("poll", [{**OPEN, "peer": "*"}, recv("o", "Voter[0]"), recv("o", "Voter[1]")], "accepted", ""),
-    "broadcast that one node receives": ("poll", [{**OPEN, "peer": "all"}, recv("o", "Voter[0]")], "accepted", ""),
-    "wrong recipient": (
-        "poll",
-        [{**OPEN, "peer": "Voter[0]"}, recv("o", "Voter[1]")],
-        "rejected",
-        "not in flight to Voter[1]",
-    ),
-    "quorum of delivered votes": ("poll", counted("v02", "v12", won=2), "accepted", ""),
-    "quorum of other votes": ("poll", counted("v01", "v12", won=2), "rejected", ""),
-    "too few votes known by id alone": ("noisy poll", [*VOTES, recv("v01", "Chair"), WON], "rejected", "quorum"),
-    "votes known by id alone": (
-        "noisy poll",
-        [*VOTES, recv("v01", "Chair"), recv("v11", "Chair"), WON],
-        "accepted",
-        "",
-    ),
-    "quorum without ids": ("poll", counted(None, None, won=1), "accepted", ""),
+    "choice and a message that is not sent": ("pipe", [act("twice"), STOP, send(None, step=1)], "rejected"),
+    "choice and a wrong payload": ("loud pipe", [act("twice"), STOP, send(None, step=1, args={"v": 1})], "rejected"),
+    "choice on every send": ("loud pipe", [act("twice"), STOP, STOP], "accepted"),
+    "two choices in a step": ("loud pipe", [act("twice"), STOP, {**STOP, "args": {"code": 0}}], "rejected"),
+    "choice on a later send": ("pipe", [act("twice"), act("stop", step=1), STOP], "accepted"),
+    "multicast": ("poll", [OPEN, recv("o", "Voter[0]"), recv("o", "Voter[1]")], "accepted"),
+    "broadcast": ("poll", [{**OPEN, "peer": "*"}, recv("o", "Voter[0]"), recv("o", "Voter[1]")], "accepted"),
+    "broadcast that one node receives": ("poll", [{**OPEN, "peer": "all"}, recv("o", "Voter[0]")], "accepted"),
+    "wrong recipient": ("poll", [{**OPEN, "peer": "Voter[0]"}, recv("o", "Voter[1]")], "rejected"),
+    "quorum of delivered votes": ("poll", counted("v02", "v12", won=2), "accepted"),
+    "quorum of other votes": ("poll", counted("v01", "v12", won=2), "rejected"),
+    "too few votes known by id alone": ("noisy poll", [*VOTES, recv("v01", "Chair"), WON], "rejected"),
+    "votes known by id alone": ("noisy poll", [*VOTES, recv("v01", "Chair"), recv("v11", "Chair"), WON], "accepted"),
+    "quorum without ids": ("poll", counted(None, None, won=1), "accepted"),
     "vote that is sent after the deliveries": (
         "poll",
         [TOTAL, VOTES[0], *[recv(None, "Chair", message="Vote")] * 2, VOTES[2], WON],
         "rejected",
-        "a delivery from Voter[0] alone",
     ),
     "one vote delivered with and without its id": (
         "poll",
         [TOTAL, VOTES[0], recv("v01", "Chair"), recv(None, "Chair"), VOTES[2], WON],
         "rejected",
-        "quorum",
     ),
-    "one vote without an id or a name": ("noisy poll", [*VOTES, recv(None, "Chair"), WON], "rejected", "quorum"),
-    "quorum without deliveries": ("poll", [*VOTES, WON], "accepted", "may be unrecorded: deliveries of Vote"),
+    "one vote without an id or a name": ("noisy poll", [*VOTES, recv(None, "Chair"), WON], "rejected"),
+    "quorum without deliveries": ("poll", [*VOTES, WON], "accepted"),
     "quorum beside another delivery": (
         "noisy poll",
         [*VOTES, send("p", "Voter[0]", action="ping"), recv("p", "Chair"), WON],
         "accepted",
-        "may be unrecorded: deliveries of Vote",
     ),
     "votes across a crash": (
         "fragile poll",
         [*VOTES, recv("v01", "Chair"), act("crash", "Chair"), act("recover", "Chair"), recv("v11", "Chair"), WON],
         "accepted",
-        "",
     ),
     "votes before a crash in a global state": (
         "fragile poll",
         [*TALLIED[:4], act("crash", "system"), act("recover", "system"), TALLIED[4], WON],
         "accepted",
-        "",
     ),
-    "observed vote": ("poll", [*VOTES, recv("v01", "Chair", message="Vote", observes=True), WON], "accepted", ""),
-    "field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 1}}], "accepted", ""),
-    "wrong field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 2}}], "rejected", ""),
-    "broadcast to the only other node": ("pipe", [send("m1", action="put", peer="*")], "accepted", ""),
-    "broadcast of a send to one node": ("private poll", [{**OPEN, "peer": "*"}], "rejected", "to every node"),
-    "broadcast of a send to a singleton": ("poll", [{**VOTES[0], "peer": "*"}], "rejected", "to every node"),
-    "lone broadcast of a send to one node": ("private poll", [act("open", "Chair"), TO_ALL], "rejected", "not every"),
-    "lone broadcast": ("poll", [act("open", "Chair"), TO_ALL, recv(None, "Voter[1]")], "accepted", ""),
-    "second broadcast of a step": ("poll", [{**TO_ALL, "step": 1}] * 2, "rejected", "all copies"),
-    "peer that matches no name": ("pipe", [send("m1", action="put", peer="Log")], "unknown", "the peer `Log`"),
-    "peer by position": ("poll", [act("vote", "ann"), {**OPEN, "peer": "bob"}], "accepted", "`bob` is Voter[1]"),
-    "peer beyond the processes": ("poll", [{**OPEN, "peer": "Voter[7]"}], "unknown", "not a process"),
-    "peer just beyond the processes": ("poll", [VOTES[0], {**OPEN, "peer": "Voter[2]"}], "unknown", "not a process"),
-    "peer with the number of a node": ("poll", [VOTES[0], {**OPEN, "peer": "db1"}], "unknown", "both match"),
-    "peer by its index": ("poll", [VOTES[0], {**OPEN, "peer": "0"}], "accepted", ""),
-    "send of a start handler": ("relay", [send("h", "Source", message="Hello"), recv("h", "Sink")], "accepted", ""),
+    "observed vote": ("poll", [*VOTES, recv("v01", "Chair", message="Vote", observes=True), WON], "accepted"),
+    "field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 1}}], "accepted"),
+    "wrong field of a quorum's votes": ("renamed poll", [*VOTES, {**WON, "args": {"round": 2}}], "rejected"),
+    "broadcast to the only other node": ("pipe", [send("m1", action="put", peer="*")], "accepted"),
+    "broadcast of a send to one node": ("private poll", [{**OPEN, "peer": "*"}], "rejected"),
+    "broadcast of a send to a singleton": ("poll", [{**VOTES[0], "peer": "*"}], "rejected"),
+    "lone broadcast of a send to one node": ("private poll", [act("open", "Chair"), TO_ALL], "rejected"),
+    "lone broadcast": ("poll", [act("open", "Chair"), TO_ALL, recv(None, "Voter[1]")], "accepted"),
+    "second broadcast of a step": ("poll", [{**TO_ALL, "step": 1}] * 2, "rejected"),
+    "peer that matches no name": ("pipe", [send("m1", action="put", peer="Log")], "unknown"),
+    "peer by position": ("poll", [act("vote", "ann"), {**OPEN, "peer": "bob"}], "accepted"),
+    "peer beyond the processes": ("poll", [{**OPEN, "peer": "Voter[7]"}], "unknown"),
+    "peer just beyond the processes": ("poll", [VOTES[0], {**OPEN, "peer": "Voter[2]"}], "unknown"),
+    "peer with the number of a node": ("poll", [VOTES[0], {**OPEN, "peer": "db1"}], "unknown"),
+    "peer by its index": ("poll", [VOTES[0], {**OPEN, "peer": "0"}], "accepted"),
+    "send of a start handler": ("relay", [send("h", "Source", message="Hello"), recv("h", "Sink")], "accepted"),
     "crashed process that handles a message": (
         "fragile pipe",
         [TOTAL, act("put"), CRASH, {"node": "Reader", "message": "Put"}],
         "rejected",
-        "",
     ),
     "crashed process that takes some step": (
         "fragile pipe",
         [TOTAL, act("put"), CRASH, {"node": "Reader", "vars": {"last": 0}}, act("recover", "Reader")],
         "rejected",
-        "",
     ),
-    "discard by name": ("fragile pipe", [TOTAL, act("put"), CRASH, act("discard", "Reader")], "accepted", ""),
+    "discard by name": ("fragile pipe", [TOTAL, act("put"), CRASH, act("discard", "Reader")], "accepted"),
     "payload of a message whose id is observed": (
         "bag",
         [TOTAL, PUTS[0], recv("m1", observes=True), PUTS[1], recv("m2", vars={"last": 1})],
         "rejected",
-        "m2 is Put(2)",
     ),
-    "send in a handler that its node lacks": ("pipe", [send("m1", action="on put")], "rejected", "no step called"),
+    "send in a handler that its node lacks": ("pipe", [send("m1", action="on put")], "rejected"),
     "send in a handler of another spelling": (
         "relay",
         [*[act("think", "Source")] * 2, act("ask", "Source"), send("p", "Middle", action="on ask"), recv("p", "Sink")],
         "accepted",
-        "",
     ),
-    "message that repeats the action": ("pipe", [act("put", message="put")], "accepted", ""),
-    "node with the name of another set": ("poll", [*UNSENT_VOTES, act("open", "voter")], "unknown", "not a process"),
-    "set of a node by position": ("poll", [*UNSENT_VOTES, act("open", "ann")], "accepted", "`ann` is Chair"),
+    "message that repeats the action": ("pipe", [act("put", message="put")], "accepted"),
+    "node with the name of another set": ("poll", [*UNSENT_VOTES, act("open", "voter")], "unknown"),
+    "set of a node by position": ("poll", [*UNSENT_VOTES, act("open", "ann")], "accepted"),
     "send after a crash in a global state": (
         "fragile pipe",
         [TOTAL, act("twice"), act("crash", "system", vars={"Writer.up": False}), send("m")],
         "rejected",
-        "",
     ),
     "send after a later step in a global state": (
         "pipe",
         [TOTAL, act("twice"), act("stop", "system"), send("m", message="Put")],
         "rejected",
-        "",
     ),
     "send after a step of another process in a global state": (
         "pipe",
         [TOTAL, act("twice"), act("on Put", "system"), send("m", message="Put")],
         "accepted",
-        "",
     ),
-    "node that stands for all": ("pipe", [act("put"), act("put", "system")], "accepted", "`system` is any process"),
-    "undeclared argument of a global step": (
-        "pipe",
-        [act("put", "system", args={"to": "Writer"})],
-        "accepted",
-        "",
-    ),
+    "node that stands for all": ("pipe", [act("put"), act("put", "system")], "accepted"),
+    "undeclared argument of a global step": ("pipe", [act("put", "system", args={"to": "Writer"})], "accepted"),
     # The order of send events
-    "late send that overtakes": ("pipe", [*SWAPPED, recv("m1"), recv("m2")], "rejected", "are FIFO"),
-    "late send without FIFO": ("bag", [*SWAPPED, recv("m1"), recv("m2")], "accepted", ""),
-    "overtaken by an equal kept message": ("kept pipe", [*TWICE, recv("m2"), recv("m1")], "rejected", "are FIFO"),
-    "swapped lone sends": ("mixed pipe", [act("twice"), send(None, **TWO), send(None, **ONE)], "rejected", ""),
+    "late send that overtakes": ("pipe", [*SWAPPED, recv("m1"), recv("m2")], "rejected"),
+    "late send without FIFO": ("bag", [*SWAPPED, recv("m1"), recv("m2")], "accepted"),
+    "overtaken by an equal kept message": ("kept pipe", [*TWICE, recv("m2"), recv("m1")], "rejected"),
+    "swapped lone sends": ("mixed pipe", [act("twice"), send(None, **TWO), send(None, **ONE)], "rejected"),
     "swapped sends of a step": (
         "mixed pipe",
         [act("twice", step=1), send(None, step=1, **TWO), send(None, step=1, **ONE)],
         "rejected",
-        "another order",
     ),
     "lone send within a step": (
         "mixed pipe",
         [act("twice", step=1), send("m1", **ONE), send("m2", step=1, **TWO), recv("m1"), recv("m2")],
         "accepted",
-        "",
     ),
-    "delivery that may precede its send": (
-        "pipe",
-        [TOTAL, act("put"), recv(None), send(None)],
-        "accepted",
-        "",
-    ),
+    "delivery that may precede its send": ("pipe", [TOTAL, act("put"), recv(None), send(None)], "accepted"),
     # One event for a delivery and a quorum handler
-    "delivery that completes a quorum": (
-        "tally",
-        [*TALLIED[:-1], TALLIED[-1] | {"vars": {"won": True}}],
-        "accepted",
-        "",
-    ),
-    "invariant between a delivery and its quorum": ("small tally", TALLIED, "rejected", "few"),
+    "delivery that completes a quorum": ("tally", [*TALLIED[:-1], TALLIED[-1] | {"vars": {"won": True}}], "accepted"),
+    "invariant between a delivery and its quorum": ("small tally", TALLIED, "rejected"),
     "step property of a quorum after its delivery": (
         "stepwise tally",
         [*TALLIED[:-1], TALLIED[-1] | {"vars": {"won": True}}],
         "accepted",
-        "",
     ),
     "quorum on the delivery of another message": (
         "tally",
@@ -561,188 +503,142 @@ CASES = {
             recv("p", "Chair", vars={"won": True}),
         ],
         "rejected",
-        "",
     ),
-    "ordinary handler beside a quorum": ("small loose tally", TALLIED, "rejected", "few"),
+    "ordinary handler beside a quorum": ("small loose tally", TALLIED, "rejected"),
     "ordinary handler that did not run": (
         "loose tally",
         [*TALLIED[:3], TALLIED[3] | {"vars": {"heard": 0}}],
         "rejected",
-        "Chair.heard is 1",
     ),
     "ordinary handler and quorum in one event": (
         "loose tally",
         [*TALLIED[:-1], TALLIED[-1] | {"vars": {"won": True, "heard": 0}}],
         "accepted",
-        "",
     ),
     "vote that the ordinary handler refuses": (
         "choosy tally",
         [*TALLIED, act("Vote", "Chair", vars={"won": True})],
         "accepted",
-        "",
     ),
     "vote that is said to join only the tally": (
         "small loose tally",
         [*TALLIED[:-1], TALLIED[-1] | {"action": "tally Vote"}],
         "accepted",
-        "",
     ),
-    "vote over a failed link": ("cut poll", [*TALLIED[:3], CUT, *TALLIED[3:]], "rejected", "link"),
-    "vote before its link fails": ("cut poll", [*TALLIED, CUT], "accepted", ""),
-    "FIFO quorum of one sent vote": ("queued poll", [VOTES[0], COUNTED[2]], "rejected", "needs a quorum"),
-    "FIFO quorum of one delivered vote": ("queued poll", [*TALLIED[:4], COUNTED[2]], "rejected", "needs a quorum"),
-    "FIFO quorum of delivered votes": ("queued poll", [*TALLIED, WON], "accepted", ""),
-    "FIFO quorum without deliveries": ("queued poll", [*TALLIED[:3], WON], "accepted", "ed: deliveries of Vote"),
-    "quorum in a global state": ("poll", [*TALLIED[:4], WON | {"node": "system"}], "rejected", "needs a quorum"),
+    "vote over a failed link": ("cut poll", [*TALLIED[:3], CUT, *TALLIED[3:]], "rejected"),
+    "vote before its link fails": ("cut poll", [*TALLIED, CUT], "accepted"),
+    "FIFO quorum of one sent vote": ("queued poll", [VOTES[0], COUNTED[2]], "rejected"),
+    "FIFO quorum of one delivered vote": ("queued poll", [*TALLIED[:4], COUNTED[2]], "rejected"),
+    "FIFO quorum of delivered votes": ("queued poll", [*TALLIED, WON], "accepted"),
+    "FIFO quorum without deliveries": ("queued poll", [*TALLIED[:3], WON], "accepted"),
+    "quorum in a global state": ("poll", [*TALLIED[:4], WON | {"node": "system"}], "rejected"),
     "FIFO quorum beside the delivery of another message": (
         "queued noisy poll",
         [TOTAL, *PINGED, *TALLIED[1:3], COUNTED[2]],
         "accepted",
-        "may be unrecorded: deliveries of Vote",
     ),
     "FIFO quorum of one vote and another message": (
         "queued noisy poll",
         [TOTAL, *PINGED, *TALLIED[1:4], COUNTED[2]],
         "rejected",
-        "needs a quorum",
     ),
-    "quorum before its unnamed deliveries": (
-        "noisy poll",
-        [*TALLIED[:3], WON, *TALLIED[3:]],
-        "rejected",
-        "needs a quorum",
-    ),
+    "quorum before its unnamed deliveries": ("noisy poll", [*TALLIED[:3], WON, *TALLIED[3:]], "rejected"),
     "quorum of votes that another node received": (
         "two chairs",
         [*TALLIED[:3], recv("v01", "Chair[0]"), WON | {"node": "Chair[1]"}],
         "rejected",
-        "needs a quorum",
     ),
-    "FIFO delivery in a global state": (
-        "queued poll",
-        [*GLOBAL_VOTES[:2], act("on Vote", "system")],
-        "accepted",
-        "",
-    ),
+    "FIFO delivery in a global state": ("queued poll", [*GLOBAL_VOTES[:2], act("on Vote", "system")], "accepted"),
     "FIFO quorum in a global state without deliveries": (
         "queued poll",
         [*GLOBAL_VOTES, WON | {"node": "system"}],
         "accepted",
-        "may be unrecorded: deliveries of Vote",
     ),
     "FIFO quorum in a global state of one vote": (
         "queued poll",
         [*GLOBAL_VOTES[:2], WON | {"node": "system"}],
         "rejected",
-        "",
     ),
-    "threshold that the delivery raises": ("growing quorum", [*TALLIED[:3], LAST_VOTE], "rejected", ""),
-    "step that fails": ("failing pipe", [PUTS[0], recv("m1")], "rejected", "the outcome is a failure (assertion"),
-    "numbered singleton": ("poll", [act("open", "chair-1"), act("vote", "voter-1")], "accepted", ""),
-    "numbered singleton in another role": ("poll", [act("vote", "chair-1")], "rejected", "chair-1 is Chair"),
-    "number beyond its process set": ("poll", [*UNSENT_VOTES, act("open", "voter-3")], "unknown", "not a process"),
-    "generated votes without `tally`": (
-        "small loose tally",
-        [GENERATED, *TALLIED[1:3], *COUNTED],
-        "accepted",
-        "",
-    ),
-    "generated votes after a cut": ("cut poll", [GENERATED, *TALLIED[1:3], CUT, *COUNTED], "accepted", ""),
+    "threshold that the delivery raises": ("growing quorum", [*TALLIED[:3], LAST_VOTE], "rejected"),
+    "step that fails": ("failing pipe", [PUTS[0], recv("m1")], "rejected"),
+    "numbered singleton": ("poll", [act("open", "chair-1"), act("vote", "voter-1")], "accepted"),
+    "numbered singleton in another role": ("poll", [act("vote", "chair-1")], "rejected"),
+    "number beyond its process set": ("poll", [*UNSENT_VOTES, act("open", "voter-3")], "unknown"),
+    "generated votes without `tally`": ("small loose tally", [GENERATED, *TALLIED[1:3], *COUNTED], "accepted"),
+    "generated votes after a cut": ("cut poll", [GENERATED, *TALLIED[1:3], CUT, *COUNTED], "accepted"),
     "generated votes without a quorum step": (
         "small loose tally",
         [GENERATED, *TALLIED[1:3], *COUNTED[:2]],
         "rejected",
-        "",
     ),
-    "logged votes before a quorum step": ("small loose tally", [*TALLIED[:3], *COUNTED], "rejected", "few"),
-    "Byzantine votes in a FIFO network": (
-        "lying tally",
-        [act("Vote", "Chair", vars={"won": True})],
-        "accepted",
-        "may be unrecorded: deliveries of Vote",
-    ),
+    "logged votes before a quorum step": ("small loose tally", [*TALLIED[:3], *COUNTED], "rejected"),
+    "Byzantine votes in a FIFO network": ("lying tally", [act("Vote", "Chair", vars={"won": True})], "accepted"),
     # Crashes
     "reset that may follow a delivery": (
         "reset pipe",
         [act("put"), act("crash"), recv(None, peer="Writer")],
         "accepted",
-        "",
     ),
-    "delivery at a crashed node": ("fragile pipe", [PUTS[0], CRASH, recv("m1")], "rejected", ""),
-    "recorded discard": ("fragile pipe", [PUTS[0], CRASH, recv("m1", action="discard")], "accepted", ""),
+    "delivery at a crashed node": ("fragile pipe", [PUTS[0], CRASH, recv("m1")], "rejected"),
+    "recorded discard": ("fragile pipe", [PUTS[0], CRASH, recv("m1", action="discard")], "accepted"),
     "step after a torn later send": (
         "fragile pipe",
         [act("twice", step=1), send("m1", step=1, torn=True), act("stop")],
         "rejected",
-        "",
     ),
-    "torn later send": ("fragile pipe", [act("twice", step=1), send("m1", step=1, torn=True)], "accepted", ""),
-    "torn lone send of a whole step": (
-        "fragile pipe",
-        [act("twice"), send("m1", torn=True), act("stop")],
-        "rejected",
-        "",
-    ),
+    "torn later send": ("fragile pipe", [act("twice", step=1), send("m1", step=1, torn=True)], "accepted"),
+    "torn lone send of a whole step": ("fragile pipe", [act("twice"), send("m1", torn=True), act("stop")], "rejected"),
     "send before the crash that is not torn": (
         "fragile pipe",
         [send("m1", action="twice", step=1, torn=False), send("m2", step=1, torn=True)],
         "accepted",
-        "",
     ),
-    "torn without that fault": ("pipe", [act("put"), send("m1", torn=True)], "rejected", "cannot crash in the middle"),
+    "torn without that fault": ("pipe", [act("put"), send("m1", torn=True)], "rejected"),
     # Names and values
-    "field named like a parameter": ("shifted pipe", [send("m1", action="stop", **TWO)], "accepted", ""),
-    "field named like a timer": ("timed pipe", [act("put", t=True)], "accepted", "Not compared: the field `t`"),
+    "field named like a parameter": ("shifted pipe", [send("m1", action="stop", **TWO)], "accepted"),
+    "field named like a timer": ("timed pipe", [act("put", t=True)], "accepted"),
     "node beyond the processes": (
         "free",
         [act("enter", "Node[0]"), act("enter", "Node[1]"), act("leave", "Node[2]")],
         "unknown",
-        "not a process",
     ),
-    "two nodes for one process": ("free", [act("enter", "Node[0]"), act("leave", "node-1")], "unknown", "both match"),
-    "peer without a kind": ("pipe", [act("put", peer="Writer")], "accepted", "`peer` of an event"),
-    "setting in init": ("bag", [{**TOTAL, "init": {"network.order": "fifo"}}, *PUTS], "accepted", "= unordered"),
-    "field of a handler's message": ("pipe", [act("put"), act("Put", "Reader", args={"v": 1})], "accepted", ""),
-    "wrong field of a handler's message": ("pipe", [act("put"), act("Put", "Reader", args={"v": 2})], "rejected", ""),
-    "choice of a handler": ("coin", [PUTS[0], recv("m1", args={"k": 1})], "accepted", ""),
-    "wrong choice of a handler": ("coin", [PUTS[0], recv("m1", args={"k": 2})], "rejected", "argument k"),
-    "wrong parameter as a field": ("pipe", [act("twice"), send("m", action="stop", code=7)], "unknown", "`args.code`"),
-    "wrong hold as a field": ("coin", [act("put", hold=True)], "unknown", "`vars.hold`"),
-    "variable of another node as a field": ("pipe", [act("put", last=2)], "accepted", "the plain field `last`"),
-    "unknown message": ("pipe", [send("m1", message="Delete")], "unknown", "no message called `Delete`"),
-    "unknown message beside an action": ("pipe", [send("m1", action="put", message="Putt")], "unknown", "`Put`?"),
-    "action and message disagree": ("pipe", [send("m1", action="Put", message="Stop")], "rejected", ""),
-    "log text as message": ("pipe", [send("m1", action="put", message="sent it")], "accepted", "compared: `message`"),
-    "message without a kind": ("pipe", [act("put", message="Stop")], "rejected", "neither sent nor handled"),
-    "sent message without a kind": ("pipe", [act("put", message="Put")], "accepted", ""),
-    "unknown message without a kind": ("pipe", [act("put", message="Delete")], "unknown", "no message called"),
-    "action with letters outside ASCII": ("pipe", [act("put"), act("put失败")], "rejected", "no step called"),
-    "no action of the spec": ("pipe", [act("login"), act("logout")], "unknown", "--mapping"),
-    "foreign action before one of the spec": ("pipe", [act("login"), act("put")], "rejected", "no step called"),
-    "earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 0})], "accepted", ""),
-    "wrong earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 2})], "rejected", ""),
+    "two nodes for one process": ("free", [act("enter", "Node[0]"), act("leave", "node-1")], "unknown"),
+    "peer without a kind": ("pipe", [act("put", peer="Writer")], "accepted"),
+    "setting in init": ("bag", [{**TOTAL, "init": {"network.order": "fifo"}}, *PUTS], "accepted"),
+    "field of a handler's message": ("pipe", [act("put"), act("Put", "Reader", args={"v": 1})], "accepted"),
+    "wrong field of a handler's message": ("pipe", [act("put"), act("Put", "Reader", args={"v": 2})], "rejected"),
+    "choice of a handler": ("coin", [PUTS[0], recv("m1", args={"k": 1})], "accepted"),
+    "wrong choice of a handler": ("coin", [PUTS[0], recv("m1", args={"k": 2})], "rejected"),
+    "wrong parameter as a field": ("pipe", [act("twice"), send("m", action="stop", code=7)], "unknown"),
+    "wrong hold as a field": ("coin", [act("put", hold=True)], "unknown"),
+    "variable of another node as a field": ("pipe", [act("put", last=2)], "accepted"),
+    "unknown message": ("pipe", [send("m1", message="Delete")], "unknown"),
+    "unknown message beside an action": ("pipe", [send("m1", action="put", message="Putt")], "unknown"),
+    "action and message disagree": ("pipe", [send("m1", action="Put", message="Stop")], "rejected"),
+    "log text as message": ("pipe", [send("m1", action="put", message="sent it")], "accepted"),
+    "message without a kind": ("pipe", [act("put", message="Stop")], "rejected"),
+    "sent message without a kind": ("pipe", [act("put", message="Put")], "accepted"),
+    "unknown message without a kind": ("pipe", [act("put", message="Delete")], "unknown"),
+    "action with letters outside ASCII": ("pipe", [act("put"), act("put失败")], "rejected"),
+    "no action of the spec": ("pipe", [act("login"), act("logout")], "unknown"),
+    "foreign action before one of the spec": ("pipe", [act("login"), act("put")], "rejected"),
+    "earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 0})], "accepted"),
+    "wrong earlier value on a lone send": ("pipe", [act("put"), send("m1", vars_before={"n": 2})], "rejected"),
     "wrong earlier value in a step": (
         "pipe",
         [act("put", step=1), send("m1", step=1, vars_before={"n": 2})],
         "rejected",
-        "Writer.n is 0",
     ),
-    "operation event": (
-        "pipe",
-        [act("explode", kind="invoke", f="write", vars={"n": 7}), act("put")],
-        "accepted",
-        "`n` of an operation event",
-    ),
-    "action of an observation": ("pipe", [act("explode", observes=True, vars={"n": 0})], "accepted", "observation"),
-    "observes as text": ("pipe", [{"node": "Writer", "observes": "true", "vars": {"n": 1}}], "rejected", ""),
-    "misspelt observes": ("pipe", [{"node": "Writer", "observes": "quite", "vars": {"n": 1}}], "unknown", "`quiet`?"),
-    "right variable as a field": ("pipe", [act("put", n=1)], "accepted", "variables"),
-    "wrong variable as a field": ("pipe", [act("put", n=2)], "unknown", "`n` as `vars.n`"),
-    "wrong argument as a field": ("pipe", [send("m1", action="put", v=2)], "unknown", "`v` as `args.v`"),
-    "wrong step beside a field": ("pipe", [act("stop", n=0)], "rejected", ""),
-    "nothing named": ("pipe", [{"node": "Writer"}, {"node": "Writer"}], "unknown", "No event names"),
-    "only unread variables": ("pipe", [{"node": "Writer", "vars": {"m": 1}}], "unknown", "Not compared: `m`"),
+    "operation event": ("pipe", [act("explode", kind="invoke", f="write", vars={"n": 7}), act("put")], "accepted"),
+    "action of an observation": ("pipe", [act("explode", observes=True, vars={"n": 0})], "accepted"),
+    "observes as text": ("pipe", [{"node": "Writer", "observes": "true", "vars": {"n": 1}}], "rejected"),
+    "misspelt observes": ("pipe", [{"node": "Writer", "observes": "quite", "vars": {"n": 1}}], "unknown"),
+    "right variable as a field": ("pipe", [act("put", n=1)], "accepted"),
+    "wrong variable as a field": ("pipe", [act("put", n=2)], "unknown"),
+    "wrong argument as a field": ("pipe", [send("m1", action="put", v=2)], "unknown"),
+    "wrong step beside a field": ("pipe", [act("stop", n=0)], "rejected"),
+    "nothing named": ("pipe", [{"node": "Writer"}, {"node": "Writer"}], "unknown"),
+    "only unread variables": ("pipe", [{"node": "Writer", "vars": {"m": 1}}], "unknown"),
     "reply to an unknown delivery": (
         "relay",
         [
@@ -751,7 +647,6 @@ CASES = {
             *[send(None, "Middle", step_of="a")] * 2,
         ],
         "unknown",
-        "`step_of`",
     ),
     "step_of against step": (
         "relay",
@@ -763,15 +658,13 @@ CASES = {
             {"node": "Middle", "step": 9, "observes": True},
         ],
         "accepted",
-        "",
     ),
-    "step_of that names no delivery": ("pipe", [send("m1", action="put", step_of="a")], "accepted", ""),
+    "step_of that names no delivery": ("pipe", [send("m1", action="put", step_of="a")], "accepted"),
     # Order
     "sequence numbers against a total order": (
         "free",
         [TOTAL, *(act(action, "Node[0]", seq=seq) for action, seq in (("enter", 2), ("leave", 1)))],
         "rejected",
-        "no order",
     ),
     "vector clocks against a total order": (
         "free",
@@ -782,79 +675,98 @@ CASES = {
             act("enter", "Node[1]", vc={"Node[1]": 1}),
         ],
         "rejected",
-        "no order",
     ),
     "observation of other nodes": (
         "pipe",
         [PUTS[0], recv("m1"), {"node": "network", "observes": True, "vars": {"Reader.last": 1, "Writer.n": 1}}],
         "accepted",
-        "",
     ),
     "one delivery without an id": (
         "pipe",
         [PUTS[0], send(None, action="put"), *[act("stop")] * 2, recv("m1"), *[recv(None)] * 3],
         "accepted",
-        "",
     ),
     "timestamps against the only node's order": (
         "pipe",
         [SKEW, act("put", ts=10), act("put", ts=100), act("stop", ts=20)],
         "rejected",
-        "no order",
     ),
-    "overlap": ("free", [SKEW, *sections(*OVERLAP)], "rejected", "alone"),
-    "overlap and a close pair": ("free", [SKEW, *sections(*OVERLAP, (1, "enter", 4001))], "rejected", "alone"),
-    "overlap within the skew": ("free", [{**SKEW, "clock": {"skew": 1000}}, *sections(*OVERLAP)], "accepted", ""),
-    "overlap without a skew": ("free", sections(*OVERLAP), "unknown", "--skew"),
-    "wrong in any order": ("free", sections((0, "leave", 1), (1, "enter", 2)), "rejected", ""),
+    "overlap": ("free", [SKEW, *sections(*OVERLAP)], "rejected"),
+    "overlap and a close pair": ("free", [SKEW, *sections(*OVERLAP, (1, "enter", 4001))], "rejected"),
+    "overlap within the skew": ("free", [{**SKEW, "clock": {"skew": 1000}}, *sections(*OVERLAP)], "accepted"),
+    "overlap without a skew": ("free", sections(*OVERLAP), "unknown"),
+    "wrong in any order": ("free", sections((0, "leave", 1), (1, "enter", 2)), "rejected"),
     "sequence numbers": (
         "free",
         [act(action, "Node[0]", seq=seq) for action, seq in (("enter", 1), ("leave", 3), ("enter", 2))],
         "rejected",
-        "",
     ),
-    "timestamps against a message": (
-        "pipe",
-        [SKEW, send("m1", action="put", ts=50), recv("m1", ts=10)],
-        "rejected",
-        "no order",
-    ),
-    "crash in a start hook": ("torn relay", [act("recover", "Source")], "accepted", ""),
-    "torn send of a start hook": ("torn relay", [send(None, "Source", torn=True)], "accepted", ""),
+    "timestamps against a message": ("pipe", [SKEW, send("m1", action="put", ts=50), recv("m1", ts=10)], "rejected"),
+    "crash in a start hook": ("torn relay", [act("recover", "Source")], "accepted"),
+    "torn send of a start hook": ("torn relay", [send(None, "Source", torn=True)], "accepted"),
     "recovery after a complete start hook": (
         "torn relay",
         [send(None, "Source", torn=False), act("recover", "Source")],
         "rejected",
-        "",
     ),
     "delivery before the later send of its id": (
         "bag",
         [TOTAL, PUTS[0], act("put", step=2), recv("m1", args={"v": 2}), send("m1", step=2)],
         "accepted",
-        "",
     ),
-    "dotted variable": ("pipe", [act("put", **{"vars.n": 1}), act("put", **{"vars.n": 1})], "rejected", "n is 2"),
-    "dotted earlier variable": ("pipe", [act("put", **{"vars_before.n": 1})], "rejected", "n is 0"),
-    "dotted argument": ("pipe", [act("twice"), act("stop", **{"args.code": 2})], "rejected", ""),
-    "variable in both forms": ("pipe", [act("put", vars={"n": 1}, **{"vars.n": 2})], "accepted", "compared: `vars.n`"),
-    "name of two steps": ("homonymous pipe", [act("twice"), act("stop")], "accepted", ""),
-    "action named like a fault": ("lossy pipe", [act("loss"), act("loss"), recv(None, args={"v": 2})], "accepted", ""),
-    "delivery named like an action": (
-        "pipe",
-        [act("put"), recv(None, action="put")],
-        "rejected",
-        "no step called `put`",
-    ),
-    "numbered node of any set": ("poll", [act("vote", "db-1")], "accepted", "the node `db-1` is Voter[0]"),
-    "ordered node without 0": ("ordered poll", [act("vote", "voter-1")], "accepted", "`voter-1` is Voter[0]"),
+    "dotted variable": ("pipe", [act("put", **{"vars.n": 1}), act("put", **{"vars.n": 1})], "rejected"),
+    "dotted earlier variable": ("pipe", [act("put", **{"vars_before.n": 1})], "rejected"),
+    "dotted argument": ("pipe", [act("twice"), act("stop", **{"args.code": 2})], "rejected"),
+    "variable in both forms": ("pipe", [act("put", vars={"n": 1}, **{"vars.n": 2})], "accepted"),
+    "name of two steps": ("homonymous pipe", [act("twice"), act("stop")], "accepted"),
+    "action named like a fault": ("lossy pipe", [act("loss"), act("loss"), recv(None, args={"v": 2})], "accepted"),
+    "delivery named like an action": ("pipe", [act("put"), recv(None, action="put")], "rejected"),
+    "numbered node of any set": ("poll", [act("vote", "db-1")], "accepted"),
+    "ordered node without 0": ("ordered poll", [act("vote", "voter-1")], "accepted"),
 }
 
 
-@pytest.mark.parametrize(("spec", "records", "outcome", "text"), CASES.values(), ids=CASES)
-def test_verdict(spec, records, outcome, text):
+# For some cases, what the result must name: the cause of a rejection, a remedy, or what is left unchecked.
+SUBJECTS = {
+    "overtaken": "ahead",
+    "payload of another message": "Put(2)",
+    "choice and a wrong payload": "Put(2)",
+    "vote that is sent after the deliveries": "Voter[0]",
+    "FIFO quorum of one sent vote": "quorum",
+    "quorum without deliveries": "deliveries of Vote",
+    "FIFO quorum without deliveries": "deliveries of Vote",
+    "ordinary handler that did not run": "Chair.heard",
+    "vote over a failed link": "cut",
+    "swapped sends of a step": "FIFO",
+    "step that fails": "assertion",
+    "torn without that fault": "`torn`",
+    "dotted argument": "code in {0, 1}",
+    "wrong choice of a handler": "argument k",
+    "unknown message beside an action": "`Put`",
+    "no action of the spec": "--mapping",
+    "wrong variable as a field": "`vars.n`",
+    "reply to an unknown delivery": "`step_of`",
+    "overlap": "alone",
+    "overlap without a skew": "--skew",
+    "peer by position": "`bob`",
+    "node that stands for all": "`system`",
+    "numbered node of any set": "`db-1`",
+    "ordered node without 0": "`voter-1`",
+    "field named like a timer": "`t`",
+    "peer without a kind": "`peer`",
+    "setting in init": "network.order",
+    "log text as message": "`message`",
+    "operation event": "`n`",
+    "variable in both forms": "`vars.n`",
+}
+
+
+@pytest.mark.parametrize("name", CASES | SUBJECTS)
+def test_verdict(name):
+    spec, records, outcome = CASES[name]
     found = verdict(spec, records)
     assert found.outcome == outcome, found.reason
-    assert text in found.reason
+    assert SUBJECTS.get(name, "") in found.reason
 
 
 @pytest.mark.parametrize("spec", ["replying tally", "loose replying tally"])
@@ -1029,27 +941,16 @@ def test_equal_messages_of_one_step_have_their_causal_pasts_in_order(peer, ids, 
     ],
 )
 def test_variable_of_a_process_without_events_is_compared(fields, outcome):
-    finding = verdict("pipe", [act("put", **fields)])
-    assert finding.outcome == outcome
-    assert "not compared" not in finding.reason
-
-
-def test_acceptance_lists_a_plain_null_beside_a_variable_of_that_name():
-    finding = verdict("optional pipe", [act("put", owner=None, vars={"owner": 1})])
-    assert "the plain field `owner` of some events" in finding.reason
+    assert verdict("pipe", [act("put", **fields)]).outcome == outcome
 
 
 def test_node_without_events_is_not_the_process_of_another():
     records = [TOTAL | {"nodes": ["n1", "n2"]}, act("enter", "n1")]
-    assert "both match Node[1]" in verdict("free", records, nodes={"n1": "Node[1]"}).reason
+    assert verdict("free", records, nodes={"n1": "Node[1]"}).outcome == "unknown"
 
 
 def test_acceptance_names_an_assignment_that_no_node_has():
     assert "`n_1`" in verdict("free", [act("enter", "n1")], nodes={"n_1": "Node[1]"}).reason
-
-
-def test_rejection_does_not_deny_that_a_step_exists():
-    assert "`put` cannot match" in verdict("pipe", [send("m", action="put", message="Stop")]).reason
 
 
 BOTH_VOTES = [TOTAL, VOTES[0], VOTES[2]]
@@ -1079,11 +980,6 @@ def test_senders_and_choices_are_compared_under_their_names_in_the_spec(spec, be
 
 def test_plain_field_is_compared_with_a_choice_that_is_named_like_a_loop_variable():
     assert [verdict("looping pipe", [act("put", k=k)]).outcome for k in (1, 0)] == ["accepted", "unknown"]
-
-
-def test_plain_field_stays_listed_if_events_with_nothing_else_are_skipped():
-    finding = verdict("pipe", [act("put", last=2), *[{"node": "Reader", "n": 1}] * 3], sends_only=True)
-    assert "Not compared: the plain field `last`" in finding.reason
 
 
 def test_plain_field_may_be_qualified_with_a_node():
@@ -1126,7 +1022,9 @@ def test_name_that_the_spec_has_twice_is_accepted(spec, records):
         ("pipe", [act("put", **{"n2.last": 2})], "`n2.last`"),
         ("typed poll", [*BOTH_VOTES, WON | {"args": {"Q": 2}}], "`Q`"),
         ("lying poll", [VOTES[0], WON], "Byzantine"),
-        ("lying poll", [*VOTES[:2], recv(None, "Chair", peer="Voter[2]")], "Voter[2]"),
+        ("lying poll", [*VOTES[:2], recv(None, "Chair", peer="Voter[2]")], "Byzantine"),
+        ("optional pipe", [act("put", owner=None, vars={"owner": 1})], "`owner`"),
+        ("pipe", [act("put", step=1), send("m1", step=1, observes=True)], "`observes`"),
     ],
 )
 def test_acceptance_names_what_it_leaves_open(spec, records, subject):

@@ -7,7 +7,6 @@ from random import Random
 
 import pytest
 
-from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event
@@ -127,7 +126,7 @@ def steps_of(name):
     else:
         own = {"free": FREE, "ballot": BALLOT, "counted ballot": COUNTED_BALLOT}
         system = systems_of(own[name])[0] if name in own else system_of(*name.split(":"))
-    return Steps(system, GeneratedStepper)
+    return Steps(system)
 
 
 def with_events(trace, events):
@@ -400,7 +399,7 @@ def test_trace_of_bare_events_is_unknown(name):
 @pytest.mark.parametrize("spec", [path.stem for path in TRACEABLE])
 def test_run_of_any_shipped_spec_without_one_id_is_accepted(spec):
     for number, system in enumerate(systems_of((SPECS / f"{spec}.dsc").read_text("utf-8"))[:3]):
-        steps = Steps(system, GeneratedStepper)
+        steps = Steps(system)
         random = Random(f"{spec} {number}")
         trace = next(simulate(system, 1, 30, number, of=steps))
         removed = random.choice([event.msg for event in trace.events if event.kind == "recv"] or [None])

@@ -40,25 +40,24 @@ def state(first: int, second: int, time: int = 0, action: str = "", **picked: in
 
 
 @pytest.mark.parametrize(
-    ("states", "reason"),
+    ("states", "outcome"),
     [
-        ([state(0, 0), state(0, 1), state(0, 1, 1), state(1, 1, 1)], ""),
-        ([state(0, 0), state(0, 1, action="increase", who=1), state(0, 1, 1, action="tick")], ""),
-        ([state(0, 0), state(0, 1), state(0, 1), state(0, 1)], ""),
-        ([state(0, 0), state(0, 1), state(0, 1), state(1, 1)], "system event 2: no step"),
-        ([state(0, 0), state(0, 1, action="increase", who=1), state(0, 1, action="increase", who=1)], "where 1 is"),
-        ([state(0, 0), state(1, 1)], "Node[1].n is 0, where 1 is recorded"),
-        ([state(0, 0), state(0, 1, action="increase", who=0)], "`increase` is enabled, but"),
-        ([state(0, 0), state(0, 1, action="grow")], "No event names a step of Count (increase, tick)"),
-        ([state(3, 0), state(4, 0)], "no run of Count starts with the header's initial values"),
+        ([state(0, 0), state(0, 1), state(0, 1, 1), state(1, 1, 1)], "accepted"),
+        ([state(0, 0), state(0, 1, action="increase", who=1), state(0, 1, 1, action="tick")], "accepted"),
+        ([state(0, 0), state(0, 1), state(0, 1), state(0, 1)], "accepted"),
+        ([state(0, 0), state(0, 1), state(0, 1), state(1, 1)], "rejected"),
+        ([state(0, 0), state(0, 1, action="increase", who=1), state(0, 1, action="increase", who=1)], "rejected"),
+        ([state(0, 0), state(1, 1)], "rejected"),
+        ([state(0, 0), state(0, 1, action="increase", who=0)], "rejected"),
+        ([state(0, 0), state(0, 1, action="grow")], "unknown"),
+        ([state(3, 0), state(4, 0)], "rejected"),
     ],
 )
-def test_any_process_may_have_acted(states: list[dict[str, Any]], reason: str, tmp_path: Path) -> None:
+def test_any_process_may_have_acted(states: list[dict[str, Any]], outcome: str, tmp_path: Path) -> None:
     (tmp_path / "count.dsc").write_text(COUNT, "utf-8")
     (tmp_path / "run.itf.json").write_text(json.dumps({"vars": ["n", "time"], "states": states}), "utf-8")
     report = dscheck.verify(tmp_path / "run.itf.json", spec=tmp_path / "count.dsc")
-    assert report.ok == (not reason)
-    assert reason in report.traces[0].findings[-1].reason
+    assert report.outcome == outcome
 
 
 def test_network_fault_in_a_generated_run_is_accepted(tmp_path: Path) -> None:

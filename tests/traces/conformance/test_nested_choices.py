@@ -6,8 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 import dscheck
-from dscheck.engines.generated.stepper import GeneratedStepper
-from dscheck.semantics.step import initial_states
+from dscheck.semantics.step import initial_states, transitions
 from dscheck.testing.assumption_log import collecting
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.finding import TraceOutcome
@@ -44,7 +43,7 @@ def spec(tmp_path):
 def test_bindings_agree_with_the_reference_semantics():
     (system,) = systems_of(SPEC)
     (state,), _ = initial_states(system)
-    reference, generated = (Steps(system, engine).of(("Node", 0), state) for engine in (None, GeneratedStepper))
+    reference, generated = transitions(system, state), Steps(system).of(("Node", 0), state)
     assert [step.bindings for step in generated] == [step.bindings for step in reference]
 
 

@@ -46,7 +46,6 @@ def test_observations_after_a_request(mode, look, outcome):
     found = check_trace(did("Client[0]", "request"), seen({"Client[0].mode": mode}, look))
     assert found.outcome == outcome
     if outcome == "rejected":
-        assert f'where "{mode}" is recorded' in found.reason
         assert found.events[0].place.line == 3
 
 

@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Event, Trace
@@ -59,7 +58,7 @@ NETWORKS = [
 @cache
 def steps_of(order: str, faults: str) -> Steps:
     (system,) = systems_of(BROADCAST.replace("ORDER", order).replace("FAULTS", faults))
-    return Steps(system, GeneratedStepper)
+    return Steps(system)
 
 
 def check_trace(trace: Trace, steps: Steps, **options: Any) -> TraceFinding:
@@ -211,7 +210,7 @@ check all: expect holds
 @pytest.mark.parametrize(("done", "right"), [(1, True), (2, False)])
 def test_a_lone_send_belongs_to_the_last_step_of_its_node_hidden_or_not(done: int, *, right: bool) -> None:
     (system,) = systems_of(RESTING)
-    steps = Steps(system, GeneratedStepper)
+    steps = Steps(system)
     late = Event("Sender", 2, "send", action="tell", other={"message": "M"}, variables={"done": done})
     trace = of_events(steps, Event("Sender", 1, action="tell"), late)
     assert is_behaviour(trace, system, {"rest"}) is right
@@ -250,7 +249,7 @@ def other_order(faults: str) -> Steps:
     numbered, nothing = "            send M(done) to p\n", "            send M(0) to p\n"
     text = BROADCAST.replace(numbered + nothing, nothing + numbered)
     (system,) = systems_of(text.replace("ORDER", "fifo").replace("FAULTS", faults))
-    return Steps(system, GeneratedStepper)
+    return Steps(system)
 
 
 def all_sent(step: int) -> list[Event]:
@@ -276,7 +275,7 @@ def test_lost_message_may_be_resent_by_a_step_with_unrecorded_sends(hidden: tupl
 def test_delivery_without_a_sender_need_not_be_the_lost_message() -> None:
     text = BROADCAST.replace("process Sender:", "process Sender[2]:")
     (system,) = systems_of(text.replace("ORDER", "fifo").replace("FAULTS", "loss up to 1"))
-    steps = Steps(system, GeneratedStepper)
+    steps = Steps(system)
     sends = [replace(sent(n, peer), node=f"Sender[{sender}]") for sender in (0, 1) for peer in (0, 1) for n in (1, 0)]
     receipts = [replace(received(1, 0, 0), peer="Sender[0]"), replace(received(2, 1, 1), peer=None)]
     trace = of_events(steps, *sends, *receipts)
@@ -314,7 +313,7 @@ def acted(steps: Steps, *actions: str) -> Trace:
 @pytest.mark.parametrize("last", [1, 2])
 def test_unbounded_hidden_steps_do_not_starve_other_choices(last: int) -> None:
     (system,) = systems_of(NOISE.replace("LAST", str(last)))
-    steps = Steps(system, GeneratedStepper)
+    steps = Steps(system)
     assert (
         check_trace(acted(steps, "choose", "rest", "finish"), steps, hidden={"hum"}, effort=5_000).outcome is ACCEPTED
     )
@@ -322,7 +321,7 @@ def test_unbounded_hidden_steps_do_not_starve_other_choices(last: int) -> None:
 
 def test_effort_limit_scales_with_trace_length() -> None:
     (system,) = systems_of(NOISE.replace("LAST", "1"))
-    steps = Steps(system, GeneratedStepper)
+    steps = Steps(system)
     trace = acted(steps, *["rest"] * 1_100)
     assert check_trace(trace, steps, effort=600).outcome is ACCEPTED
     assert check_trace(trace, steps, effort=500).outcome is TraceOutcome.UNKNOWN

@@ -14,7 +14,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.writers import WRITERS
-from dscheck.traces.runner.specs import STEPPER, system_of
+from dscheck.traces.runner.specs import system_of
 from dscheck.traces.simulation import simulate
 from tests.support.fixtures.conformance_inputs import TRACEABLE
 
@@ -35,7 +35,7 @@ def verdicts(trace: Trace) -> list[tuple[str, str, str, str, list[str]]]:
 def runs(spec: str, check: str | None, steps: int) -> list[Trace]:
     """A run, and the same with a mistake: one event is missing in the middle."""
     name, system = system_of(read_spec(SourceFile.read(SPECS / f"{spec}.dsc")), check, {})
-    (run,) = simulate(system, 1, steps, 3, make=STEPPER)
+    (run,) = simulate(system, 1, steps, 3)
     run = replace(run, header=replace(run.header, other={**run.header.other, "check": name}))
     half = len(run.events) // 2
     return [run, replace(run, events=run.events[:half] + run.events[half + 1 :])]

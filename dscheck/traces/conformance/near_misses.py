@@ -1,0 +1,262 @@
+"""The transitions that come closest to a recorded step which none matches, and why they do not match."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from enum import IntEnum, auto
+from itertools import islice
+from operator import attrgetter
+from typing import NamedTuple
+
+from dscheck.base.wording import listed
+from dscheck.model.analysis.read_sets import read_by
+from dscheck.model.analysis.traversal import conjuncts, effects_in
+from dscheck.model.domains import Bag, List, Map, Value
+from dscheck.model.effects import If
+from dscheck.model.expressions import Expression, Read
+from dscheck.model.system import Rule
+from dscheck.semantics.evaluate import EvaluationScope, StepFailed, elements, evaluate, scope_of
+from dscheck.semantics.explain import values_read
+from dscheck.semantics.step import Transition
+from dscheck.traces.conformance.candidates import Choices, kinds_sent, recorded_parameters
+from dscheck.traces.conformance.constraints import STARTS, Link, MessagePattern, Mismatch, RecordedStep
+from dscheck.traces.conformance.moves import Configuration, Moves, delivery_of
+from dscheck.traces.conformance.quorum_deliveries import is_bypassed
+from dscheck.traces.conformance.spec_text import MAX_VALUES, recorded_text
+from dscheck.traces.conformance.steps import process_set
+from dscheck.traces.event_descriptions import counted_with, shortened
+
+_OUT_OF_ORDER = "the sends are recorded in another order than the spec puts them in the FIFO channel"
+_MAX_BINDINGS = 1_000
+_MAX_NAMES = 12
+
+
+class _Rank(IntEnum):
+    """The kinds of near miss, the closest first."""
+
+    VARIABLES = auto()  # Only variables or the ids of messages differ.
+    HANDLER = auto()  # The guard of a handler refuses the recorded message.
+    MESSAGE = auto()  # An argument or a message differs.
+    DELIVERY = auto()  # A delivery is impossible, or missing.
+    GUARD = auto()  # Any other guard is false.
+    NOTHING = auto()
+
+
+class NearMiss(NamedTuple):
+    """Why a transition does not match. `kind` is that of the finding."""
+
+    distance: tuple[int, ...]
+    lines: tuple[str, ...]
+    kind: str = "not possible"
+
+
+class _Obstacle(NamedTuple):
+    """A false conjunct of a guard, or the range of a parameter that has no fitting value."""
+
+    distance: tuple[int, int]
+    text: str
+    expression: Expression
+    scope: EvaluationScope
+    kind: str = "not possible"
+
+
+class NearMisses:
+    """Compares a recorded step with the transitions of one configuration."""
+
+    def __init__(self, moves: Moves, item: RecordedStep, source: Configuration) -> None:
+        self._moves, self._item, self._source = moves, item, source
+        self._matcher, self._system, self._text = moves.matcher, moves.matcher.system, moves.matcher.text
+        self._is_delivery = item.first.event.kind == "recv"
+        self._known = {
+            at: recorded_parameters(self._matcher, item, self._system.rules[at]) for at in sorted(item.rules)
+        }
+
+    def closest(self) -> NearMiss:
+        """Return the most informative explanation."""
+        misses = list(self._unrecorded_delivery())
+        if not (misses or self._known):
+            return self._no_such_step()
+        misses += self._previous_sends()
+        for at, known in self._known.items():
+            enabled = self._moves.steps.of_rule(at, self._source.state, known)
+            misses += (self._enabled(step) for step in enabled if not self._is_bypassed(step))
+        if not any(miss.distance[0] is _Rank.VARIABLES for miss in misses):
+            misses += (miss for at, known in self._known.items() for miss in self._disabled(at, known))
+        text = f"{self._text.pattern(self._item.first)} cannot be delivered: none that fits is in flight"
+        text += ", or next in its channel" if self._moves.tags.is_fifo else ""
+        misses.append(NearMiss((_Rank.DELIVERY if self._is_delivery else _Rank.NOTHING,), (text,)))
+        return min(misses, key=attrgetter("distance"))
+
+    def _no_such_step(self) -> NearMiss:
+        item, system = self._item, self._system
+        actor = "the network" if item.actor is None else system.process_name(*item.actor)
+        actor = system.protocol if item.of_anyone else actor
+        own = [rule for rule in system.rules if item.of_anyone or rule.process == (item.actor and item.actor[0])]
+        if item.is_torn and not any(rule.torn for rule in own):
+            return NearMiss(
+                (_Rank.NOTHING,), (f"`torn` is recorded, but {actor} cannot crash in the middle of a step",)
+            )
+        if any(system.rules[at] in own for at in item.first.rules or ()):
+            text = f"`{item.first.recorded_name()}` cannot match an event of this kind, or with this message"
+        else:
+            names = listed(sorted({rule.name for rule in own}), _MAX_NAMES)
+            text = f"{actor} has no step called `{item.first.recorded_name()}`; it has: {names}"
+        return NearMiss((_Rank.NOTHING,), (text,), "no such name")
+
+    # Enabled transitions
+
+    def _is_bypassed(self, step: Transition) -> bool:
+        notes = self._moves.delivered_by(self._item, step) if self._is_delivery else ()
+        return any(is_bypassed(self._moves.steps, step.rule, note, self._source.state) for note, _ in notes)
+
+    def _enabled(self, step: Transition) -> NearMiss:
+        """Describe how an enabled transition differs from the recorded step."""
+        item, state, rule = self._item, self._source.state, self._system.rules[step.rule]
+        mismatches = list(self._matcher.mismatches(item, state, step))
+        differences = self._text.differences(mismatches)
+        bindings = {binding.name: binding.value for binding in step.bindings[: len(rule.parameters)]}
+        if self._is_delivery and rule.kind == "arrival" and bindings and not self._is_recorded_message(rule, bindings):
+            head = f"{self._text.pattern(item.first)} cannot be delivered; in the closest message that can:"
+            return NearMiss(_distance(mismatches), (head, f"  {differences}"))
+        if mismatches:
+            return NearMiss(_distance(mismatches), (f"`{rule.name}` is enabled, but {differences}",), "values")
+        return NearMiss(_distance(()), (self._refused_by_messages(step),))
+
+    def _refused_by_messages(self, step: Transition) -> str:
+        """Explain why a transition with the recorded values does not fit the sends and deliveries before it."""
+        moves, item, source = self._moves, self._item, self._source
+        name = self._system.rules[step.rule].name
+        if source.ledger is not None:
+            return f"`{name}` needs a message that has not been sent yet"
+        # A quorum in a FIFO network counts messages that earlier transitions took from the channels.
+        is_counted = step.rule in moves.steps.queued_quorums
+        ways = [] if is_counted else moves.delivering(item, source.tags, source, None, step)
+        votes = source.votes if is_counted else next((votes for _, votes in ways), None)
+        if votes is not None and (too_few := moves.deliveries.shortfall(source.state, step, votes)):
+            return f"`{name}` needs {too_few}"
+        if (delivery := delivery_of(item)) is not None and not ways:
+            return self._other_message(delivery)
+        if any(event.is_broadcast for event in (item.first, *item.sends)):
+            return f"`{name}` is enabled, but a broadcast stands for all copies of a message, and it sends no more"
+        return f"`{name}` is enabled, but {_OUT_OF_ORDER}"
+
+    def _other_message(self, delivery: Link) -> str:
+        """Explain that the message with a delivery's id is not the one that would match the rest of the event."""
+        name = shortened(self._item.first.event.msg)
+        if not delivery.tickets:
+            return f"no send has the id {name}, and the messages that match have other ids or differ from its copies"
+        if (found := self._moves.tags.locate(self._source.tags, delivery)) is None:
+            return f"{name} is not in flight to this node: it was sent elsewhere or later, dropped, or delivered"
+        sender, content, ahead = found
+        text = f"{name} is {self._text.content(content)} from {self._system.process_name(*sender)}"
+        if ahead:
+            return f"{text}, and {counted_with(ahead, 'message', 'is', 'are')} ahead of it in the FIFO channel"
+        return f"{text}, but only the delivery of another message matches this event"
+
+    # Lone sends
+
+    def _previous_sends(self) -> Iterator[NearMiss]:
+        """Compare a lone send with each unmatched message of the previous step of its process."""
+        matcher, send, state = self._matcher, self._item.first, self._source.state
+        mine = [sent for sent in self._source.unrecorded if sent.sender == self._item.actor]
+        if not self._item.is_lone_send or send.message is None:
+            return
+        for sent in (sent for sent in mine if send.rules is None or sent.rule in send.rules):
+            of_message = list(matcher.differences(send.message, sent.message, sent.ends))
+            mismatches = [*of_message, *matcher.earlier_values(send, sent.origin, state)]
+            mismatches += matcher.values(send.after, state)
+            if send.torn is not None and send.torn != matcher.is_torn(sent):
+                mismatches.append(Mismatch("`torn`", str(send.torn).lower(), str(not send.torn).lower()))
+            if send.is_broadcast and not matcher.broadcasts(sent, mine):
+                mismatches.append(Mismatch("the other end", "a broadcast", "not every node"))
+            name = "on start" if sent.rule in STARTS else self._system.rules[sent.rule].name
+            differences = self._text.differences(mismatches) or _OUT_OF_ORDER
+            lines = [f"the previous step, `{name}`, sends {self._text.message(sent)}: {differences}"]
+            if of_message and sent.rule not in STARTS:
+                lines += islice(self._tested_values(self._system.rules[sent.rule]), MAX_VALUES)
+            yield NearMiss(_distance(mismatches), tuple(lines), "values")
+
+    def _tested_values(self, rule: Rule) -> Iterator[str]:
+        """Yield a line for each short variable of the acting process that a condition in a rule's body reads."""
+        names = read_by(self._system, tuple(effect.test for effect in effects_in(rule.body) if isinstance(effect, If)))
+        for slot, (variable, indices) in enumerate(self._matcher.layout.slots):
+            is_own = len(indices) == 1 and (variable.indices[0].process, indices[0]) == self._item.actor
+            if is_own and variable.name in names and not isinstance(variable.domain, List | Map | Bag):
+                yield f"  {self._text.slot(slot)} = {self._text.value(self._source.state[slot], variable.domain)}"
+
+    def _unrecorded_delivery(self) -> Iterator[NearMiss]:
+        """Name the handlers that could make a lone send, but only after a delivery."""
+        item = self._item
+        if not (item.is_lone_send and item.actor and item.first.message and (kinds := item.first.message.kinds)):
+            return
+        head = f"the previous step sends no {' or '.join(sorted(kinds))} beyond those already recorded"
+        for at, (rule, sent) in enumerate(zip(self._system.rules, kinds_sent(self._system), strict=True)):
+            is_handler = rule.kind == "arrival" and rule.process == item.actor[0] and not rule.torn
+            if is_handler and kinds & sent and at not in item.rules:
+                yield NearMiss((_Rank.DELIVERY,), (f"{head}, and `{rule.name}` needs a recorded delivery",))
+
+    # Disabled transitions
+
+    def _disabled(self, at: int, known: Choices) -> Iterator[NearMiss]:
+        """Explain the binding of a rule that comes closest to being enabled, if any is disabled."""
+        rule, state = self._system.rules[at], self._source.state
+        try:
+            obstacles = islice(self._obstacles(rule, 0, scope_of(self._system, state, state), known), _MAX_BINDINGS)
+            if (best := min(obstacles, key=attrgetter("distance"), default=None)) is None:
+                return
+            is_explained = best.expression.span is not None or not best.text  # The count of a quorum is internal.
+            facts = values_read(best.expression, best.scope) if is_explained else []
+        except StepFailed as stopped:
+            yield NearMiss((_Rank.GUARD, 1), (f"`{rule.name}` fails: {stopped.failed.failure.message}",))
+            return
+        source = self._source_text(best.expression)
+        head = f"`{rule.name}` needs {best.text}" if best.text else f"`{rule.name}` is disabled"
+        lines = [f"  {fact}" for fact in facts[:MAX_VALUES] if fact != f"{source} = {source}"]
+        yield NearMiss(best.distance, (f"{head}, but:" if lines else head, *lines), best.kind)
+
+    def _obstacles(self, rule: Rule, at: int, scope: EvaluationScope, known: Choices) -> Iterator[_Obstacle]:
+        """Yield what disables a rule, for each way to bind its parameters from position `at` on."""
+        if at == len(rule.parameters):
+            yield from self._false_conjunct(rule, scope)
+            return
+        parameter = rule.parameters[at]
+        values = [one for one in dict.fromkeys(elements(parameter.over, scope)) if at not in known or one in known[at]]
+        for value in values:
+            yield from self._obstacles(rule, at + 1, scope.bind(parameter.name, value), known)
+        if values or rule.kind == "arrival":
+            return
+        text = "a quorum" if rule.kind == "quorum" else f"{parameter.name} in {self._source_text(parameter.over)}"
+        if at in known and parameter.shown:
+            recorded = self._item.first.message.fields if self._item.first.message else self._item.first.arguments
+            position = str(sum(one.shown for one in rule.parameters[:at]))
+            text += f" (recorded: {recorded_text(recorded.get(parameter.name, recorded.get(position)))})"
+        yield _Obstacle((_Rank.GUARD, 1), text, parameter.over, scope, "values" if at in known else "not possible")
+
+    def _false_conjunct(self, rule: Rule, scope: EvaluationScope) -> Iterator[_Obstacle]:
+        if rule.kind == "arrival" and scope.bindings["message"][0] != rule.about:
+            return
+        is_recorded = rule.kind == "arrival" and self._is_recorded_message(rule, scope.bindings)
+        rank = _Rank.HANDLER if is_recorded else _Rank.GUARD
+        for passed, conjunct in enumerate(conjuncts(rule.guard)):
+            if not evaluate(conjunct, scope):
+                is_count = rule.kind == "quorum" and conjunct.span is None and not isinstance(conjunct, Read)
+                text = "a quorum, and too few messages can have been delivered" if is_count else ""
+                yield _Obstacle((rank, -passed), text or self._source_text(conjunct), conjunct, scope)
+                return
+
+    def _is_recorded_message(self, rule: Rule, bindings: Mapping[str, Value]) -> bool:
+        """Return whether a handler is bound to the message that the event receives, or that it replies to."""
+        first = self._item.first
+        pattern = first.message or MessagePattern(None, first.arguments, None)
+        declared = dict(self._matcher.kinds[rule.about].fields)
+        fields = {name: value for name, value in pattern.fields.items() if name in declared}
+        common = MessagePattern(pattern.kinds if self._is_delivery else None, fields, pattern.peer)
+        receiver, sender = ((process_set(one.domain), bindings[one.name]) for one in rule.parameters[:2])
+        return self._matcher.is_message(common, bindings["message"], (sender, receiver))
+
+    def _source_text(self, expression: Expression) -> str:
+        return "" if expression.span is None else self._system.source.words(expression.span)
+
+
+def _distance(mismatches: Sequence[Mismatch]) -> tuple[int, ...]:
+    structural = [mismatch for mismatch in mismatches if not mismatch.is_variable]
+    is_other_kind = any(mismatch.what == "the message" for mismatch in structural)
+    return _Rank.MESSAGE if structural else _Rank.VARIABLES, is_other_kind, len(structural), len(mismatches)
