@@ -66,8 +66,8 @@ WORKLOADS = {
     "50 clients on one key": Workload(10_000, 50, 1, 5, 0.01),
     "unique values": UNIQUE,
     "unique values, rejected": replace(UNIQUE, corrupted=True),
-    "appends on 100 keys": APPENDS,
-    "tenfold appends on 100 keys": replace(APPENDS, operations=1_000_000, with_baseline=False),
+    "100,000 appends": APPENDS,
+    "1,000,000 appends": replace(APPENDS, operations=1_000_000, with_baseline=False),
     "register with timeouts": TIMEOUTS,
     **{
         f"{prefix}{name} with timeouts": replace(TIMEOUTS, operations=size, collection=name, with_baseline=False)

@@ -135,10 +135,16 @@ def _sorted_by_time(trace: Trace) -> Trace:
     return with_facts(replace(trace, events=events), Fact.OPERATIONS_SORTED)
 
 
+@once_per_trace
+def is_numbered_consecutively(trace: Trace) -> bool:
+    """Whether the events of each node have the sequence numbers 1, 2, 3, … in the order of the trace."""
+    return packed(trace.events).are_numbered_consecutively()
+
+
 def _has_causes(trace: Trace) -> bool:
     """Whether happens-before may say more than the lines of each node."""
     events = packed(trace.events)
-    return bool(events.marks("msg").any() or events.marks("vector").any() or not events.are_numbered_consecutively())
+    return bool(events.marks("msg").any() or events.marks("vector").any() or not is_numbered_consecutively(trace))
 
 
 def _lines_contradict_causes(trace: Trace) -> bool:
@@ -176,7 +182,7 @@ def why_order_is_refuted(trace: Trace) -> Doubt | None:
 
 def in_program_order(trace: Trace) -> Trace:
     """Give the events of each node the order of their sequence numbers, in the positions that they have."""
-    if packed(trace.events).are_numbered_consecutively():
+    if is_numbered_consecutively(trace):
         return trace
     columns = columns_of(trace)
     order = np.empty_like(columns.index)
@@ -187,7 +193,7 @@ def in_program_order(trace: Trace) -> Trace:
 @once_per_trace
 def repeated_number(trace: Trace) -> Event | None:
     """Return an event that repeats a sequence number, as after a restart, if the numbers contradict the lines."""
-    if packed(trace.events).are_numbered_consecutively():
+    if is_numbered_consecutively(trace):
         return None
     columns = columns_of(trace)
     at_one_node = np.diff(columns.node) == 0
@@ -199,7 +205,7 @@ def repeated_number(trace: Trace) -> Event | None:
 
 def after_skipped_number(trace: Trace) -> Event | None:
     """Return an event whose node has no event with the preceding sequence number, if there is one."""
-    if packed(trace.events).are_numbered_consecutively():
+    if is_numbered_consecutively(trace):
         return None
     columns = columns_of(trace)
     numbers = sequence_numbers(trace.events)[columns.index]

@@ -128,6 +128,8 @@ def matched_messages(events: Sequence[Event]) -> Matching:
     Ids with at most one send and one delivery, which is nearly all of them, are matched in bulk.
     """
     events = packed(events)
+    if not events.marks("msg").any():
+        return Matching(SendOf.of({}), (), {}, (), (), (), (), {}, ())
     msg, _, _ = events.messages()
     ends = Ends.of(events)
     sends = np.flatnonzero(kinds_of(events, ("send",)) & (msg >= 0))

@@ -27,7 +27,7 @@ from dscheck.traces.causality.happens_before import (
     program_order,
     with_messages,
 )
-from dscheck.traces.causality.history_order import order_by_lines
+from dscheck.traces.causality.history_order import is_numbered_consecutively, order_by_lines
 from dscheck.traces.causality.known_order import (
     DECLARE_ORDER,
     DECLARE_SKEW,
@@ -55,7 +55,7 @@ from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.event_descriptions import counted_with, listed_values, placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Event, Place, Trace
-from dscheck.traces.events.packed_events import PackedEvents, kinds_of, marks_of, nodes_in, packed, sequence_numbers
+from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed, sequence_numbers
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, accepted, assuming, rejected, unknown
 
@@ -78,7 +78,7 @@ def check(trace: Trace) -> TraceFinding:
 
 
 def _check(trace: Trace) -> TraceFinding:
-    if _has_only_program_order(packed(trace.events)):
+    if _has_only_program_order(trace):
         nodes = {*trace.header.nodes, *nodes_in(trace.events)}
         counts = {"events": len(trace.events), "nodes": len(nodes)}
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, _NOTHING_RECORDED, counts=counts)
@@ -132,11 +132,12 @@ def _timestamp_fault(trace: Trace, *, assumed: bool) -> Fault | None:
     return hybrid_time_fault(trace) if assumed and trace.header.drift_ppm is None else None
 
 
-def _has_only_program_order(events: PackedEvents) -> bool:
+def _has_only_program_order(trace: Trace) -> bool:
     """Whether there are no clocks or messages, and each node counts its events from 1. Then nothing can be wrong."""
+    events = packed(trace.events)
     if any(events.marks(name).any() for name in _CAUSAL_FIELDS) or kinds_of(events, ("send", "recv")).any():
         return False
-    return events.are_numbered_consecutively()
+    return is_numbered_consecutively(trace)
 
 
 def _with_culprit(trace: Trace, finding: TraceFinding) -> TraceFinding:

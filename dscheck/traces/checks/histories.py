@@ -363,11 +363,9 @@ def header_caveats(trace: Trace, *, has_initial: bool, has_variables: bool = Fal
         yield "The header declares `gaps`, so only the recorded operations are checked."
     elif (event := after_skipped_number(trace)) is not None:
         yield f"`seq` skips a number before {event.place}, so operations may be missing."
-    if trace.header.initial.keys() - {"value"} and not has_variables:
-        if not has_initial:
-            yield "The header's `init` has no `value`, so the default initial value applies."
-        elif "value" in trace.header.initial:
-            yield "Of the header's `init`, only `value` can give an initial value."
+    is_replaced = has_initial and "value" not in trace.header.initial
+    if trace.header.initial.keys() - {"value"} and not has_variables and not is_replaced:
+        yield "Of the header's `init`, only `value` can give an initial value."
 
 
 def key_caveats(keys: Collection[Hashable]) -> Iterator[str]:
@@ -669,18 +667,12 @@ def first_overlap(operations: OperationTable) -> Operation | None:
     return None
 
 
-class _LossyValue(Assumption):
-    """The assumption that a replaced value behaves like the original. One example is enough."""
-
-    __slots__ = ()
-
-
 def with_lossy_value(acceptance: TraceFinding, example: object) -> TraceFinding:
-    """Add a note, once, that a value was replaced on its way to a model or a comparison. None adds nothing."""
-    if example is None or any(isinstance(one, _LossyValue) for one in acceptance.assumptions):
+    """Add a note that a value was replaced on its way to a model or a comparison. None adds nothing."""
+    if example is None:
         return acceptance
     text = f"Values checked as text, a name, their elements or a copy behave the same. Example: {example}"
-    return assuming(acceptance, _LossyValue(AssumptionKind.READING, text))
+    return assuming(acceptance, Assumption(AssumptionKind.READING, text))
 
 
 def with_result_classes(finding: TraceFinding, trace: Trace, model: ObjectType) -> TraceFinding:

@@ -62,13 +62,6 @@ def test_counter_results(initial, calls, outcome):
     assert verify(calls, initial=initial).outcome == outcome
 
 
-@pytest.mark.parametrize("check", ["linearizability", "sequential-consistency"])
-def test_an_acceptance_names_the_results_that_it_took_for_echoes(check):
-    report = verify([("add", 5, 5), ("add", 3, 3), read(8)], checks=check)
-    assert report.outcome == "accepted"
-    assert "The results of add are taken for echoes" in report.traces[0].answered[0].reason
-
-
 @pytest.mark.parametrize(("stale", "outcome"), [(0, "unknown"), (10, "accepted")])
 def test_a_stale_read_does_not_confirm_echoes(stale, outcome):
     calls = [("a", "add", 5, 5)] * 3 + [("b", "read", None, stale)]
@@ -96,14 +89,6 @@ def test_a_stale_read_does_not_confirm_echoes(stale, outcome):
 def test_a_returned_value_is_compared_alike_at_every_depth(returned, recorded, outcome):
     model = type("Model", (), {"read": lambda self: returned})
     assert verify([read(recorded)], model=model).outcome == outcome
-
-
-def test_a_class_says_that_it_ignores_the_variables_of_a_header(tmp_path):
-    lines = ['"format": "dscheck-trace/1", "init": {"balance": 100}']
-    lines += ['"node": "a", "kind": "invoke", "f": "read"', '"node": "a", "kind": "ok", "f": "read", "value": 0']
-    (tmp_path / "h.jsonl").write_text("".join(f"{{{line}}}\n" for line in lines))
-    report = dscheck.verify(tmp_path / "h.jsonl", model=type("Model", (), {"read": lambda self: 0}))
-    assert "`init` has no `value`" in report.traces[0].answered[0].reason
 
 
 @pytest.mark.parametrize(
@@ -143,11 +128,6 @@ def test_an_id_is_the_same_in_every_representation(one, other, outcome):
 )
 def test_empty_and_unusual_values(options, calls, outcome):
     assert verify(calls, **options).outcome == outcome
-
-
-def test_queue_workload_says_that_indeterminate_drains_are_not_tested():
-    report = verify([("enqueue", 1, None), ("drain", None, [1]), ("drain", None, [7], "info")], workload="queue")
-    assert "the values of an indeterminate drain" in report.traces[0].answered[0].reason
 
 
 @pytest.mark.parametrize(("is_alias", "outcome"), [(True, "accepted"), (False, "unknown")])
@@ -237,27 +217,26 @@ def test_the_flag_of_a_delete_may_equal_its_argument(deletes, outcome):
 
 
 @pytest.mark.parametrize(
-    ("calls", "sentence", "is_said"),
+    ("calls", "options", "disregards"),
     [
-        ([("add", 1, 1), ("add", 1, 1), read([1])], "add are taken for echoes, not for flags", True),
-        ([("add", 1, 1), ("add", 2, 2), read([1, 2])], "echoes", False),
-        ([("add", 1, 1), ("add", 2, 1), read([1, 2])], "echoes", False),
-        ([("delete", 1, 1), ("write", 1, 1), read(1)], "of delete are taken for echoes, not for flags", True),
-        ([("enqueue", 1, None), ("dequeue", "other", 1)], "belongs in `key`", True),
-        ([("add", 1, None), ("get", "other", 1)], "belongs in `key`", True),
-        ([("add", 1, None), ("get", "other", [1])], "belongs in `key`", True),
-        ([("add", 1, None), ("contains", 1, True), read([1])], "belongs in `key`", False),
-        ([("write", 1, None), read(1), ("delete", 2, None), read(None)], "of a delete is ignored", True),
-        ([("write", 1, None), read(1), ("delete", None, True), read(None)], "is ignored", False),
-        ([("write", 1, None), read(1), ("delete", "other", "other"), read(None)], "of a delete is ignored", True),
-        ([("write", 1, None), read(1), ("delete", "other", None, "info"), read(None)], "of a delete is ignored", True),
-        ([("push", 1, None), ("pop", "other", None, "info"), ("pop", None, None)], "is ignored", True),
+        ([("add", 5, 5), ("add", 3, 3), read(8)], {}, True),
+        ([("add", 1, 1), ("add", 1, 1), read([1])], {}, True),
+        ([("add", 1, 1), ("add", 2, 2), read([1, 2])], {}, False),
+        ([("add", 1, 1), ("add", 2, 1), read([1, 2])], {}, False),
+        ([("acquire", 0, 1), ("release", 0, 0)], {}, True),
+        ([("enqueue", 1, None), ("dequeue", "other", 1)], {}, True),
+        ([("add", 1, None), ("get", "other", 1)], {}, True),
+        ([("add", 1, None), ("contains", 1, True), read([1])], {}, False),
+        ([("write", 1, None), read(1), ("delete", 2, None), read(None)], {}, True),
+        ([("write", 1, None), read(1), ("delete", None, True), read(None)], {}, False),
+        ([("add", 1, None), ("read", "other", [1])], {"workload": "set"}, True),
+        ([("add", 1, None), read([1])], {"workload": "set"}, False),
     ],
 )
-def test_an_acceptance_says_what_it_disregards(calls, sentence, is_said):
-    report = verify(calls)
-    assert report.outcome == "accepted"
-    assert (sentence in report.traces[0].answered[0].reason) == is_said
+def test_an_acceptance_reports_echoes_and_arguments_that_it_disregards(calls, options, disregards):
+    [result] = verify(calls, **options).traces
+    reason = result.answered[0].reason
+    assert (result.outcome, "echoes" in reason or "`key`" in reason) == ("accepted", disregards)
 
 
 @pytest.mark.parametrize("field", ["result", "value"])
@@ -265,20 +244,6 @@ def test_an_acknowledgement_does_not_hide_another_stray_result(field):
     call = {"node": "a", "f": "cas", "value": [1, 2]}
     events = [call | {"kind": "invoke"}, call | {"kind": "ok", field: "ok", "output": False}]
     assert dscheck.verify(events, initial=1).outcome == "unknown"
-
-
-@pytest.mark.parametrize(
-    ("workload", "calls"),
-    [
-        ("set", [("add", 1, None), ("read", "other", [1])]),
-        ("counter", [("add", 1, None), ("read", "other", 1)]),
-        ("queue", [("enqueue", 1, None), ("drain", "other", [1])]),
-        ("bank", [("read", "one", [1, 2]), ("read", "other", [2, 1])]),
-        ("unique-ids", [("generate", 2, [1, 2]), ("generate", 2, [2, 3])]),
-    ],
-)
-def test_a_workload_says_that_it_ignores_the_argument_of_a_query(workload, calls):
-    assert "is ignored" in verify(calls, workload=workload).traces[0].answered[0].reason
 
 
 @pytest.mark.parametrize(("key", "is_said"), [(None, True), ("s", False)])
@@ -390,11 +355,6 @@ def test_a_python_model_receives_an_ordinary_nan():
 )
 def test_a_refusal_by_a_lock_is_not_an_echo(calls, outcome):
     assert verify(calls).outcome == outcome
-
-
-def test_an_acceptance_says_that_a_lock_echoes_0():
-    (result,) = verify([("acquire", 0, 1), ("release", 0, 0)]).traces
-    assert "release are taken for echoes" in " ".join(result.assumptions)
 
 
 def with_header(calls, **fields):

@@ -388,7 +388,7 @@ def assumptions_of(history, level, **options):
     [
         (with_header("w x 1; r x 1", gaps=True), {}, "declares `gaps`"),
         (with_header("w x 1; w x 1; r x 1", gaps=True), {}, "declares `gaps`"),
-        (with_header("r x null; w x 1; r x 1", initial={"x": 0}), {}, "`init` has no `value`"),
+        (with_header("r x null; w x 1; r x 1", initial={"x": 0}), {}, "`init`"),
         (parsed("r x null; w x 1"), {}, "Every read returned null"),
         (parsed("r x null; w x 1; r x 1"), {"initial": {"X": 0}}, "initial value of `X` belongs to no key"),
         (one_transaction(["w", 1, 1], ["r", "1", None]), {}, '1 and "1" are taken to be two keys'),

@@ -9,7 +9,6 @@ from collections.abc import Hashable
 
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult, is_linearization, real_time_violation
-from dscheck.traces.histories.models.object_type import Call
 
 METHOD = "a growing set with distinct elements"
 
@@ -22,18 +21,14 @@ def growing_set(part: Partition) -> PartitionResult | None:
     reads: list[int] = []
     for index, item in enumerate(part.items):
         call = item.call
+        is_new = call.argument not in adders and call.argument not in part.initial
         if call.function == "read":
             reads.append(index)
-        elif _is_new(call, adders, part.initial):
+        elif call.function == "add" and call.result is not False and is_new:
             adders[call.argument] = index
         else:
             return None
-    return _decide_set(
-        part, adders, sorted(reads, key=lambda index: (len(_seen(part, index)), part.items[index].called))
-    )
-
-
-def _decide_set(part: Partition, adders: dict[Hashable, int], reads: list[int]) -> PartitionResult | None:
+    reads.sort(key=lambda index: len(_seen(part, index)))
     order: list[int] = []
     present: frozenset[Hashable] = part.initial
     before: int | None = None
@@ -44,30 +39,19 @@ def _decide_set(part: Partition, adders: dict[Hashable, int], reads: list[int]) 
             return PartitionResult(part, False, METHOD, conflicting=conflicting)
         if any(element not in adders for element in seen - present):
             return PartitionResult(part, False, METHOD, conflicting=(read,))
-        order += sorted((adders[element] for element in seen - present), key=lambda index: part.items[index].called)
+        order += sorted(adders[element] for element in seen - present)
         order.append(read)
         present = seen
         before = read
     order += [
         index for element, index in adders.items() if element not in present and part.items[index].returned is not None
     ]
-    wrong = real_time_violation(part, order)
-    if wrong is not None:
-        between = order[wrong[0] : wrong[1] + 1]
-        return PartitionResult(
-            part,
-            False,
-            METHOD,
-            conflicting=tuple(operation for operation in between if part.items[operation].returned is not None),
-        )
+    if (wrong := real_time_violation(part, order)) is not None:
+        between = (index for index in order[wrong[0] : wrong[1] + 1] if part.items[index].returned is not None)
+        return PartitionResult(part, False, METHOD, conflicting=tuple(between))
     return PartitionResult(part, True, METHOD, order=tuple(order)) if is_linearization(part, order) else None
 
 
 def _seen(part: Partition, index: int) -> frozenset[Hashable]:
     seen: frozenset[Hashable] = part.items[index].call.result  # type: ignore[assignment]
     return seen
-
-
-def _is_new(call: Call, adders: dict[Hashable, int], initial: frozenset[Hashable]) -> bool:
-    may_change = call.function == "add" and call.result is not False
-    return may_change and call.argument not in adders and call.argument not in initial

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.base.record import record
-from dscheck.model.domains import Bag, Bool, Domain, Enum, Id, Int, List, Map, Optional, Record, Set, Value
+from dscheck.model.domains import Bag, Bool, Domain, Id, Int, List, Map, Optional, Record, Set, Value
 from dscheck.model.layout import layout_of
 from dscheck.model.system import Parameter, System
 from dscheck.model.values import show
@@ -161,7 +161,6 @@ class _SpecObject(ObjectType):
         self.name = system.protocol
         self.functions = frozenset(self._named)
         self.updates = frozenset(name for name, action in self._named.items() if action.result is None)
-        self.finite = all(isinstance(_inner(domain), Bool | Int | Enum | Id) for domain in self._domains)
 
     def step(self, state: State, call: Call) -> tuple[State, ...]:
         arguments: Any = call.argument
