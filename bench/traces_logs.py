@@ -64,8 +64,9 @@ def etcd_role(number: int) -> Message:
 
 
 def patroni_role(number: int) -> Message:
-    """Return the line that a leader of Patroni writes in every cycle."""
-    return "no action. I am (pg1), the leader with the lock", {"cycle": number}
+    """Return a line that a member of Patroni writes in every cycle."""
+    state = "(pg2), a secondary, and following a leader (pg1)" if number % 2 else "(pg1), the leader with the lock"
+    return f"no action. I am {state}", {}
 
 
 def lock_among_words(number: int) -> Message:
