@@ -5,6 +5,7 @@
 Three workers take turns with a lock, or five nodes hold elections; the other lines are requests. `varied` has 2,000
 kinds of message with random names, and the node in every line. `draft` is a log that needs a mapping, timed without one
 and with the draft that dscheck prints. `linear` is the JSON log at ten times the size. `recorder` times one event.
+For a log of text, the loop decodes the same records written as JSON.
 """
 
 import json
@@ -24,7 +25,7 @@ from processes import measured
 from trace_commands import ROOT, compare, comparison_parser, dscheck_cost, formatted
 
 START = datetime(2026, 3, 14)
-DRAFT_LINES = 400_000
+DRAFT_LINES = 4000  # for each megabyte that is asked for
 MAPPING = "node = worker\nts = time\nlock = resource\nhold = msg\n  lock acquired -> true\n  lock released -> false\n"
 JSON_LOOP = "import json, sys\nfor line in open(sys.argv[1], encoding='utf-8'): json.loads(line[line.index('{'):])"
 RECORDING = """
@@ -172,9 +173,9 @@ def time_json_loop(path: Path) -> None:
     print(f"{'  json.loads':40}{formatted([measured([sys.executable, '-c', JSON_LOOP, path], ROOT, {})])}", flush=True)
 
 
-def time_draft(path: Path) -> None:
+def time_draft(path: Path, line_count: int) -> None:
     """Print the cost of proposing a draft mapping, and that of checking the log with it."""
-    Log(as_json, event=lock_in_other_words).write(path, line_count=DRAFT_LINES)
+    Log(as_json, event=lock_in_other_words).write(path, line_count=line_count)
     command = [sys.executable, "-m", "dscheck", "verify", path]
     report = subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     draft = re.search(r"--mapping log\.map\n(( *)\S.*\n(?:.+\n)*)", report.stdout)
@@ -185,6 +186,17 @@ def time_draft(path: Path) -> None:
         dscheck_cost([*command[3:], "--mapping", mapping]),
     )
     print(f"{'draft':40}{formatted([without])}   {without.cpu / checked.cpu:.1f} times the check with it", flush=True)
+    time_json_loop(path)
+
+
+def time_growth(path: Path, size: float) -> None:
+    """Print the cost of the JSON log at ten times a size, and its ratio to that at this size."""
+    costs = []
+    for factor in (1, 10):
+        LOGS["json"].write(path, size=size * factor)
+        costs.append(dscheck_cost(["verify", path]))
+    print(f"{'linear':40}{formatted(costs[1:])}   {costs[1].cpu / costs[0].cpu:.1f} times a tenth of it", flush=True)
+    time_json_loop(path)
 
 
 def time_recorder(folder: Path, baseline: Path | None, runs: int) -> None:
@@ -216,19 +228,21 @@ def main() -> None:
         mapping.write_text(MAPPING, "utf-8")
         for name in options.only.split(","):
             if name == "draft":
-                time_draft(path)
+                time_draft(path, int(DRAFT_LINES * options.megabytes))
             elif name == "recorder":
                 time_recorder(Path(folder), options.baseline, options.runs)
             elif name == "linear":
-                LOGS["json"].write(path, size=options.megabytes * 1e7)
-                print(f"{'json, ten times the size':40}{formatted([dscheck_cost(['verify', path])])}", flush=True)
+                time_growth(path, options.megabytes * 1e6)
             else:
                 LOGS[name].write(path, size=options.megabytes * 1e6)
                 compare(
                     name, [path, "--mapping", mapping] if "mapped" in name else [path, *OPTIONS.get(name, ())], options
                 )
-                if LOGS[name].layout is as_json:
-                    time_json_loop(path)
+                if LOGS[name].layout is not as_json:
+                    with path.open("rb") as file:
+                        lines = sum(1 for _ in file)
+                    LOGS[name]._replace(layout=as_json).write(path, line_count=lines)
+                time_json_loop(path)
 
 
 if __name__ == "__main__":
