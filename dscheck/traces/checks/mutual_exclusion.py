@@ -21,7 +21,7 @@ from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import NOTHING, Event, Trace
 from dscheck.traces.events.history import HistoryError, history_of, operation_names
-from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.events.packed_events import column_of, marks_of
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.sections import (
     LockUse,
@@ -52,16 +52,26 @@ NOT_HELD = "released but not held"
 
 def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     """Check every lock of a trace. Events with `lock` and `holds` are its acquires and releases."""
-    used = [trace.events[index] for index in acquires_and_releases(trace)]
+    indices = acquires_and_releases(trace)
+    used = _first_of_each_use(trace, indices)
     if not used:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no acquire or release of a lock")
     lease = header_value(trace.header, "lease")
     locks = tuple(sorted({str(event.lock) for event in used}))
     examined = int((marks_of(trace.events, "lock") & marks_of(trace.events, "holds")).sum())
     evidence = Evidence(examined, locks, tuple(unrecorded_holders(trace, used, words)))
-    if lease is not None and (any(event.time is not None for event in used) or _outlasts_lease(trace)):
+    if lease is not None and (marks_of(trace.events, "time")[indices].any() or _outlasts_lease(trace)):
         return _by_lease(trace, lease, evidence)
     return replace(_by_order(trace, lease), evidence=evidence)
+
+
+def _first_of_each_use(trace: Trace, indices: Sequence[int]) -> list[Event]:
+    """Return the first of these events for each combination of node, lock and `hold`."""
+    uses = list(zip(*(column_of(trace.events, name) for name in ("node", "lock", "holds")), strict=True))
+    first: dict[tuple[object, ...], int] = {}
+    for index in indices:
+        first.setdefault(uses[index], index)
+    return [trace.events[index] for index in first.values()]
 
 
 def _outlasts_lease(trace: Trace) -> bool:
@@ -72,8 +82,7 @@ def _outlasts_lease(trace: Trace) -> bool:
 
 def unrecorded_holders(trace: Trace, used: Sequence[Event], words: Mapping[str, str]) -> Iterator[Omission]:
     """Yield the signs that a lock is held outside the sections which the acquires and releases in `used` form."""
-    named = marks_of(trace.events, "lock").nonzero()[0].tolist()
-    mentions = used if len(used) == len(named) else [trace.events[index] for index in named]
+    mentions = _first_of_each_use(trace, marks_of(trace.events, "lock").nonzero()[0].tolist())
     remedy = "Record each acquire as `hold: true` and each release as `hold: false`, or supply them with --mapping."
     if not any(event.holds for event in used):
         locks = listed_values(sorted({str(event.lock) for event in used}))

@@ -265,15 +265,15 @@ class _Checker:
 
     def _period(self, section: Section, begins: Numbers, ends: Numbers) -> Period:
         return Period(
-            -inf if section.start is None else int(begins[self._row[section.start]]),
-            inf if section.end is None else int(ends[self._row[section.end]]),
+            -inf if section.start is None else int(begins.item(self._row.item(section.start))),
+            inf if section.end is None else int(ends.item(self._row.item(section.end))),
             section,
         )
 
     def _widest(self, section: Section) -> Period:
         """Return the period from the earliest start to the latest end, which a truncated timestamp extends."""
         begins, ends, _ = self._period(section, self._times.earliest, self._times.latest)
-        is_truncated = section.end is not None and bool(self._is_unclear[self._row[section.end]])
+        is_truncated = section.end is not None and bool(self._is_unclear.item(self._row.item(section.end)))
         margin = self._steps_back.get(section.node, 0)
         return Period(begins - margin, ends + margin + is_truncated, section)
 

@@ -85,6 +85,8 @@ def crossing(periods: Sequence[Period]) -> tuple[Section, Section] | None:
     A period may end before it begins, as when it runs from the latest possible start to the earliest possible end.
     """
     ranked = sorted(periods, key=attrgetter("begins"))
+    if all(first.ends <= second.begins for first, second in pairwise(ranked)):  # as in most healthy traces
+        return None
     begins = [period.begins for period in ranked]
     # For each prefix, the period that ends last, and the one that ends last among the other nodes.
     last_ending: list[tuple[Period, ...]] = [()]

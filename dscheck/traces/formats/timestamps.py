@@ -253,6 +253,7 @@ _LOCAL_DATE = lazy_pattern(r"(\d{1,2})([./-])(\d{1,2})\2(\d{2,4})\b(.*)", re.ASC
 _MONTHS = 12
 _ROUNDED_FROM = 10**11  # spreadsheets round larger numbers and write them with an exponent
 _MAX_DIGITS = 40
+_MAX_MINUTES = 1000
 _MAX_SECONDS = SECOND * 10
 
 
@@ -315,6 +316,7 @@ class TimestampParser:
         self._day_first: bool | None = None
         self._open_day = ""
         self._first_unread = ""
+        self._minutes: dict[tuple[str, str, int, str], tuple[int, int]] = {}  # the start and resolution of recent ones
 
     @property
     def are_whole(self) -> bool:
@@ -329,9 +331,23 @@ class TimestampParser:
         """
         if value.__class__ is int and self._style == "integers":
             return int(value)
-        is_iso = value.__class__ is str and self._style == "dates" and value[4:5] == "-"
-        parsed = self._date(value) if is_iso else self._parsed(value)
+        if value.__class__ is str and self._style == "dates" and (found := _MINUTE_AND_REST.fullmatch(value)):
+            return self._in_minute(found, node)
+        parsed = self._parsed(value)
         return parsed if isinstance(parsed, int) else self._counted(parsed, node)
+
+    def _in_minute(self, date: re.Match[str], node: object) -> int:
+        """Parse a further date. Of those that a node writes alike in one minute, only the first needs examining."""
+        minute, second, fraction, rest = date.groups("")
+        spelling, ticks = (minute, rest, len(fraction), str(node)), int(second + fraction)
+        if known := self._minutes.get(spelling):
+            return known[0] + ticks * known[1]
+        parsed = self._date(date.string.strip())
+        if len(self._minutes) >= _MAX_MINUTES:
+            self._minutes.clear()
+        if not parsed.period and self._year is None:  # Otherwise its day or year may depend on the previous date.
+            self._minutes[spelling] = (parsed.time - ticks * parsed.resolution, parsed.resolution)
+        return self._counted(parsed, node)
 
     def _counted(self, parsed: Timestamp, node: object) -> int:
         """Add the spelling of a timestamp to those of its node, and return its time."""

@@ -7,6 +7,7 @@ an offset. A line without a role only shows that the process was running, so it 
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime
+from functools import lru_cache
 from itertools import chain
 
 from dscheck.traces.formats import timestamps
@@ -28,6 +29,7 @@ _STRUCTURED = lazy_pattern(r"\s*(?:\{|[\w.]+=)")
 _TIME_KEYS = ("ts", "asctime", "@timestamp", "timestamp", "time", "T", "t")
 _LEVEL_KEYS = ("level", "lvl", "levelname", "severity", "L", "v")
 _LINE_KEYS = ("log", "message", "MESSAGE", "msg")
+_TO_ONES = str.maketrans("023456789", "111111111")
 _MAX_FORWARDERS = 4
 _MAX_SUFFIX = 50  # characters after the seconds of a date
 
@@ -82,9 +84,15 @@ def _with_whole_dates(entries: Iterator[Entry], given: TimeDefaults) -> Iterator
             entry.native["ts"] = text[0] + text[klog.end(1) :]
         elif ":" in text and not klog:
             rest = line.partition(text)[2][:_MAX_SUFFIX].partition("\t")[0].partition('"')[0]
-            if rest and not LEVEL.match(rest.lstrip()):
-                entry.native["ts"] = max(text, leading_time(f"{text}{rest} .") or "", key=len)
+            entry.native["ts"] = text + _end_of_date(text.translate(_TO_ONES), rest)
         yield entry
+
+
+@lru_cache(maxsize=1024)
+def _end_of_date(shape: str, rest: str) -> str:
+    """Return the start of `rest` that belongs to a date of this shape."""
+    whole = leading_time(f"{shape}{rest} .") if rest and not LEVEL.match(rest.lstrip()) else None
+    return whole.removeprefix(shape) if whole and whole.startswith(shape) else ""
 
 
 def _with_held_back_lines(entries: Iterator[Entry], given: TimeDefaults) -> Iterator[Entry]:

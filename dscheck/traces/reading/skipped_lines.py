@@ -193,6 +193,10 @@ class SkippedLines:
             repeated and (records_step(repeated) or self.names_action(repeated) or has_event_detail(repeated))
         ):
             self.doubt(line, f"says that lines were lost: {shortened(text)}", Cause.INCOMPLETE)
+        self.remember(text, container)
+
+    def remember(self, text: str, container: str) -> None:
+        """Take note of the latest line, which the next one may say was repeated."""
         self._previous_text = self._previous_texts[container] = text
 
     def watch_for_split(

@@ -42,8 +42,8 @@ class ReadingSummary:
 
     def add(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
         """Take note of an event, as it was logged and in native fields."""
-        if len(self._examples) < _MAX_SHAPES:
-            self._examples.setdefault((*logged, *native), (logged, tuple(native)))
+        if (keys := (*logged, *native)) not in self._examples and len(self._examples) < _MAX_SHAPES:
+            self._examples[keys] = (logged, tuple(native))
 
     def phrase(self, node_key: str) -> str:
         """Return the value of `FileEdges.reading`."""

@@ -327,7 +327,7 @@ class MappedReader:
 
     def _defaults(self, logged: dict[str, Any], plan: Plan | None) -> dict[str, Any]:
         """Interpret a record without the rules, but with its translated `kind`, on which `msg` and `result` depend."""
-        if "kind" not in self.mapping.replaced or "kind" not in logged:
+        if "kind" not in logged or "kind" not in self.mapping.replaced:
             return plan.native_record(logged) if plan else self._default_fields(logged)
         translated = copy(logged)
         translated["kind"] = self.mapping.kind_of(logged)
@@ -483,8 +483,8 @@ class MappedReader:
         values = []  # These become the results if no operation has one.
         for place, logged, native in entries:
             self._event_count += 1
-            self._parse_times(native, place)
             is_whole = is_operation(native)
+            self._parse_times(native, place, is_whole=is_whole)
             if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_whole:
                 self._guards.unread_times.add(logged, str(native["node"]), place)
             if is_whole:
@@ -527,14 +527,13 @@ class MappedReader:
             events.append(self._event(native, place))
         return events.events()
 
-    def _parse_times(self, native: dict[str, Any], place: Place) -> None:
-        whole_operation = is_operation(native)
-        if "timestamp" in native and "ts" not in native and "ts" not in self.mapping.fields and not whole_operation:
+    def _parse_times(self, native: dict[str, Any], place: Place, *, is_whole: bool) -> None:
+        if "timestamp" in native and "ts" not in native and "ts" not in self.mapping.fields and not is_whole:
             if (time := self._times.optional(native["timestamp"], place, native["node"])) is not None:
                 native["ts"] = time
                 del native["timestamp"]
             return
-        for name in ("call", "return") if whole_operation else ("ts",):
+        for name in ("call", "return") if is_whole else ("ts",):
             if (value := native.get(name)) == "":
                 del native[name]
             elif value is not None:

@@ -52,7 +52,14 @@ from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.prefilter import Prefilter
 from dscheck.traces.reading.relevance import relevance_under
-from dscheck.traces.reading.signals import ASSIGNED, STEP_KEY, has_event_detail, may_hold_event, resembles_event
+from dscheck.traces.reading.signals import (
+    ASSIGNED,
+    STEP_KEY,
+    has_event_detail,
+    may_hold_event,
+    may_report_loss,
+    resembles_event,
+)
 from dscheck.traces.reading.skipped_lines import SkippedLines, is_truncated
 
 NAME = "log"
@@ -205,6 +212,8 @@ def _is_read_as_logged(
     """Return whether the lines of one shape, which have these keys, hold nothing to copy, lift, decode or search."""
     if other_spellings(keys, mapped_keys) or has_nested_fields(keys) or may_have_tags(text) or "{'" in text:
         return False
+    if may_report_loss(text) or "\0" in text:
+        return False
     return not (isinstance(record, TextRecord) and mapped.occur_unparsed(text, record))
 
 
@@ -242,26 +251,29 @@ def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterato
         if damaged is not None:
             skipped.add_damaged(*damaged)
             damaged = None
-        skipped.watch_for_loss(number, text, envelope.get(CONTAINER, ""))
-        if "\0" in text and may_hold_event(skipped.translated(text.replace("\0", ""))):
-            skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
-        if stack_traces.includes(text, envelope.get(CONTAINER)):
-            skipped.add_stack_trace(number, text)
-            if not needs_record:
-                continue
-            text = NO_MESSAGE
+        container = envelope.get(CONTAINER, "")
         try:
             record = parse_line(text) if needs_record else plans.parse(text, envelope)
         except DamagedLine:
             record = None
+        is_ordinary = not stack_traces.is_open() and number != source.unterminated_line
+        if is_ordinary and record is not None and record.plan and record.plan.is_complete and not record.conflicts:
+            skipped.remember(text, container)
+            record.update(envelope)
+            yield number, record
+            continue
+        skipped.watch_for_loss(number, text, container)
+        if "\0" in text and may_hold_event(skipped.translated(text.replace("\0", ""))):
+            skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
+        if stack_traces.includes(text, container):
+            skipped.add_stack_trace(number, text)
+            if not needs_record:
+                continue
+            record = parse_line(text := NO_MESSAGE)
         ends_file = number == source.unterminated_line and (lines is plain_lines or source.last_text.endswith(text))
         if record is None or (ends_file and _CUT_ENDING.search(text[-_ENDING_LENGTH:])):
             custom.report(number, getattr(envelope, "custom", envelope), "its message is damaged")
             damaged = (number, text)
-            continue
-        if record.plan and record.plan.is_complete and not record.conflicts:
-            record.update(envelope)
-            yield number, record
             continue
         place, logged_keys, doubts = Place(source.name, number), tuple(record), skipped.doubt_count
         _watch_for_header(record, number, reader)

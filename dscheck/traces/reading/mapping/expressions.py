@@ -103,7 +103,7 @@ class MappingLine:
         path: the first key of its path, or empty.
         fits: it has matched at least one record.
         dropped: for a rule, the first distinct values of which it could make nothing.
-        caught: for a translation, the first distinct values that it took.
+        caught: for the last translation of a rule, the first distinct values that it took.
         drop_count: the number of records with such a value.
         first_drop: the location of the first.
         retyped: for a rule, the first string that became a number, a Boolean or null although that may change it.
@@ -410,6 +410,7 @@ def _format_string(written: str) -> str:
     return _GROUP.sub(r"{\1\2}", written.replace("{", "{{").replace("}", "}}"))
 
 
+@lru_cache(maxsize=1024)
 def _written_value(text: str, name: str) -> Any:
     """Read the value of a translation as JSON if possible. A name such as `1.10` keeps its text."""
     value = constant(text)
@@ -462,11 +463,12 @@ def translation(text: str, place: Place, name: str = "") -> Callable[[str, Any],
     """Parse a line of the form `PATTERN -> VALUE`, in a rule for the field `name`."""
     compiled, written, regular = pattern_and_value(text, place)
     value = _written_value(written, name)
+    has_groups = regular and ("\\" in written or written.startswith("hex("))
 
     def translated(of: str, original: Any) -> Any:
         found = compiled.search(of) if regular else compiled.fullmatch(of)
         if found is None:
             return ABSENT
-        return original if written == "=" else _substituted(found, written, name) if regular else value
+        return original if written == "=" else _substituted(found, written, name) if has_groups else value
 
     return translated

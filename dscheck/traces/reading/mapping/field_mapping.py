@@ -270,12 +270,13 @@ class FieldMapping:
         of_ends = self._fields_of_ends if is_whole else ()
         values: list[tuple[Rule, Any]] = []
         for rule in self.rules:
-            is_for_others = rule.kind is not None and rule.kind not in kinds_of_record(native, is_whole)
-            if is_whole and rule.kind in ("ok", "info") and rule.name in _NEEDED and self._is_open(of, native):
-                is_given = rule.name != "value" and rule.name in native and kinds.get(rule.name) != "ok"
-                is_for_others = rule.kind == "ok" and is_given
-            if is_for_others and not (rule.name in of_ends and rule.kind == outcome_of(native)):
-                continue
+            if rule.kind is not None:
+                is_for_others = rule.kind not in kinds_of_record(native, is_whole)
+                if is_whole and rule.kind in ("ok", "info") and rule.name in _NEEDED and self._is_open(of, native):
+                    is_given = rule.name != "value" and rule.name in native and kinds.get(rule.name) != "ok"
+                    is_for_others = rule.kind == "ok" and is_given
+                if is_for_others and not (rule.name in of_ends and rule.kind == outcome_of(native)):
+                    continue
             value = self._outcome(rule, of, node, place)
             is_whole_result = is_whole and rule.name == "value" and rule.gives_result
             name = "result" if is_whole_result else rule.name

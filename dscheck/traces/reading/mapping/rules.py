@@ -217,9 +217,10 @@ class Rule:
     def _first_match(self, text: str) -> Any:
         for at, translated in enumerate(self.table, 1):
             if (result := translated(text, _UNCHANGED)) is not ABSENT:
-                self.lines[at].fits = True
-                if len(self.lines[at].caught) < MAX_VALUES:
-                    self.lines[at].caught[str(text)] = None
+                line = self.lines[at]
+                line.fits = True
+                if at == len(self.table) and len(line.caught) < MAX_VALUES:
+                    line.caught[str(text)] = None
                 return result
         return Dropped(text)
 
