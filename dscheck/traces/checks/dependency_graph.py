@@ -21,18 +21,16 @@ from dscheck.traces.causality.tie_breaks import strictest_orders
 from dscheck.traces.checks.histories import (
     MALFORMED,
     ONLY_NULL,
-    Conventions,
     PreparedHistory,
     assumptions_of,
     built_in_words,
-    conventions_of,
     first_overlap,
     header_caveats,
     misread_results,
+    paired,
     prepare,
     search_seconds,
     unannounced_writes,
-    unpaired,
 )
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.event import Trace
@@ -41,7 +39,6 @@ from dscheck.traces.events.history import (
     INDETERMINATE,
     OK,
     TRANSACTION,
-    HistoryError,
     OperationTable,
     history_of,
 )
@@ -103,16 +100,18 @@ def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) 
         repeated_values: search for the origins of values that are not unique, instead of returning unknown.
     """
     level, session_order = options.isolation or STRICT, requires_session_order(options)
-    initial, conventions, seconds = options.initial, conventions_of(trace, options), search_seconds(options)
+    seconds = search_seconds(options)
     ordered = in_program_order(trace) if session_order and level != STRICT else trace
+    table = paired(CHECK, ordered, built_in_words(trace, options))
+    if isinstance(table, TraceFinding):
+        return table
     try:
         with gc_paused():
-            table = history_of(ordered.events, built_in_words(conventions))
-            plain = _validated(ordered, table, level, initial, conventions)
+            plain = _validated(ordered, table, options)
             if isinstance(plain, TraceFinding):
                 return plain
             omissions = plain.evidence.omissions if plain else ()
-            assumed = assumptions_of(trace, initial, conventions)
+            assumed = assumptions_of(trace, options)
             values = _initial_values(table, assumed)
             observations = Observations(table, transactions_of(table), values)
             if not observations.reads:
@@ -132,8 +131,6 @@ def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) 
                 del observations  # the lists that were read take most of the memory
                 verdicts = Verdicts(session_order=session_order)
                 verdicts.decide(known, table, level, seconds, partial(_dependencies, values))
-    except HistoryError as error:
-        return unpaired(CHECK, error)
     except Untraceable as error:
         data = {"repeated values": True} if isinstance(error, RepeatedValue) else {}
         return unknown(CHECK, UNTRACEABLE, Doubt(Cause.AMBIGUOUS if data else Cause.SETUP, *error.args), data=data)
@@ -162,19 +159,15 @@ def _dependencies(initial: Mapping[Hashable, Any], table: OperationTable) -> Dep
     return Dependencies(Observations(table, transactions_of(table), initial), (table.outcomes == OK).tolist())
 
 
-def _validated(
-    trace: Trace, table: OperationTable, level: IsolationLevel, initial: Any, conventions: Conventions
-) -> PreparedHistory | TraceFinding | None:
+def _validated(trace: Trace, table: OperationTable, options: VerifyOptions) -> PreparedHistory | TraceFinding | None:
     """Return plain operations as a register history, None for transactions, or why neither can be checked."""
-    if not len(table):
-        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "The trace has no transactions.")
-    if level == "causal" and TRANSACTION.isdisjoint(map(str.lower, table.functions())):
+    if options.isolation == "causal" and TRANSACTION.isdisjoint(map(str.lower, table.functions())):
         for first in table.distinct.representatives:
             if steps_in(first.argument):
                 problem = f"The value at {first.invoked} has micro-operations, but others do not."
                 return unknown(CHECK, MALFORMED, Doubt(Cause.AMBIGUOUS, problem, "Record all as `txn`.", first.invoked))
-    if level == "causal" and is_plain(table):
-        return prepare(CHECK, trace, REGISTER.name, initial, replace(conventions, strict_null=True))
+    if options.isolation == "causal" and is_plain(table):
+        return prepare(CHECK, trace, REGISTER.name, replace(options, strict_null=True))
     if _has_several_objects(table):
         return unknown(CHECK, "several objects", _SEVERAL_OBJECTS)
     doubt = next(_why_not_transactions(table), None)

@@ -1,7 +1,7 @@
 """Steps that all checks of histories share: pairing events, choosing the model, and collecting evidence."""
 
 from collections.abc import Callable, Collection, Hashable, Iterator, Mapping, Sequence
-from dataclasses import field, replace
+from dataclasses import replace
 from itertools import islice
 from numbers import Number
 from typing import Any
@@ -105,27 +105,10 @@ _NO_SUCCESS = Doubt(
     "No operation succeeded, so the history tests nothing.",
     "Check that the clients reached the system, and that a success is recorded as `ok`.",
 )
+_HOW_TO_PAIR = (
+    "Each completion needs an invocation, and concurrent operations of one process need distinct ids in `op`."
+)
 ONLY_NULL = "Every read returned null."
-
-
-@record
-class Conventions:
-    """What the user says about the way in which a history was recorded. All names are in lower case.
-
-    Attributes:
-        words: operations of the built-in models, by their names in the history.
-        strict_null: never treat a read of null as a wildcard.
-        ignored_results: the updates whose results are deliberately left unchecked.
-        any_initial: unless an initial value is given, each key of a store may start with any value.
-    """
-
-    words: Mapping[str, str] = field(default_factory=dict)
-    strict_null: bool = False
-    ignored_results: frozenset[str] = frozenset()
-    any_initial: bool = False
-
-
-DEFAULT_CONVENTIONS = Conventions()
 
 
 @record
@@ -133,7 +116,6 @@ class PreparedHistory:
     """A history that its model can interpret, ready to be checked.
 
     Attributes:
-        allows_wildcards: a read of null is a wildcard, provided that the initial value is not null.
         counts: statistics for the finding.
         any_initial: each key may start with any value, although `parts` start with null.
         assumptions: what an acceptance takes for granted or leaves unchecked.
@@ -142,7 +124,6 @@ class PreparedHistory:
     history: OperationTable
     model: ObjectType
     parts: Sequence[Partition]
-    allows_wildcards: bool
     evidence: Evidence
     counts: Mapping[str, int]
     any_initial: bool
@@ -168,20 +149,13 @@ def model_of(trace: Trace, options: VerifyOptions) -> str | ObjectType | None:
     return options.model if options.model is not None or declared not in MODEL_SPELLINGS else str(declared)
 
 
-def conventions_of(trace: Trace, options: VerifyOptions) -> Conventions:
-    """Return the conventions that the options and the header declare."""
-    ignored_results = frozenset(name.lstrip(":").lower() for name in options.ignored_results)
-    any_initial = options.isolation is None and may_start_with_data(trace)
-    return Conventions(_with_transactions(trace, options), options.strict_null, ignored_results, any_initial)
-
-
 def may_start_with_data(trace: Trace) -> bool:
     """Whether a history comes from the log of a running service, which may begin when its store holds data."""
     is_of_test = trace.has_header or any(name.startswith(_FORMATS_OF_TESTS) for name in trace.format.split(" and "))
     return not is_of_test or has_mark(trace.header, ANY_INITIAL)
 
 
-def _with_transactions(trace: Trace, options: VerifyOptions) -> dict[str, str]:
+def renamings(trace: Trace, options: VerifyOptions) -> dict[str, str]:
     """Return the declared renamings, or rename all operations to `txn` if their values are micro-operations."""
     words = words_of(trace, options)
     model = model_of(trace, options)
@@ -197,14 +171,21 @@ def search_seconds(options: VerifyOptions) -> float:
     return _DEFAULT_SEARCH_SECONDS if options.timeout is None else options.timeout
 
 
+def paired(check: str, trace: Trace, words: Mapping[str, str]) -> OperationTable | TraceFinding:
+    """Return the renamed operations of a trace, or a finding if it has none or its events cannot be paired."""
+    try:
+        history = history_of(trace.events, words)
+    except HistoryError as error:
+        events = [Witness(error.place, "matches no operation", "refused")]
+        if error.opened is not None:
+            events.append(Witness(error.opened, "opened the operation", "open"))
+        doubt = Doubt(Cause.INCOMPLETE, f"The events are not a history: {error}.", _HOW_TO_PAIR)
+        return unknown(check, MALFORMED, doubt, events=tuple(events))
+    return history or TraceFinding(check, TraceOutcome.NOT_ASKED, "The trace has no operations.")
+
+
 def prepare(
-    check: str,
-    trace: Trace,
-    model: str | ObjectType | None,
-    initial: Any,
-    conventions: Conventions,
-    *,
-    in_real_time: bool = True,
+    check: str, trace: Trace, model: str | ObjectType | None, options: VerifyOptions, *, in_real_time: bool = True
 ) -> PreparedHistory | TraceFinding:
     """Prepare the history in a trace, or return the finding that says why it cannot be checked.
 
@@ -212,20 +193,16 @@ def prepare(
         check: the name of the calling check.
         trace: a trace whose events are in real-time order.
         model: the sequential specification or its name; None to detect it.
-        initial: the initial value of every object; `UNSET` for that of the header, or else the model's default.
-        conventions: how the history was recorded.
+        options: the initial value, and how the history was recorded.
         in_real_time: whether the check uses real time, or only the order of each process's operations.
 
     Raises:
         ValueError: there is no model of that name.
     """
-    words = built_in_words(conventions)
-    try:
-        history = history_of(trace.events, {} if isinstance(model, ObjectType) else words)
-    except HistoryError as error:
-        return unpaired(check, error)
-    if not history:
-        return TraceFinding(check, TraceOutcome.NOT_ASKED, "The trace has no operations.")
+    words = built_in_words(trace, options)
+    history = paired(check, trace, {} if isinstance(model, ObjectType) else words)
+    if isinstance(history, TraceFinding):
+        return history
     operations = history.effective
     if not history.count_of(OK):
         counts = {"failed": len(history.failed), "never returned": len(operations)}
@@ -235,15 +212,13 @@ def prepare(
     functions = {name.lower() for name in operations.functions()}
     if chosen is None or not functions <= chosen.functions:
         return TraceFinding(check, TraceOutcome.NOT_ASKED, _unknown_operations(functions, named))
-    ignored = chosen.updates & {*conventions.ignored_results, *map(words.get, conventions.ignored_results)}
-    if chosen.is_opaque:  # Its operations keep their recorded names.
-        ignored |= chosen.updates & {word for word, name in conventions.words.items() if name in ignored}
+    ignored = ignored_updates(chosen.updates, words, options)
+    of_own_model = words_of(trace, options) if chosen.is_opaque else {}  # Its operations keep their recorded names.
+    ignored |= chosen.updates & {word for word, name in of_own_model.items() if name in ignored}
     if ignored:
         history = history.changed(lambda operation: without_result(operation, ignored))
         operations = history.effective
-    is_jepsen = _is_jepsen(trace)
-    allows_wildcards = is_jepsen and not conventions.strict_null
-    assumed = assumptions_of(trace, initial, conventions)
+    assumed = assumptions_of(trace, options)
     if chosen is MULTI_REGISTER and assumed.value is not None and history.failed:
         # As in the dependency graph, even a failed append shows that a key holds a list.
         assumed = replace(assumed, list_keys=appended_keys(history.failed))
@@ -264,7 +239,7 @@ def prepare(
         if guesses_types(trace):
             evidence = replace(evidence, omissions=(*evidence.omissions, *_confused_values(operations.distinct, parts)))
         # Jepsen echoes arguments by convention.
-        echoing = [] if is_jepsen else _echoing_updates(groups, parts[0])
+        echoing = [] if _is_jepsen(trace) else _echoing_updates(groups, parts[0])
         if echoing and chosen is COUNTER:
             doubts = _ambiguous_echoes(parts, in_real_time=in_real_time)
             evidence = replace(evidence, omissions=(*evidence.omissions, *doubts))
@@ -277,7 +252,7 @@ def prepare(
         evidence = replace(evidence, omissions=(Omission("no read", reason, remedy, Cause.VACUOUS),))
     sentences.append(chosen.ignored_fields(groups.representatives))
     sentences += header_caveats(trace, has_initial=assumed.given, has_variables=chosen.has_variables)
-    for word, name in conventions.words.items() if chosen.is_opaque else ():
+    for word, name in of_own_model.items():
         if word in functions and name not in chosen.functions:
             sentences.append(f"`{word}` is not renamed: the model has no `{name}`.")
     if echoing:
@@ -291,8 +266,9 @@ def prepare(
         keys = dict.fromkeys(first.key for first in operations.grouped_by(*chosen.part_aspects).representatives)
         sentences += key_caveats(keys)
     assumptions = tuple(limitations(*_unchecked_counts(counts), *sentences))
-    any_initial = conventions.any_initial and isinstance(chosen, Cell) and not assumed.given
-    return PreparedHistory(history, chosen, parts, allows_wildcards, evidence, counts, any_initial, assumptions)
+    is_unset = isinstance(chosen, Cell) and not assumed.given
+    any_initial = is_unset and options.isolation is None and may_start_with_data(trace)
+    return PreparedHistory(history, chosen, parts, evidence, counts, any_initial, assumptions)
 
 
 def with_initial_values(
@@ -334,18 +310,25 @@ def _assumed_start(filled: Sequence[Partition]) -> Iterator[Assumption]:
         yield Assumption(AssumptionKind.COMPLETENESS, text)
 
 
-def built_in_words(conventions: Conventions) -> dict[str, str]:
+def built_in_words(trace: Trace, options: VerifyOptions) -> dict[str, str]:
     """Return the renamings whose target is an operation of a built-in model."""
-    return {word: name for word, name in conventions.words.items() if name in BUILT_IN_FUNCTIONS}
+    return {word: name for word, name in renamings(trace, options).items() if name in BUILT_IN_FUNCTIONS}
 
 
-def assumptions_of(trace: Trace, initial: Any, conventions: Conventions) -> Assumptions:
+def ignored_updates(updates: frozenset[str], words: Mapping[str, str], options: VerifyOptions) -> frozenset[str]:
+    """Return the updates whose results --ignore-result leaves unchecked. It may name them before their renaming."""
+    names = [name.lstrip(":").lower() for name in options.ignored_results]
+    return updates & {*names, *map(words.get, names)}
+
+
+def assumptions_of(trace: Trace, options: VerifyOptions) -> Assumptions:
     """Return the initial value from the options or the header, and whether null is a wildcard."""
+    initial = options.initial
     value = trace.header.initial.get("value") if initial is UNSET else initial
     if initial is not UNSET and trace.format not in ("recorded", "records") and _needs_saved_form(trace, initial):
         value = as_saved(initial)
     given = initial is not UNSET or "value" in trace.header.initial
-    return Assumptions(value, given, _is_jepsen(trace) and not conventions.strict_null and value is not None)
+    return Assumptions(value, given, _is_jepsen(trace) and not options.strict_null and value is not None)
 
 
 def _needs_saved_form(trace: Trace, initial: Any) -> bool:
@@ -429,20 +412,17 @@ def _confused_values(groups: Groups, parts: Sequence[Partition]) -> Iterator[Omi
         )
 
 
-def unpaired(check: str, error: HistoryError) -> TraceFinding:
-    """Return the unknown result for events that cannot be paired."""
-    events = [Witness(error.place, "matches no operation", "refused")]
-    if error.opened is not None:
-        events.append(Witness(error.opened, "opened the operation", "open"))
-    remedy = "Each completion needs an invocation, and concurrent operations of one process need distinct ids in `op`."
-    doubt = Doubt(Cause.INCOMPLETE, f"The events are not a history: {error}.", remedy)
-    return unknown(check, MALFORMED, doubt, events=tuple(events))
-
-
 def malformed(check: str, error: ValueError) -> TraceFinding:
     """Return the unknown result for an operation or an initial value that a model or a workload cannot take."""
     remedy = "Correct the value, or check the history against another model."
     return unknown(check, MALFORMED, Doubt(Cause.SETUP, f"{str(error).removesuffix('.')}.", remedy))
+
+
+def lacks_operations(subject: str, offered: Collection[str], missing: Sequence[str]) -> str:
+    """Explain that a model or a workload lacks some operations of a history."""
+    option = f"--word {shell_command([missing[0]])}=OPERATION"
+    names = ", ".join(sorted(offered))
+    return f"{subject} has no operation {listed_values(missing)}. Rename it with {option}; it has {names}."
 
 
 def _unknown_operations(functions: set[str], model: ObjectType | None) -> str:
@@ -450,11 +430,7 @@ def _unknown_operations(functions: set[str], model: ObjectType | None) -> str:
     nearest = model or max(OBJECTS, key=lambda candidate: len(functions & candidate.functions))
     missing = sorted(functions - nearest.functions)
     if model is not None:
-        return (
-            f"The model {model.name} has no operation {listed_values(missing)}. Rename it with "
-            f"--word {shell_command([missing[0]])}=OPERATION; "
-            f"the model has {', '.join(sorted(model.functions))}."
-        )
+        return lacks_operations(f"The model {model.name}", model.functions, missing)
     return (
         f"No built-in model has all of the operations {listed_values(sorted(functions))}. Rename them with --word "
         f"{missing[0]}=OPERATION (read, write, cas, add, enqueue, …), or define them as actions in --model FILE.dsc."

@@ -11,7 +11,7 @@ from dscheck.base.wording import hint
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks import linearizability
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
-from dscheck.traces.checks.histories import built_in_words, conventions_of, search_seconds
+from dscheck.traces.checks.histories import built_in_words, search_seconds
 from dscheck.traces.checks.operation_order import in_possible_orders
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import TRANSACTION, operation_names
@@ -47,7 +47,7 @@ def _by_linearizability(trace: Trace, options: VerifyOptions) -> TraceFinding | 
 
     level = options.isolation or STRICT
     ordered = in_program_order(trace) if requires_session_order(options) and level != STRICT else trace
-    names = operation_names(trace.events, built_in_words(conventions_of(trace, options)))
+    names = operation_names(trace.events, built_in_words(trace, options))
     is_plain = level == "causal" and TRANSACTION.isdisjoint(map(str.lower, names))
     model = REGISTER if is_plain else MULTI_REGISTER
     searched = linearizability.by_search(ordered, replace(options, model=model.name, strict_null=True))

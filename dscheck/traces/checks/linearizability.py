@@ -7,7 +7,6 @@ import time
 from collections.abc import Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import replace
-from typing import Any
 
 from dscheck.base.limits import LimitReached, WorkBudget
 from dscheck.base.wording import counted, listed
@@ -18,13 +17,10 @@ from dscheck.traces.causality.known_order import too_close
 from dscheck.traces.checks import sequential
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.checks.histories import (
-    DEFAULT_CONVENTIONS,
-    Conventions,
     PreparedHistory,
     assumptions_of,
     bounds_exceeded,
     built_in_words,
-    conventions_of,
     model_of,
     prepare,
     search_seconds,
@@ -48,9 +44,8 @@ from dscheck.traces.histories.linearizability.result import PartitionResult, ver
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.containers import QUEUE, READ
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
-from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.transactions import MULTI_REGISTER
-from dscheck.traces.options import STRICT, UNSET, VerifyOptions, names_a_spec
+from dscheck.traces.options import STRICT, VerifyOptions, names_a_spec
 
 CHECK = "linearizability"
 
@@ -94,26 +89,15 @@ def _by_dependency_graph(trace: Trace, options: VerifyOptions) -> TraceFinding |
 def _has_only_transactions(trace: Trace, options: VerifyOptions) -> bool:
     if model_of(trace, options) not in (None, MULTI_REGISTER.name):
         return False
-    conventions = conventions_of(trace, options)
-    names = {name.lower() for name in operation_names(trace.events, built_in_words(conventions))}
-    has_wildcards = assumptions_of(trace, options.initial, conventions).null_is_wildcard
+    names = {name.lower() for name in operation_names(trace.events, built_in_words(trace, options))}
+    has_wildcards = assumptions_of(trace, options).null_is_wildcard
     return bool(names) and names <= TRANSACTION and not has_wildcards
 
 
 def by_search(trace: Trace, options: VerifyOptions) -> TraceFinding:
     """Search for a linearization. A verdict that rests on a doubtful order, or ignores a lease, becomes unknown."""
-    model = model_of(trace, options)
-    with nullcontext() if isinstance(model, ObjectType) else gc_paused():  # Only a user's model creates cycles.
-        finding = check(
-            trace,
-            object_name=model,
-            initial=options.initial,
-            conventions=conventions_of(trace, options),
-            seconds=search_seconds(options),
-            with_timelines=bool(options.with_order or options.drawn_from),
-            drawn_from=options.drawn_from,
-            with_order=options.with_order,
-        )
+    with gc_paused() if options.object is None else nullcontext():  # Only a user's model creates cycles.
+        finding = check(trace, options)
     unclear = finding.outcome is TraceOutcome.REJECTED and order_is_uncertain(trace)
     if unclear and (confirmed := violation_in_known_order(by_search, trace, options)):
         return confirmed
@@ -129,45 +113,24 @@ def by_search(trace: Trace, options: VerifyOptions) -> TraceFinding:
 
 
 def check(
-    trace: Trace,
-    *,
-    object_name: str | ObjectType | None = None,
-    initial: Any = UNSET,
-    conventions: Conventions = DEFAULT_CONVENTIONS,
-    nodes: int = MAX_NODES,
-    seconds: float | None = 60.0,
-    shortcuts: bool = True,
-    with_timelines: bool = False,
-    drawn_from: int | None = None,
-    native: bool = True,
-    with_order: bool = True,
+    trace: Trace, options: VerifyOptions, *, nodes: int = MAX_NODES, shortcuts: bool = True, native: bool = True
 ) -> TraceFinding:
-    """Check that the operations of a trace are linearizable.
+    """Check that the operations of a trace, whose events are in real-time order, are linearizable.
 
-    Args:
-        trace: a trace whose events are in real-time order.
-        object_name: the sequential specification or its name; None to detect it from the operations.
-        initial: the initial value of every object. The default is that of the header, or else that of the model.
-        conventions: how the history was recorded.
-        nodes: the maximum number of search nodes per object.
-        seconds: the time limit for reaching the verdict.
-        shortcuts: use the polynomial algorithms for special cases.
-        with_timelines: keep what a diagram of a violation needs.
-        drawn_from: keep the whole history for a diagram that opens at this line.
-        native: search in the C runtime where it is available and can express the model.
-        with_order: list the linearization of an accepted history, which can take longer than finding it.
+    The keyword arguments are those of `decide`.
 
     Raises:
-        ValueError: there is no model of that name.
+        ValueError: there is no model of the name in the options.
     """
-    start_time = time.monotonic()
-    prepared = prepare(CHECK, trace, object_name, initial, conventions)
+    deadline = time.monotonic() + search_seconds(options)
+    model = model_of(trace, options)
+    prepared = prepare(CHECK, trace, model, options)
     if isinstance(prepared, TraceFinding):
         return prepared
     work = WorkBudget()
 
     def results_of(parts: Sequence[Partition]) -> list[PartitionResult]:
-        left = None if seconds is None else seconds - (time.monotonic() - start_time)
+        left = deadline - time.monotonic()
         return decide(parts, nodes=nodes, seconds=left, shortcuts=shortcuts, budget=work, native=native)
 
     results = results_of(prepared.parts)
@@ -179,12 +142,12 @@ def check(
     counts = {**prepared.counts, "nodes": sum(result.nodes for result in results)}
     verdict = verdict_of(results)
     builder = None
-    if with_timelines:
+    if options.with_order or options.drawn_from:
         from dscheck.traces.histories.linearizability.timeline import TimelineBuilder
 
-        builder = TimelineBuilder(trace, prepared.history, prepared.parts, drawn_from)
+        builder = TimelineBuilder(trace, prepared.history, prepared.parts, options.drawn_from)
     if verdict is not False:
-        finding = _accepted(prepared, results, with_order=with_order) if verdict else _undecided(results, nodes)
+        finding = _accepted(prepared, results, with_order=options.with_order) if verdict else _undecided(results, nodes)
         if builder and verdict:
             with suppress(LimitReached, MemoryError):
                 finding = replace(finding, timelines=builder.accepted(results))
@@ -193,11 +156,9 @@ def check(
     else:
         from dscheck.traces.histories.linearizability.rejection import rejection
 
-        finding = rejection(
-            CHECK, results, prepared.history, work.spent, builder, allows_wildcards=prepared.allows_wildcards
-        )
+        finding = rejection(CHECK, results, prepared.history, work.spent, builder)
         used = {name.lower() for name in prepared.history.functions()}
-        if object_name is None and prepared.model is not QUEUE and used <= QUEUE.functions and used - READ:
+        if model is None and prepared.model is not QUEUE and used <= QUEUE.functions and used - READ:
             guess = f"The model {prepared.model.name} was detected from the names. For a queue, pass --model queue."
             finding = replace(finding, reason=f"{finding.reason}\n{guess}")
     finding = with_result_classes(finding, trace, prepared.model)

@@ -16,12 +16,7 @@ from dscheck.base.wording import counted
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks.definition import TraceCheck
-from dscheck.traces.checks.histories import (
-    conventions_of,
-    finish_by_program_order,
-    prepare,
-    with_initial_values,
-)
+from dscheck.traces.checks.histories import finish_by_program_order, prepare, with_initial_values
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, accepted, assuming, limitations, rejected, unknown
@@ -61,7 +56,7 @@ class _Edge:
 def run(trace: Trace, options: VerifyOptions) -> TraceFinding:
     """Check the reads and writes of each key in program order, whatever the order of the lines."""
     trace = in_program_order(trace)
-    prepared = prepare(CHECK, trace, None, options.initial, conventions_of(trace, options))
+    prepared = prepare(CHECK, trace, None, options)
     if isinstance(prepared, TraceFinding):
         return prepared
     keys: dict[Hashable, list[Operation]] = {}

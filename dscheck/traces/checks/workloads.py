@@ -13,7 +13,6 @@ from functools import partial
 from itertools import chain, islice
 
 from dscheck.base.wording import counted, hint, listed
-from dscheck.host.terminal import shell_command
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import invocations_may_be_swapped, order_is_uncertain, order_of_operations
 from dscheck.traces.causality.known_order import KnownOrder, too_close
@@ -21,14 +20,16 @@ from dscheck.traces.checks import linearizability
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion, words_of
 from dscheck.traces.checks.histories import (
     assumptions_of,
-    conventions_of,
     header_caveats,
+    ignored_updates,
     key_caveats,
+    lacks_operations,
     malformed,
     misread_results,
     model_of,
+    paired,
+    renamings,
     unannounced_writes,
-    unpaired,
     without_result,
 )
 from dscheck.traces.checks.operation_order import in_possible_orders, unless_unordered
@@ -91,7 +92,7 @@ def is_built_in(name: str) -> bool:
 
 def _detected(trace: Trace, options: VerifyOptions) -> str | None:
     """Return the workload that the operations reveal, if it has all that may have taken effect."""
-    words = conventions_of(trace, options).words
+    words = renamings(trace, options)
     names = {name.lower() for name in operation_names(trace.events, words)}
     candidates = [_named(workload) for name, workload in _BY_OPERATION.items() if name in names]
     if any(names - one.updates - one.queries for one in candidates):
@@ -115,7 +116,7 @@ def _has_only_reads_to_explain(trace: Trace, options: VerifyOptions) -> bool:
         return False
     if not operations or not READ.issuperset(name.lower() for name in operations.functions()):
         return False
-    initial = assumptions_of(trace, options.initial, conventions_of(trace, options)).value
+    initial = assumptions_of(trace, options).value
     results = {(read.key, read.result) for read in operations if read.outcome == "ok"}
     return not isinstance(initial, int | float | None) or len(results) > len({key for key, _ in results})
 
@@ -146,26 +147,19 @@ def _check(trace: Trace, options: VerifyOptions, *, last_read_is_known: bool = T
     assert options.workload is not None
     workload = _named(options.workload)
     functions = workload.updates | workload.queries
-    conventions = conventions_of(trace, options)
-    words = {word: name for word, name in conventions.words.items() if is_built_in(name)}
-    try:
-        history = history_of(trace.events, words)
-    except HistoryError as error:
-        return unpaired(CHECK, error)
-    if not history:
-        return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "The trace has no operations.")
+    words = {word: name for word, name in renamings(trace, options).items() if is_built_in(name)}
+    history = paired(CHECK, trace, words)
+    if isinstance(history, TraceFinding):
+        return history
     if others := sorted({name.lower() for name in history.effective.functions()} - functions):
-        reason = (
-            f"The {workload.name} workload has no operation {listed_values(others)}. Rename it with "
-            f"--word {shell_command([others[0]])}=OPERATION; the workload has {', '.join(sorted(functions))}."
-        )
+        reason = lacks_operations(f"The {workload.name} workload", functions, others)
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, reason)
-    ignored = workload.updates & {*conventions.ignored_results, *map(words.get, conventions.ignored_results)}
+    ignored = ignored_updates(workload.updates, words, options)
     history = history.changed(lambda operation: without_result(operation, ignored))
     by_key: dict[Hashable, list[Operation]] = {}
     for operation in history:
         by_key.setdefault(operation.key, []).append(operation)
-    assumed = assumptions_of(trace, options.initial, conventions)
+    assumed = assumptions_of(trace, options)
     initial = frozen(assumed.value)
     try:
         with localcontext(Context(prec=MAX_PREC)):  # The caller's context would round the sums of amounts.

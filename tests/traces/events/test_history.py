@@ -6,7 +6,7 @@ from dscheck.traces.checks import linearizability, sequential, sessions
 from dscheck.traces.events.history import HistoryError
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.options import VerifyOptions
-from tests.support.fixtures.history_traces import history_trace
+from tests.support.fixtures.history_traces import check, history_trace
 from tests.support.oracles.operation_pairing import checked_history
 
 
@@ -55,8 +55,8 @@ def test_malformed_history_is_reported_with_its_line(name: str) -> None:
     with pytest.raises(HistoryError) as caught:
         checked_history(trace)
     assert str(caught.value) == message
-    for check in (linearizability.by_search, sequential.run, sessions.run):
-        found = check(trace, VerifyOptions())
+    for run in (linearizability.by_search, sequential.run, sessions.run):
+        found = run(trace, VerifyOptions())
         assert found.outcome is TraceOutcome.UNKNOWN
         assert found.kind == "malformed history"
         assert message in found.reason
@@ -65,10 +65,10 @@ def test_malformed_history_is_reported_with_its_line(name: str) -> None:
 
 def test_trace_without_operations_is_skipped() -> None:
     trace = history_trace(("a", "internal", "boot", None))
-    for check in (linearizability.by_search, sequential.run, sessions.run):
-        assert check(trace, VerifyOptions()).outcome is TraceOutcome.NOT_ASKED
+    for run in (linearizability.by_search, sequential.run, sessions.run):
+        assert run(trace, VerifyOptions()).outcome is TraceOutcome.NOT_ASKED
 
 
 def test_a_history_in_which_nothing_took_effect_is_unknown() -> None:
     trace = history_trace(("a", "invoke", "read", None), ("a", "fail", "read", "timed-out"))
-    assert linearizability.check(trace).outcome is TraceOutcome.UNKNOWN
+    assert check(trace).outcome is TraceOutcome.UNKNOWN

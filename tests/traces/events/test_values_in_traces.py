@@ -10,9 +10,8 @@ import pytest
 
 import dscheck
 from dscheck.report.exports.itf import report_as_itf
-from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
-from tests.support.fixtures.history_traces import sequential_trace
+from tests.support.fixtures.history_traces import check, sequential_trace
 
 FERRY = """protocol Ferry
 enum Person = ann | bob

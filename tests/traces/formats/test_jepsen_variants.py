@@ -5,13 +5,13 @@ from pathlib import Path
 import pytest
 
 import dscheck
-from dscheck.traces.checks.linearizability import check
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import source_of
+from tests.support.fixtures.history_traces import check
 
 WRITTEN = ("0\t:invoke\t:write\t1", "0\t:ok\t:write\t1", "1\t:invoke\t:read\tnil", "1\t:ok\t:read\t1")
 

@@ -7,10 +7,10 @@ from random import Random
 
 import pytest
 
-from dscheck.traces.checks import MODELS, linearizability
+from dscheck.traces.checks import MODELS
 from dscheck.traces.checks.evidence import require_evidence
 from dscheck.traces.finding import TraceOutcome
-from tests.support.fixtures.history_traces import sequential_trace
+from tests.support.fixtures.history_traces import check, sequential_trace
 
 JUNK = (99, -1, 2.5, "error", [99], {"x": 1})
 
@@ -132,7 +132,7 @@ IMPLEMENTATIONS = {
 
 def finding_for(calls, model):
     trace = sequential_trace(*calls)
-    [finding] = require_evidence(trace, [linearizability.check(trace, object_name=model)], ())
+    [finding] = require_evidence(trace, [check(trace, object_name=model)], ())
     return finding
 
 

@@ -4,11 +4,11 @@ from random import Random
 
 import pytest
 
-from dscheck.traces.checks.histories import Conventions, PreparedHistory, prepare
+from dscheck.traces.checks.histories import PreparedHistory, prepare
 from dscheck.traces.events.history import history_of
 from dscheck.traces.histories.linearizability.data_independence import shapes_of
 from dscheck.traces.histories.models.registers import KEY_VALUE_STORE, Cell
-from dscheck.traces.options import UNSET
+from dscheck.traces.options import UNSET, VerifyOptions
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 
 VALUES = [
@@ -45,8 +45,8 @@ def random_lines(rng):
         yield f"p{process}", rng.choice(["ok", "ok", "ok", "info", "fail"]), function, result, key
 
 
-def interpretation(trace, initial, conventions):
-    prepared = prepare("linearizability", trace, "kv", initial, conventions)
+def interpretation(trace, options):
+    prepared = prepare("linearizability", trace, "kv", options)
     if not isinstance(prepared, PreparedHistory):
         return prepared
     parts = [(part.name, part.items) for part in prepared.parts]
@@ -57,8 +57,11 @@ def interpretation(trace, initial, conventions):
 def test_shapes_preserve_calls_counts_and_omissions(seeds, monkeypatch):
     for seed in seeds:
         rng = Random(seed)
-        ignored = frozenset(rng.choice([(), ("put",)]))
-        arguments = history_trace(*random_lines(rng)), rng.choice([UNSET, "a"]), Conventions(ignored_results=ignored)
+        ignored = rng.choice([(), ("put",)])
+        arguments = (
+            history_trace(*random_lines(rng)),
+            VerifyOptions(initial=rng.choice([UNSET, "a"]), ignored_results=ignored),
+        )
         by_shape = interpretation(*arguments)
         with monkeypatch.context() as patch:
             patch.setattr(Cell, "data_independent", frozenset())

@@ -8,10 +8,8 @@ from random import Random
 
 import pytest
 
-from dscheck.traces.checks.histories import Conventions
-from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
-from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.generators.unique_histories import corrupted, unique_lines
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN
@@ -126,4 +124,4 @@ def test_renamed_drains_with_equal_ids_are_not_steps_of_one_drain():
     lines += [(client, "invoke", "drain", None) for client in "bc"] + [("b", "ok", "drain", 2), ("c", "ok", "drain", 1)]
     trace = history_trace(*lines)
     trace = replace(trace, events=tuple(replace(event, op="1") for event in trace.events))
-    assert check(trace, conventions=Conventions({"drain": "dequeue"})).outcome is ACCEPTED
+    assert check(trace, words={"drain": "dequeue"}).outcome is ACCEPTED

@@ -4,10 +4,9 @@ from typing import Any
 
 import pytest
 
-from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import detect_object, object_named
-from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.oracles.operation_pairing import checked_history
 
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
@@ -123,7 +122,7 @@ def test_the_initial_value_comes_from_the_option_or_the_header() -> None:
 def test_undeclared_initial_value_gets_a_hint() -> None:
     found = check(sequential_trace(("a", "read", None, 0), ("a", "write", 1, None), ("a", "read", None, 1)))
     assert found.outcome is REJECTED
-    assert "With 0, which was read first" in found.reason
+    assert "--initial" in found.reason
 
 
 def test_too_small_a_budget_is_unknown_with_progress() -> None:

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import dscheck
-from dscheck.traces.checks import linearizability, sequential
+from dscheck.traces.checks import sequential
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.readers import read_traces
@@ -17,6 +17,7 @@ from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
 from dscheck.traces.options import VerifyOptions
+from tests.support.fixtures.history_traces import check
 from tests.support.oracles.operation_pairing import checked_history
 
 CORPUS = Path(os.environ.get("DSCHECK_TRACE_CORPUS", ""))
@@ -32,7 +33,7 @@ def trace_of(path: Path) -> Trace:
 
 
 def check_trace(path: Path, expected: TraceOutcome, **options: Any) -> TraceFinding:
-    found = linearizability.check(trace_of(path), **options)
+    found = check(trace_of(path), **options)
     assert found.outcome is expected, f"{path.name}: {found.reason}"
     if expected is REJECTED:
         assert found.core
@@ -83,7 +84,7 @@ def test_the_lock_of_etcd_was_held_twice() -> None:
 def test_transactions_over_several_registers() -> None:
     path = CORPUS / "knossos/multi-register/multi-register.edn"
     check_trace(path, ACCEPTED, initial={"x": 0, "y": 0})
-    assert "which was read first" in check_trace(path, REJECTED).reason
+    assert "--initial" in check_trace(path, REJECTED).reason
 
 
 def test_linearizable_histories_are_sequentially_consistent() -> None:

@@ -12,7 +12,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from dscheck.base.limits import WorkBudget
-from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.events.history import NEVER
 from dscheck.traces.finding import TraceOutcome
@@ -24,6 +23,7 @@ from dscheck.traces.histories.linearizability.shortcuts import shortcut_for
 from dscheck.traces.histories.linearizability.shrinking import shrink
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions
+from tests.support.fixtures.history_traces import check
 from tests.support.oracles.operation_pairing import checked_history
 
 pytestmark = pytest.mark.second_tier

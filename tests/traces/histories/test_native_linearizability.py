@@ -9,7 +9,6 @@ from functools import cache
 import pytest
 
 from dscheck.base.limits import WorkBudget
-from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats import bulk_reading
 from dscheck.traces.histories.linearizability import checker, expectations, native_search, zones
@@ -22,7 +21,7 @@ from dscheck.traces.histories.models.object_type import Assumptions, Item
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner import verification
-from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.generators.simulated_histories import simulated_lines, simulated_trace
 from tests.support.oracles.operation_pairing import checked_history
 

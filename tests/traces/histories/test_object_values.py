@@ -7,10 +7,9 @@ import numpy as np
 import pytest
 
 import dscheck
-from dscheck.traces.checks.linearizability import check
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.models.catalogue import OBJECTS
-from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.fixtures.manual import ROOT
 
 ACCEPTED, REJECTED, UNKNOWN = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.UNKNOWN

@@ -7,11 +7,11 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from dscheck.traces.checks.linearizability import check as linearizability
 from dscheck.traces.checks.sequential import run
 from dscheck.traces.events.history import Operation
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.options import VerifyOptions
+from tests.support.fixtures.history_traces import check as linearizability
 from tests.support.fixtures.history_traces import history_trace, sequential_trace
 from tests.support.oracles.operation_pairing import checked_history
 

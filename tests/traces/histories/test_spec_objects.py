@@ -16,7 +16,7 @@ from dscheck import verify
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.traces.checks import sequential
-from dscheck.traces.checks.linearizability import by_search, check
+from dscheck.traces.checks.linearizability import by_search
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide
@@ -27,7 +27,7 @@ from dscheck.traces.histories.models.spec_actions import NotAnObject
 from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.specs import STEPPER, system_as_declared
-from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.oracles.operation_pairing import checked_history
 from tests.traces.histories.test_linearizability_properties import CALLS, has_order, traces
 

@@ -5,7 +5,6 @@ from random import Random
 
 import pytest
 
-from dscheck.traces.checks.linearizability import check
 from dscheck.traces.events.history import history_of
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.histories.linearizability.checker import decide
@@ -13,7 +12,7 @@ from dscheck.traces.histories.linearizability.partitioning import partition
 from dscheck.traces.histories.linearizability.shortcuts import shortcut_for
 from dscheck.traces.histories.models.catalogue import object_named
 from dscheck.traces.histories.models.object_type import Assumptions, ObjectType
-from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.generators.unique_histories import MODELS, UPDATES, corrupted, is_linearizable, unique_lines
 
 SEEDS = [range(40), pytest.param(range(40, 2000), marks=pytest.mark.slow)]

@@ -12,7 +12,7 @@ from dscheck.base.limits import OutOfTime
 from dscheck.traces.checks import linearizability
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.histories.linearizability import rejection
-from tests.support.fixtures.history_traces import history_trace, sequential_trace
+from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 
 STALE = [("p", "write", 1, None), ("p", "write", 2, None), ("p", "read", None, 1)]
 APPENDS = [("p", "txn", [["append", "x", number]], None) for number in range(200)]
@@ -39,26 +39,26 @@ def never_returns(*_arguments, **_options):
     ],
 )
 def test_the_first_impossible_line_is_blamed(calls, line):
-    finding = linearizability.check(sequential_trace(*calls))
+    finding = check(sequential_trace(*calls))
     assert (finding.events[0].place.line, finding.data["first"]) == (line, True)
 
 
 def test_an_unwritten_value_is_refuted_without_a_search():
     writes = [(f"p{number}", "invoke", "write", number % 30) for number in range(60)]
-    finding = linearizability.check(history_trace(*writes, ("r", "invoke", "read", None), ("r", "ok", "read", 99)))
+    finding = check(history_trace(*writes, ("r", "invoke", "read", None), ("r", "ok", "read", 99)))
     assert finding.outcome is TraceOutcome.REJECTED
     assert finding.counts["nodes"] <= 1
 
 
 def test_a_history_that_cannot_be_shrunk_shows_the_last_state():
     calls = [("p", "inc", None, result) for result in [*range(1, 2001), 7]]
-    assert "the counter is 2000" in linearizability.check(sequential_trace(*calls)).reason
+    assert "the counter is 2000" in check(sequential_trace(*calls)).reason
 
 
 def test_the_verdict_survives_an_empty_budget(monkeypatch):
     monkeypatch.setattr(rejection, "_WORK_PER_STAGE", 0)
     monkeypatch.setattr(rejection, "_LOCATION_WORK_PER_OPERATION", 0)
-    finding = linearizability.check(sequential_trace(*STALE))
+    finding = check(sequential_trace(*STALE))
     assert finding.outcome is TraceOutcome.REJECTED
     assert "an earlier line may be impossible" in finding.reason
 

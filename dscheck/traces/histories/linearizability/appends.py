@@ -9,14 +9,14 @@ This requires that each value read can be split into a written value and appende
 
 from collections.abc import Callable, Hashable, Iterator
 from heapq import heappop, heappush
+from itertools import filterfalse
 from operator import itemgetter
 from typing import Any
 
 from dscheck.base.record import record
-from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
-from dscheck.traces.histories.linearizability.zones import INITIAL, order_chains
+from dscheck.traces.histories.linearizability.zones import INITIAL, Chains
 from dscheck.traces.histories.models.registers import EMPTY
 
 METHOD = "order of unique appended values"
@@ -40,49 +40,33 @@ def unique_appends(part: Partition) -> PartitionResult | None:
     texts = _texts(part) if part.object.name == "kv" else None
     if texts is None:
         return None
-    has_returned = (part.ends != NEVER).tolist()
-    readers: dict[int, list[int]] = {}  # by the last update that they contain
-    revealed_by: dict[int, int] = {}  # a read that contains the update
-    values: dict[int, tuple[str, int]] = {}  # the value after the update, as a text and the length of its prefix
-    following: dict[int, int] = {}
+    chains = Chains(part, METHOD)
+    revealed_by, following = chains.revealed_by, chains.following
+    values: dict[int, tuple[str, int]] = {}  # the value after an update, as a text and the length of its prefix
     for text, splits in _split_reads(texts):
         reads = texts.reads[text]
         read = reads[0]
         length: int | None = len(text)
         if length not in splits:
-            return PartitionResult(part, False, METHOD, conflicting=(read,))
+            return chains.refuted(read)
         if (last := splits[len(text)]) is None:
             return None
-        readers[last[0]] = reads
+        chains.readers[last[0]] = reads
         later = None
         while length is not None and (step := splits[length]) is not None:  # from the last update to the first
             update = step[0]
             if later is not None and following.setdefault(update, later) != later:
-                return PartitionResult(part, False, METHOD, conflicting=tuple({revealed_by[following[update]], read}))
+                return chains.refuted(revealed_by[following[update]], read)
             if update in values:
                 other, other_length = values[update]
                 if other[:other_length] != text[:length]:
-                    return PartitionResult(part, False, METHOD, conflicting=tuple({revealed_by[update], read}))
+                    return chains.refuted(revealed_by[update], read)
                 break  # The rest of the chain is known.
             revealed_by[update] = read
             values[update] = text, length
             later, length = step
-
-    def chain(update: int | None) -> list[int]:
-        operations = []
-        while update is not None:
-            operations.append(update)
-            operations += readers.get(update, ())
-            update = following.get(update)
-        return operations
-
-    def evidence(operation: int) -> list[int]:
-        return [shown for shown in (operation, revealed_by.get(operation, operation)) if has_returned[shown]]
-
-    unread = [append for append in texts.appends.values() if append not in revealed_by]
-    initial, *writes = texts.writes.values()
-    heads = [initial, *(head for head in (*writes, *unread) if head in revealed_by or has_returned[head])]
-    return order_chains(part, map(chain, heads), METHOD, evidence)
+    _, *writes = texts.writes.values()
+    return chains.decide([*writes, *filterfalse(revealed_by.__contains__, texts.appends.values())])
 
 
 def _texts(part: Partition) -> _Texts | None:
@@ -97,7 +81,6 @@ def _texts(part: Partition) -> _Texts | None:
         return None
     texts = _Texts({initial or "": INITIAL}, {}, {})
     reads, writes, appends = texts.reads, texts.writes, texts.appends
-    has_returned = (part.ends != NEVER).tolist()
     for index, (function, argument, result) in enumerate(calls):
         if function == "read":
             text = spell(result) if spell else result
@@ -105,8 +88,6 @@ def _texts(part: Partition) -> _Texts | None:
                 if result not in EMPTY:
                     return None
                 text = ""
-            if not has_returned[index]:
-                return None
             reads.setdefault(text, []).append(index)
             continue
         text = spell((argument,) if function == "append" else argument) if spell else argument

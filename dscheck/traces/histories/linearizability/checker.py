@@ -59,16 +59,15 @@ def decide(
         results = first_turn or results
     if shortcuts and _undecided(results):
         _try_shortcuts(results)
-    searches = _PythonSearches(results, budget, deadline)
     if native and not is_long:
-        searches.run(min(NODES_BEFORE_NATIVE, nodes))
+        _search_in_python(results, min(NODES_BEFORE_NATIVE, nodes), budget, deadline)
     if native and (undecided := _undecided(results)):
         searched = search_natively([parts[number] for number in undecided], nodes, deadline=deadline, budget=budget)
         if searched is not None:
             for number, result in zip(undecided, searched, strict=True):
                 results[number] = result
             return results
-    searches.run(nodes)
+    _search_in_python(results, nodes, budget, deadline)
     return results
 
 
@@ -95,42 +94,28 @@ def _try_shortcuts(results: list[PartitionResult]) -> None:
             reported = done
 
 
-class _PythonSearches:
-    """Resumable searches of the undecided partitions, which update a list of results."""
-
-    def __init__(self, results: list[PartitionResult], budget: WorkBudget | None, deadline: float) -> None:
-        self._results = results
-        self._budget = budget
-        self._deadline = deadline
-        self._searches: dict[int, LinearizationSearch] = {}
-        self._nodes = 0
-
-    def run(self, max_nodes: int) -> None:
-        """Search in turns, until each partition is decided or has this many nodes, or until one is refuted."""
-        limit = NODES_IN_FIRST_TURN
-        while all(self._advance(number, min(limit, max_nodes)) for number in _undecided(self._results)):
-            if limit >= max_nodes or not _undecided(self._results):
+def _search_in_python(
+    results: list[PartitionResult], max_nodes: int, budget: WorkBudget | None, deadline: float
+) -> None:
+    """Search in turns, until each partition is decided or has this many nodes, or until one is refuted."""
+    searches: dict[int, LinearizationSearch] = {}
+    limit = total = 0
+    while limit < max_nodes and (undecided := _undecided(results)):
+        limit = min(max(limit * GROWTH_PER_TURN, NODES_IN_FIRST_TURN), max_nodes)
+        for number in undecided:
+            part = results[number].part
+            search = searches.pop(number, None) or LinearizationSearch(EncodedHistory(part, budget))
+            while search.verdict is None and search.nodes < limit and time.monotonic() < deadline:
+                before = search.nodes
+                search.run(min(NODES_BETWEEN_CLOCK_READS, limit - before))
+                total += search.nodes - before
+                if total % _NODES_BETWEEN_REPORTS < search.nodes - before:
+                    report_progress("search nodes", total)
+            results[number] = _search_result(part, search)
+            if search.verdict is False or time.monotonic() >= deadline:
                 return
-            limit *= GROWTH_PER_TURN
-
-    def _advance(self, number: int, limit: int) -> bool:
-        """Search one partition up to a number of nodes, and return whether to continue with the others."""
-        part = self._results[number].part
-        search = self._searches.pop(number, None)
-        search = search or LinearizationSearch(EncodedHistory(part.object, part.initial, part.items, self._budget))
-        while search.verdict is None and search.nodes < limit and time.monotonic() < self._deadline:
-            before = search.nodes
-            search.run(min(NODES_BETWEEN_CLOCK_READS, limit - search.nodes))
-            self._count(search.nodes - before)
-        self._results[number] = _search_result(part, search)
-        if search.verdict is None:
-            self._searches[number] = search
-        return search.verdict is not False and time.monotonic() < self._deadline
-
-    def _count(self, nodes: int) -> None:
-        if (self._nodes + nodes) // _NODES_BETWEEN_REPORTS > self._nodes // _NODES_BETWEEN_REPORTS:
-            report_progress("search nodes", self._nodes + nodes)
-        self._nodes += nodes
+            if search.verdict is None:
+                searches[number] = search
 
 
 def _search_result(part: Partition, search: LinearizationSearch) -> PartitionResult:
@@ -154,4 +139,4 @@ def _last_return_examined(search: LinearizationSearch) -> int:
         return search.deepest
     if not problem.object.looks_ahead:
         return len(problem.windows) - 1
-    return max([search.deepest, *(target for target, _ in problem.targets(search.deepest))])
+    return max([search.deepest, *(target for target, _ in problem.targets[search.deepest])])

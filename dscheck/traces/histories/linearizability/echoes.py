@@ -16,7 +16,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import Operation
 from dscheck.traces.histories.linearizability.checker import decide
 from dscheck.traces.histories.linearizability.partitioning import Partition
-from dscheck.traces.histories.linearizability.program_order import ProgramSearch, ProgramStep, programs_of
+from dscheck.traces.histories.linearizability.program_order import ProgramSearch
 from dscheck.traces.histories.models.containers import COUNTER, Counter, count_after, is_numeric_echo
 from dscheck.traces.histories.models.object_type import Call, State
 
@@ -81,13 +81,7 @@ def _cannot_be_counts(parts: Sequence[Partition], name: str, in_real_time: bool)
 
 def _lacks_sequential_order(part: Partition) -> bool:
     """Whether a lossy counter is shown to have no legal order that respects only each process's own."""
-    if _reads_a_count_out_of_reach(part):
-        return True
-    programs = programs_of(
-        ProgramStep(index, 0, item.call, item.returned is None, operation.process)
-        for index, (operation, item) in enumerate(zip(part.operations, part.items, strict=True))
-    )
-    return ProgramSearch(part.object, [part.initial], programs).run(_SEQUENTIAL_NODES + len(part)) is False
+    return _reads_a_count_out_of_reach(part) or ProgramSearch([part]).run(_SEQUENTIAL_NODES + len(part)) is False
 
 
 def _reads_a_count_out_of_reach(part: Partition) -> bool:

@@ -105,10 +105,10 @@ def explain(
         if index in shown
     ]
     culprit = witness(operation, _IMPOSSIBLE)
-    events = (culprit, *[*others, *_writers(part, contradiction)][:MAX_OPERATIONS])
     core = (*others, witness(operation, instead) if results else culprit)
+    alternatives = tuple(map(format_value, results))
     reason = "\n".join([heading, *orders, *details])
-    return Explanation(reason, events, orders, core, contradiction.minimal, tuple(map(format_value, results)))
+    return Explanation(reason, (culprit, *others), orders, core, contradiction.minimal, alternatives)
 
 
 def _state_refusing(part: Partition, state: Hashable, index: int) -> str:
@@ -200,14 +200,6 @@ def _ruled_out(part: Partition, last: int, failed: OperationTable) -> Iterator[s
     if not writers.any() and not failed_writes and _is_overwritten(part):
         origin = ", which is the initial value" if needed[0] == part.initial else ""
         yield f"no operation writes {format_value(needed[0])}{origin}"
-
-
-def _writers(part: Partition, contradiction: Contradiction) -> Iterator[Witness]:
-    """Yield the relaxed operations that write a value that the contradiction reads."""
-    needed = {_value(part.item(index).call, written=False) for index in contradiction.operations} - {None}
-    for index in contradiction.helpers:
-        if _value(part.item(index).call, written=True) in needed:
-            yield witness(part.operations[index], "may take effect at any time from its invocation")
 
 
 def _value(call: Call, *, written: bool) -> Hashable:

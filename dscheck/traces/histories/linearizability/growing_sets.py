@@ -6,6 +6,7 @@ was read.
 """
 
 from collections.abc import Hashable
+from typing import Any
 
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult, is_linearization, real_time_violation
@@ -18,22 +19,20 @@ def growing_set(part: Partition) -> PartitionResult | None:
     if part.object.name != "set":
         return None
     adders: dict[Hashable, int] = {}
-    reads: list[int] = []
+    reads: dict[int, Any] = {}  # the elements that each one saw
     for index, item in enumerate(part.items):
         call = item.call
         is_new = call.argument not in adders and call.argument not in part.initial
         if call.function == "read":
-            reads.append(index)
+            reads[index] = call.result
         elif call.function == "add" and call.result is not False and is_new:
             adders[call.argument] = index
         else:
             return None
-    reads.sort(key=lambda index: len(_seen(part, index)))
     order: list[int] = []
     present: frozenset[Hashable] = part.initial
     before: int | None = None
-    for read in reads:
-        seen = _seen(part, read)
+    for read, seen in sorted(reads.items(), key=lambda entry: len(entry[1])):
         if not present <= seen:
             conflicting = (read,) if before is None else (before, read)
             return PartitionResult(part, False, METHOD, conflicting=conflicting)
@@ -50,8 +49,3 @@ def growing_set(part: Partition) -> PartitionResult | None:
         between = (index for index in order[wrong[0] : wrong[1] + 1] if part.items[index].returned is not None)
         return PartitionResult(part, False, METHOD, conflicting=tuple(between))
     return PartitionResult(part, True, METHOD, order=tuple(order)) if is_linearization(part, order) else None
-
-
-def _seen(part: Partition, index: int) -> frozenset[Hashable]:
-    seen: frozenset[Hashable] = part.items[index].call.result  # type: ignore[assignment]
-    return seen

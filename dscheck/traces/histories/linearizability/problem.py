@@ -7,11 +7,13 @@ per slot records which pending operations have taken effect.
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
+from functools import cached_property
 from math import inf
 
 from dscheck.base.limits import WorkBudget
 from dscheck.base.record import record
-from dscheck.traces.histories.models.object_type import Call, Item, ObjectType, State
+from dscheck.traces.histories.linearizability.partitioning import Partition
+from dscheck.traces.histories.models.object_type import Call, State
 
 _LOOK_AHEAD = 3  # the number of upcoming reads that must stay reachable
 _WORK_PER_ITEM = 8
@@ -43,29 +45,25 @@ class Window:
 class EncodedHistory:
     """The history of one object, with numbered calls and states and a memoized transition function."""
 
-    def __init__(
-        self, kind: ObjectType, initial: State, items: Sequence[Item], budget: WorkBudget | None = None
-    ) -> None:
+    def __init__(self, part: Partition, budget: WorkBudget | None = None) -> None:
         self.budget = budget or WorkBudget()
-        self.budget.spend(_WORK_PER_ITEM * len(items))
-        self.object = kind
-        self.items = items = tuple(items)
-        self.calls: list[Call] = []
-        self.states: list[State] = [initial]
+        self.budget.spend(_WORK_PER_ITEM * len(part))
+        self.object = part.object
+        self.items = part.items
+        self.calls, kinds = part.distinct_calls
+        self.states: list[State] = [part.initial]
         self.windows: list[Window] = []
-        self.slots: list[int] = [0] * len(items)
-        self._state_number: dict[State, int] = {initial: 0}
-        self._next: list[dict[int, tuple[int, ...]]] = []
-        self._possible = kind.foresight(items, initial)
-        self._expiries = kind.expiries(items, initial)
-        self._kinds = self._number_calls()
-        self._by_call = sorted(range(len(items)), key=lambda index: items[index].called)
-        self._calls = [items[index].called for index in self._by_call]
-        self._targets: list[tuple[tuple[int, int], ...]] | None = None
-        self._holders: dict[int, list[int]] = {}
+        self.slots: list[int] = [0] * len(part)
+        self._state_number: dict[State, int] = {part.initial: 0}
+        self._next: list[dict[int, tuple[int, ...]]] = [{} for _ in self.calls]
+        self._possible = self.object.foresight(self.items, part.initial)
+        self._expiries = self.object.expiries(self.items, part.initial)
+        self._kinds: list[int] = kinds.tolist()
+        self._called: list[int] = part.called.tolist()
+        self._holders: dict[int, list[int]] = {}  # the operations that occupy each slot, one after the other
         self._available: dict[tuple[int, int], list[Call]] = {}
-        self._keeps = [kind.keeps_state(call) for call in self.calls]
-        self._make_windows()
+        self._keeps = [self.object.keeps_state(call) for call in self.calls]
+        self._make_windows(part.by_return().tolist())
 
     @property
     def foresees(self) -> bool:
@@ -86,11 +84,16 @@ class EncodedHistory:
             )
         return successors
 
-    def targets(self, window: int) -> tuple[tuple[int, int], ...]:
-        """Return the next read-only operations to return, as (window, slot). The slot is 0 if not yet invoked."""
-        if self._targets is None:
-            self._targets = self._find_targets()
-        return self._targets[window]
+    @cached_property
+    def targets(self) -> list[list[tuple[int, int]]]:
+        """For each window, the next read-only operations to return, as (window, slot). 0 is one not yet invoked."""
+        reads = [(number, window) for number, window in enumerate(self.windows) if self._keeps[window.kind]]
+        targets = []
+        for number, window in enumerate(self.windows):
+            first, now = bisect_left(reads, (number,)), self.items[window.item].end
+            ahead = reads[first : first + _LOOK_AHEAD]
+            targets.append([(target, read.bit if self._called[read.item] < now else 0) for target, read in ahead])
+        return targets
 
     def in_reach(self, window: int, state: int, target: int) -> bool:
         """Whether the operation that returns in the target window may still become legal from this state."""
@@ -99,35 +102,16 @@ class EncodedHistory:
             kinds = {kind for kind, _ in self.windows[window].choices}
             now = self.items[self.windows[window].item].end
             until = self.items[self.windows[target].item].end
-            entering = slice(bisect_right(self._calls, now), bisect_left(self._calls, until))
-            kinds |= {self._kinds[operation] for operation in self._by_call[entering]}
+            kinds.update(self._kinds[bisect_right(self._called, now) : bisect_left(self._called, until)])
             available = self._available[window, target] = [self.calls[kind] for kind in kinds if not self._keeps[kind]]
         self.budget.spend(_WORK_PER_STEP + len(available) // 4)
         return self.object.reachable(self.states[state], self.calls[self.windows[target].kind], available)
 
-    def _find_targets(self) -> list[tuple[tuple[int, int], ...]]:
-        targets: list[tuple[tuple[int, int], ...]] = []
-        ahead: list[int] = []  # the windows of upcoming read-only operations, nearest last
-        for number in range(len(self.windows) - 1, -1, -1):
-            here = self.windows[number]
-            now = self.items[here.item].end
-            if self._keeps[here.kind]:
-                ahead.append(number)
-            nearest = ahead[: -_LOOK_AHEAD - 1 : -1]
-            ends = [self.windows[target] for target in nearest]
-            bits = [target.bit if self.items[target.item].called < now else 0 for target in ends]
-            targets.append(tuple(zip(nearest, bits, strict=True)))
-        targets.reverse()
-        return targets
-
     def item_in(self, window: int, bit: int) -> int:
         """Return the operation that occupies a slot in a window."""
-        if not self._holders:
-            for index in self._by_call:
-                self._holders.setdefault(self.slots[index], []).append(index)
         now = self.items[self.windows[window].item].end
         holders = self._holders[bit]
-        return holders[bisect_left(holders, now, key=lambda index: self.items[index].called) - 1]
+        return holders[bisect_left(holders, now, key=self._called.__getitem__) - 1]
 
     def _number(self, state: State) -> int:
         number = self._state_number.setdefault(state, len(self.states))
@@ -135,28 +119,18 @@ class EncodedHistory:
             self.states.append(state)
         return number
 
-    def _number_calls(self) -> list[int]:
-        numbers: dict[Call, int] = {}
-        kinds = [numbers.setdefault(item.call, len(numbers)) for item in self.items]
-        self.calls = list(numbers)
-        self._next = [{} for _ in self.calls]
-        return kinds
-
-    def _make_windows(self) -> None:
-        returns = [(item.returned, index) for index, item in enumerate(self.items) if item.returned is not None]
+    def _make_windows(self, by_return: Sequence[int]) -> None:
         pending: dict[int, None] = {}
         free: list[int] = []
-        following = taken = optional = 0
-        for position, index in sorted(returns):
-            while following < len(self._by_call) and self.items[self._by_call[following]].called < position:
-                entering = self._by_call[following]
-                following += 1
+        invoked = optional = 0
+        for index in by_return:
+            position = self.items[index].end
+            first, invoked = invoked, bisect_left(self._called, position)
+            for entering in range(first, invoked):
                 if self.items[entering].returned is None and self._keeps[self._kinds[entering]]:
                     continue  # An optional read-only operation constrains nothing.
-                if not free:
-                    free.append(1 << taken)
-                    taken += 1
-                self.slots[entering] = free.pop()
+                self.slots[entering] = free.pop() if free else 1 << len(self._holders)
+                self._holders.setdefault(self.slots[entering], []).append(entering)
                 pending[entering] = None
                 optional |= self.slots[entering] if self.items[entering].returned is None else 0
             if self._expiries:  # An expired operation keeps its slot, because nodes record whether it took effect.

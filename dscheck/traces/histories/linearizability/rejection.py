@@ -3,7 +3,7 @@
 Each stage has a work budget. The rejection stands when a budget or a limit runs out.
 """
 
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
@@ -17,11 +17,12 @@ from dscheck.traces.histories.linearizability.explanation import explain, explai
 from dscheck.traces.histories.linearizability.first_violation import earlier_violations, with_reason
 from dscheck.traces.histories.linearizability.order_replay import prefix_order
 from dscheck.traces.histories.linearizability.partitioning import Partition, partition
-from dscheck.traces.histories.linearizability.result import PartitionResult
+from dscheck.traces.histories.linearizability.result import PartitionResult, verdict_of
 from dscheck.traces.histories.linearizability.shrinking import shrink_refutation
 from dscheck.traces.histories.linearizability.timeline import TimelineBuilder
 from dscheck.traces.histories.models.containers import COUNTER, DECREMENT, DRAIN, QUEUE, RETURNS_PREVIOUS
-from dscheck.traces.histories.models.object_type import Assumptions, ObjectType, format_value
+from dscheck.traces.histories.models.object_type import format_value
+from dscheck.traces.histories.models.registers import EMPTY
 
 # Work budgets, in the units of `WorkBudget`. Locating the first violation repeats the check on a few prefixes, so its
 # budget also grows with the history and with the work that the verdict took.
@@ -41,8 +42,6 @@ def rejection(
     history: OperationTable,
     verdict_work: int,
     builder: TimelineBuilder | None,
-    *,
-    allows_wildcards: bool,
 ) -> TraceFinding:
     """Explain a rejection as well as the budgets and the limits allow.
 
@@ -52,7 +51,6 @@ def rejection(
         history: all operations.
         verdict_work: the work that the results took.
         builder: builds the timeline, if one is wanted.
-        allows_wildcards: a read of null is a wildcard, provided that the initial value is not null.
     """
     refuted = next(result for result in results if result.linearizable is False)
     location_work = _LOCATION_WORK_PER_OPERATION * len(history.effective)
@@ -77,7 +75,7 @@ def rejection(
         else:
             explanation = explain_briefly(refuted, order, WorkBudget(_WORK_PER_STAGE))
         with suppress(BudgetExhausted):
-            hint = _configuration_hint(refuted, WorkBudget(location_work), allows_wildcards=allows_wildcards)
+            hint = _initial_value_hint(refuted) or _previous_value_hint(refuted.part, WorkBudget(location_work))
         timelines = builder.rejected(refuted, explanation, order) if builder else ()
     explanation = explanation or explain_briefly(refuted, None, WorkBudget())
     model = refuted.part.object
@@ -102,38 +100,33 @@ def rejection(
     )
 
 
-def _configuration_hint(refuted: PartitionResult, budget: WorkBudget, *, allows_wildcards: bool) -> str:
-    """Return a sentence about an option that makes the refuted object linearizable, or an empty string.
-
-    Raises:
-        BudgetExhausted: the budget ran out.
-    """
+def _initial_value_hint(refuted: PartitionResult) -> str:
+    """Suggest --initial if the impossible operation is the first to show a value of some register."""
     part = refuted.part
-    if part.object is COUNTER:
-        return _previous_value_hint(part, budget)
-    initial = None if part.assumed.given else part.object.guess_initial(part.operations.distinct.representatives)
-    if initial is None:
-        return ""
-    assumed = Assumptions(initial, given=True, null_is_wildcard=allows_wildcards)
-    if not _is_linearizable(part.operations, part.object, assumed, budget):
-        return ""
-    return (
-        f"The initial value was assumed to be nil. With {format_value(initial)}, which was read first, this object is "
-        "linearizable; --initial sets it."
-    )
+    refused, model = part.item(refuted.culprit), part.object
+
+    def is_untouched(key: Hashable) -> bool:
+        touches = part.where(lambda call: any(at == key and value is not None for _, at, value in model.accesses(call)))
+        return model.contents(part.initial, key) is None and not (touches & (part.ends < refused.called)).any()
+
+    for verb, key, value in () if part.assumed.given else model.accesses(refused.call):
+        if verb == "read" and value not in EMPTY and is_untouched(key):
+            return (
+                f"The initial value was assumed to be nil. If {format_value(value)} was there before, pass --initial."
+            )
+    return ""
 
 
 def _previous_value_hint(part: Partition, budget: WorkBudget) -> str:
+    """Suggest renamings that make a counter linearizable. Raise `BudgetExhausted` if the budget runs out."""
     names = sorted((part.assumed.numeric_results & COUNTER.updates) - RETURNS_PREVIOUS)
+    if part.object is not COUNTER or not names:
+        return ""
     words = {name: "fetch-sub" if name in DECREMENT else "fetch-add" for name in names}
     renamed = part.operations.changed(
         lambda operation: replace(operation, function=words.get(operation.function.lower(), operation.function))
     )
-    if not words or not _is_linearizable(renamed, COUNTER, part.assumed, budget):
+    if not verdict_of(decide(partition(renamed, COUNTER, part.assumed), budget=budget)):
         return ""
     options = shell_command(part for name, word in words.items() for part in ("--word", f"{name}={word}"))
     return f"Updates were assumed to return the new value. If they return the previous value, pass {options}."
-
-
-def _is_linearizable(operations: OperationTable, model: ObjectType, assumed: Assumptions, budget: WorkBudget) -> bool:
-    return all(result.linearizable for result in decide(partition(operations, model, assumed), budget=budget))

@@ -150,7 +150,7 @@ class LinearizationSearch:
     def _may_return(self, node: Node) -> bool:
         """Whether the upcoming reads that are not yet linearized are still reachable."""
         passed, state, mask = node
-        for target, bit in self.problem.targets(passed):
+        for target, bit in self.problem.targets[passed]:
             if mask & bit:
                 continue
             reachable = self._in_reach.get((passed, state, target))

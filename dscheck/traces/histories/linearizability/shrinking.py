@@ -11,10 +11,12 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import filterfalse, islice
+from typing import TypeVar
 
 from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.base.record import record
 from dscheck.traces.events.arrays import grouped_order, np
+from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.native_search import NativeTrials
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.problem import EncodedHistory
@@ -27,6 +29,8 @@ _NATIVE_NODE_FACTOR = 10  # The native search counts more of its nodes, and they
 _WORK_PER_NATIVE_TRIAL = 100
 _SHORT_HISTORY = 6  # operations, few enough to try all their orders
 
+_Element = TypeVar("_Element")
+
 
 @record
 class Contradiction:
@@ -34,12 +38,10 @@ class Contradiction:
 
     Attributes:
         operations: their indices, in the order of their returns.
-        helpers: the relaxed operations that may have taken effect before the last return.
         minimal: shrinking ran to completion within its budget.
     """
 
     operations: tuple[int, ...]
-    helpers: tuple[int, ...]
     minimal: bool
 
 
@@ -76,7 +78,7 @@ def shrink(part: Partition, candidates: Sequence[int], budget: WorkBudget | None
     return contradiction or _Shrinking(part, budget, native, repeatable=False).shrink(by_return)
 
 
-def minimize(kept: list[int], suffice: Callable[[list[int]], bool]) -> list[int]:
+def minimize(kept: list[_Element], suffice: Callable[[list[_Element]], bool]) -> list[_Element]:
     """Remove chunks of decreasing size from a list, as long as the remainder still suffices."""
     size = max(len(kept) // 2, 1)
     while True:
@@ -98,7 +100,6 @@ class _Shrinking:
         self._budget = budget
         self._repeatable = repeatable
         self._smallest: list[int] = []
-        self._helpers: tuple[int, ...] = ()
         self._native = native
         calls, kinds = part.distinct_calls
         ends = np.bincount(kinds).cumsum().tolist()
@@ -115,7 +116,7 @@ class _Shrinking:
             if (suffix := self._latest(candidates)) is not None:
                 minimize(suffix, self._is_impossible)
                 minimal = True
-        return Contradiction(tuple(self._smallest), self._helpers, minimal) if self._smallest else None
+        return Contradiction(tuple(self._smallest), minimal) if self._smallest else None
 
     def _latest(self, candidates: Sequence[int]) -> list[int] | None:
         """Return the shortest contradictory suffix of the candidates, among lengths that are powers of two."""
@@ -132,17 +133,16 @@ class _Shrinking:
         nodes = NODES_FOR_FULL_HISTORY if last_chance else NODES_PER_TRIAL
         helpers = self._relaxed(required)
         if self._native is None:
-            part = self._part
-            items = [*map(part.item, required), *(replace(part.item(index), returned=None) for index in helpers)]
-            search = LinearizationSearch(EncodedHistory(part.object, part.initial, items, self._budget))
-            is_refuted = search.run(nodes) is False
+            indices = np.sort([*required, *helpers])
+            trial = self._part.select(indices)
+            trial = replace(trial, ends=np.where(np.isin(indices, helpers), NEVER, trial.ends))
+            is_refuted = LinearizationSearch(EncodedHistory(trial, self._budget)).run(nodes) is False
         else:
             self._budget.spend(_WORK_PER_NATIVE_TRIAL + len(required))
             nodes *= _NATIVE_NODE_FACTOR
             is_refuted = self._native.refute(required, helpers, nodes, self._budget, repeatable=self._repeatable)
         if is_refuted:
             self._smallest = list(required)
-            self._helpers = tuple(helpers)
         return is_refuted
 
     def _relaxed(self, required: Sequence[int]) -> list[int]:

@@ -9,174 +9,115 @@ indeterminate operation takes part only if its value was observed.
 """
 
 import itertools
-from collections.abc import Callable, Hashable, Iterable, Sequence
-from dataclasses import field
+from collections.abc import Hashable, Iterable, Sequence
 from typing import Any
 
-from dscheck.base.record import record
 from dscheck.traces.events.arrays import np
+from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult, is_linearization, real_time_violation
-from dscheck.traces.histories.models.registers import EMPTY, Written
+from dscheck.traces.histories.models.registers import EMPTY, Cell, Written
 
 METHOD = "zones of unique written values"
-OBJECTS = frozenset({"register", "cas-register", "kv"})
 INITIAL = -1  # a virtual write of the initial value, before all operations
 
 
-@record
-class _Uses:
-    """For each value: its writer, its readers, and the compare-and-set operations that replace it."""
+class Chains:
+    """Sequences of operations that nothing can interrupt: a write, the updates that build on it, and their reads.
 
-    writer: dict[Hashable, int]
-    readers: dict[Hashable, list[int]] = field(default_factory=dict)
-    replacers: dict[Hashable, list[int]] = field(default_factory=dict)
+    Attributes:
+        readers: for an update, the reads that see it last, in invocation order.
+        following: for an update, the one that builds on it.
+        revealed_by: for an update, a completed operation that shows that it took effect.
+    """
+
+    def __init__(self, part: Partition, method: str) -> None:
+        self._part = part
+        self._method = method
+        self.readers: dict[int, list[int]] = {}
+        self.following: dict[int, int] = {}
+        self.revealed_by: dict[int, int] = {}
+
+    def refuted(self, *operations: int) -> PartitionResult:
+        """Return the refutation by some operations, and by those that reveal them."""
+        named = {shown for one in operations for shown in (one, self.revealed_by.get(one, one))}
+        completed = sorted(one for one in named if one != INITIAL and self._part.ends[one] != NEVER)
+        return PartitionResult(self._part, False, self._method, conflicting=tuple(completed))
+
+    def decide(self, heads: Iterable[int]) -> PartitionResult | None:
+        """Decide whether the chain of `INITIAL`, and then those of some updates, can be linearized in some order."""
+        part = self._part
+        initial = self._chain(INITIAL)[1:]
+        others = [self._chain(head) for head in heads if head in self.revealed_by or part.ends.item(head) != NEVER]
+        sizes = np.fromiter(map(len, others), int)
+        members = np.fromiter(itertools.chain.from_iterable(others), int)
+        first_returns = np.minimum.reduceat(part.ends[members], sizes.cumsum() - sizes, dtype=int)
+        last_calls = np.maximum.reduceat(part.called[members], sizes.cumsum() - sizes, dtype=int)
+        # A chain must precede another if its first return precedes the other's last invocation. Unless the converse is
+        # true too, the sum of its two positions is then smaller. So this order respects real time if any does.
+        ranked = members[np.argsort((first_returns + last_calls).repeat(sizes), kind="stable")]
+        order = np.concatenate([np.array(initial, int), ranked]).data
+        if (positions := real_time_violation(part, order)) is None:
+            return PartitionResult(part, True, self._method, order=order) if is_linearization(part, order) else None
+        operations = [order[position] for position in positions]
+        if len(clashing := [chain for chain in (initial, *others) if any(one in chain for one in operations)]) > 1:
+            for chain in clashing:
+                operations += chain[0], min(chain, key=part.ends.item), max(chain, key=part.called.item)
+        return self.refuted(*operations)
+
+    def _chain(self, update: int | None) -> list[int]:
+        operations = []
+        while update is not None:
+            operations.append(update)
+            operations += self.readers.get(update, ())
+            update = self.following.get(update)
+        return operations
 
 
 def unique_writes(part: Partition) -> PartitionResult | None:
     """Decide a register history with unique values and no failed comparison. Return None for any other history."""
-    if part.object.name not in OBJECTS:
+    if not isinstance(part.object, Cell):
         return None
-    uses = _uses(part)
-    if uses is None:
+    calls = part.calls_at(range(len(part)))
+    if (writers := _writers(part, calls)) is None:
         return None
-    unwritten = next((operation for value, operation in _needs(part, uses) if value not in uses.writer), None)
-    if unwritten is not None:
-        return _refuted(part, uses, [unwritten])
-    kept = _taking_part(part, uses)
-    chains: list[list[int]] = []
-    placed: set[int] = set()
-    for value, writer in uses.writer.items():
-        if writer in kept and (writer == INITIAL or part.items[writer].call.function == "write"):
-            chain = _chain(part, uses, kept, value)
-            if isinstance(chain, PartitionResult):
-                return chain
-            placed.update(chain)
-            chains.append(chain)
-    if cycle := kept - placed:  # These compare-and-set operations depend on each other in a cycle.
-        return _refuted(part, uses, cycle)
-    return order_chains(part, chains, METHOD, lambda operation: [_seen(part, uses, operation)])
+    chains = Chains(part, METHOD)
+    for completed in np.flatnonzero(part.ends != NEVER).tolist():
+        operation = completed
+        while operation not in chains.revealed_by:  # from an operation to the one whose value it needs
+            chains.revealed_by[operation] = completed
+            if operation == INITIAL or calls[operation].function == "write":
+                break
+            source = writers.get(_needed(calls[operation]))
+            if source is None or chains.revealed_by.get(source) == completed:  # no writer, or a cycle
+                return chains.refuted(operation)
+            if part.object.keeps_state(calls[operation]):
+                chains.readers.setdefault(source, []).append(operation)
+            elif chains.following.setdefault(source, operation) != operation:
+                return chains.refuted(operation, chains.following[source])
+            operation = source
+    return chains.decide(index for index, call in enumerate(calls) if call.function == "write")
 
 
-def _uses(part: Partition) -> _Uses | None:
-    """Index the operations by value. Return None if this method does not apply."""
-    uses = _Uses({part.initial: INITIAL})
-    for index, item in enumerate(part.items):
-        call = item.call
-        if call.function == "read":
-            uses.readers.setdefault(call.result, []).append(index)
-            continue
-        if call.function not in ("write", "cas") or call.result is False:
+def _needed(call: Any) -> Hashable:
+    """Return the value that a read or a compare-and-set needs to find."""
+    value: Hashable = call.result if call.function == "read" else call.argument[0]
+    return value
+
+
+def _writers(part: Partition, calls: Sequence[Any]) -> dict[Hashable, int] | None:
+    """Return the only possible source of each value, or None if this method does not apply."""
+    writers = {part.initial: INITIAL}
+    for index, call in enumerate(calls):
+        if call.function not in ("read", "write", "cas") or call.result is False:
             return None
-        argument: Any = call.argument
-        new = argument
-        if call.function == "cas":
-            compared, new = argument
-            if compared == new:
-                if item.returned is not None:
-                    uses.readers.setdefault(new, []).append(index)
-                continue
-            uses.replacers.setdefault(compared, []).append(index)
-        if new in uses.writer:
-            return None
-        uses.writer[new] = index
-    if Written.NIL in uses.writer:
-        return None
-    # The argument needs each read to have one possible source. A cell that is unwritten, initially or after a delete,
-    # can be read as any empty value.
-    for empty in EMPTY[1:] if None in uses.writer else ():
-        if empty in uses.replacers or (empty in uses.readers and empty in uses.writer):
-            return None
-        if empty in uses.readers:
-            uses.readers.setdefault(None, []).extend(uses.readers.pop(empty))
-    return uses
-
-
-def _needs(part: Partition, uses: _Uses) -> list[tuple[Hashable, int]]:
-    """Return the values that completed operations observe, each with such an operation."""
-    observed = [(value, reads[0]) for value, reads in uses.readers.items()]
-    for value, replacers in uses.replacers.items():
-        observed += [(value, operation) for operation in replacers if part.items[operation].returned is not None]
-    return observed
-
-
-def _taking_part(part: Partition, uses: _Uses) -> set[int]:
-    """Return the completed writers, and transitively the indeterminate writers whose values were observed."""
-    kept = {INITIAL}
-    kept.update(
-        operation for operation in uses.writer.values() if operation >= 0 and part.items[operation].returned is not None
-    )
-    waiting = [value for value, _ in _needs(part, uses)]
-    while waiting:
-        writer = uses.writer.get(waiting.pop(), INITIAL)
-        if writer not in kept:
-            kept.add(writer)
-            argument: Any = part.items[writer].call.argument
-            if part.items[writer].call.function == "cas":
-                waiting.append(argument[0])
-    return kept
-
-
-def _chain(part: Partition, uses: _Uses, kept: set[int], value: Hashable) -> list[int] | PartitionResult:
-    """Return the ordered operations on the chain that starts with a value, or a refutation."""
-    chain = [uses.writer[value]]
-    while True:
-        chain += sorted(uses.readers.get(value, ()))
-        replacers = [operation for operation in uses.replacers.get(value, ()) if operation in kept]
-        if len(replacers) > 1:
-            return _refuted(part, uses, replacers[:2])
-        if not replacers:
-            break
-        chain += replacers
-        argument: Any = part.items[replacers[0]].call.argument
-        value = argument[1]
-    return chain
-
-
-def _refuted(part: Partition, uses: _Uses, operations: Iterable[int]) -> PartitionResult:
-    seen = {_seen(part, uses, operation) for operation in operations}
-    return PartitionResult(part, False, METHOD, conflicting=tuple(sorted(seen)))
-
-
-def _seen(part: Partition, uses: _Uses, index: int) -> int:
-    """Return the operation if it completed, or else a completed operation that observed its effect."""
-    while index >= 0 and part.items[index].returned is None:
-        argument: Any = part.items[index].call.argument
-        value = argument[1] if part.items[index].call.function == "cas" else argument
-        if value in uses.readers:
-            return uses.readers[value][0]
-        replacers = uses.replacers.get(value)
-        if not replacers:
-            break
-        index = next((operation for operation in replacers if part.items[operation].returned is not None), replacers[0])
-    return index
-
-
-def order_chains(
-    part: Partition, chains: Iterable[Sequence[int]], method: str, evidence: Callable[[int], Iterable[int]]
-) -> PartitionResult | None:
-    """Decide whether sequences of operations can be linearized one after the other, each without interruption.
-
-    Args:
-        part: the history.
-        chains: the sequences. The first begins with `INITIAL`, and stays first.
-        method: the name of the calling method.
-        evidence: returns the completed operations that show that an operation took effect at its place in a chain.
-    """
-    initial, *others = chains
-    sizes = np.fromiter(map(len, others), int)
-    members = np.fromiter(itertools.chain.from_iterable(others), int)
-    first_returns = np.minimum.reduceat(part.ends[members], sizes.cumsum() - sizes, dtype=int)
-    last_calls = np.maximum.reduceat(part.called[members], sizes.cumsum() - sizes, dtype=int)
-    # A chain must precede another if its first return precedes the other's last invocation. Unless the converse is true
-    # too, the sum of its two positions is then smaller. So this order respects real time if any does.
-    ranked = members[np.argsort((first_returns + last_calls).repeat(sizes), kind="stable")]
-    order = np.concatenate([np.array(initial[1:], int), ranked]).data
-    if (positions := real_time_violation(part, order)) is None:
-        return PartitionResult(part, True, method, order=order) if is_linearization(part, order) else None
-    operations = [order[position] for position in positions]
-    if len(clashing := [chain for chain in (initial[1:], *others) if any(one in chain for one in operations)]) > 1:
-        for chain in clashing:
-            operations += chain[0], min(chain, key=part.ends.item), max(chain, key=part.called.item)
-    named = {shown for operation in operations for shown in evidence(operation)}
-    return PartitionResult(part, False, method, conflicting=tuple(sorted(named)))
+        if not part.object.keeps_state(call):
+            value = call.argument[1] if call.function == "cas" else call.argument
+            if value is Written.NIL or writers.setdefault(value, index) != index:
+                return None
+    # A cell that is unwritten, initially or after a delete, can be read as any empty value.
+    if None in writers:
+        for empty in {_needed(call) for call in calls if call.function != "write"}.intersection(EMPTY):
+            if writers.setdefault(empty, writers[None]) != writers[None]:
+                return None
+    return writers

@@ -271,10 +271,6 @@ class ObjectType(ABC):
         """Return the model's own reason why a call is illegal in a state, or "" if it gives none."""
         return ""
 
-    def guess_initial(self, operations: Sequence[Operation]) -> Any:
-        """Return a value that was read before any operation could have written it, or None."""
-        return None
-
 
 def spellings(operations: Mapping[str, _Defined], words: Mapping[str, str]) -> dict[str, _Defined]:
     """Return the operations of a user's model by every lower-case spelling that a history may use."""

@@ -288,23 +288,6 @@ class Cell(ObjectType):
             case _:
                 return None
 
-    def guess_initial(self, operations: Sequence[Operation]) -> Any:
-        if not self.finite:
-            return None  # Appends produce values that no operation writes.
-        first_write: dict[Hashable, int] = {}
-        for operation in operations:
-            new = operation.argument
-            if operation.function.lower() in COMPARE:
-                new = new[1] if isinstance(new, tuple) and len(new) == 2 else None
-            if operation.function.lower() not in READ:
-                first_write.setdefault(initial_cell(new), operation.call)
-        for operation in operations:
-            if operation.returned is not None and operation.function.lower() in READ:
-                value = initial_cell(operation.result)
-                if value is not None and first_write.get(value, operation.returned) >= operation.returned:
-                    return value
-        return None
-
 
 def _compare_and_set(operation: Operation) -> Call:
     if not isinstance(operation.argument, tuple) or len(operation.argument) != 2:

@@ -329,23 +329,5 @@ class MultiRegister(ObjectType):
         keys = dict.fromkeys(key for function, key, _ in _steps(call) if function == "read")
         return "the registers are " + ", ".join(f"{key} = {format_value(self.contents(state, key))}" for key in keys)
 
-    def guess_initial(self, operations: Sequence[Operation]) -> Any:
-        first_write: dict[tuple[Hashable, Hashable], int] = {}
-        lists: set[Hashable] = set()
-        reads: list[tuple[int, Hashable, Hashable]] = []
-        for operation in operations:
-            for function, key, value in micro_operations(operation):
-                if function == "write":
-                    first_write.setdefault((key, value), operation.call)
-                elif function == "append":
-                    lists.add(key)
-                elif operation.returned is not None and value is not None:
-                    reads.append((operation.returned, key, value))
-        initial: dict[Hashable, Hashable] = {}
-        for returned, key, value in sorted(reads, key=lambda read: read[0]):
-            if key not in lists and first_write.get((key, value), returned) >= returned:
-                initial.setdefault(key, value)
-        return initial or None
-
 
 MULTI_REGISTER = MultiRegister()
