@@ -16,9 +16,12 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from datetime import datetime, timedelta
-from itertools import count
+from itertools import count, product
 from pathlib import Path
+from statistics import median
+from subprocess import PIPE
 from typing import Any, NamedTuple
 
 from processes import measured
@@ -28,15 +31,38 @@ START = datetime(2026, 3, 14)
 DRAFT_LINES = 4000  # for each megabyte that is asked for
 MAPPING = "node = worker\nts = time\nlock = resource\nhold = msg\n  lock acquired -> true\n  lock released -> false\n"
 JSON_LOOP = "import json, sys\nfor line in open(sys.argv[1], encoding='utf-8'): json.loads(line[line.index('{'):])"
+# Each statement records two events.
+RECORDING_CALLS = {
+    "call": "with recorder.call(node, 'write', value, key=key) as call: call.ok(value)",
+    "operation": "for kind in ('invoke', 'ok'): recorder.operation(node, kind, 'write', value, key)",
+    "transaction": "with recorder.transaction(node) as open: open.read(key, value); open.write(key, value)",
+    "event": "recorder.event(node, 'put', args={'value': value}); recorder.event(node, 'store', value=value)",
+    "message": "recorder.receive('s', recorder.send(node, 's', 'Put', args={'value': value}), value=value)",
+    "lock": "with recorder.holding(node, key): pass",
+    "role": "recorder.leader(node, n); recorder.role(node, 'follower', n)",
+}
+RECORDED_VALUES = {
+    "int": "n",
+    "text": "f'v{n}'",
+    "list": "[n, n + 1]",
+    "dict": "{'id': n, 'name': f'v{n}'}",
+    "nested dict": "{'id': n, 'paid': True, 'user': {'name': f'v{n}', 'city': 'Oslo'}, 'items': [n, 2], 'sum': 1.5}",
+}
+# Answers each line `stream<TAB>statement<TAB>value` with the microseconds per event of one more round.
 RECORDING = """
 import sys, time, dscheck
-recorder, value = dscheck.TraceRecorder(stream_to=sys.argv[2] or None), eval("lambda n: " + sys.argv[1])
-start = time.process_time()
-for n in range(20_000):
-    with recorder.call(f"c{n % 5}", "write", value(n), key=f"k{n % 10}") as call:
-        call.ok(value(n))
-print((time.process_time() - start) / 40_000 * 1e6)
+ROUND = "for n in range(first, first + 500):\\n node, key, value = f'c{n % 5}', f'k{n % 10}', VALUE\\n STATEMENT"
+case = None
+for line in sys.stdin:
+    if line != case:
+        case, first, (stream, statement, value) = line, 0, line[:-1].split("\\t")
+        recorder = dscheck.TraceRecorder(stream_to=stream or None)
+        code = compile(ROUND.replace("VALUE", value).replace("STATEMENT", statement), "round", "exec")
+    first, start = first + 500, time.process_time()
+    exec(code)
+    print((time.process_time() - start) / 1000 * 1e6, flush=True)
 """
+RECORDING_ROUNDS = 9
 
 Message = tuple[str, dict[str, Any]]
 
@@ -199,16 +225,34 @@ def time_growth(path: Path, size: float) -> None:
     time_json_loop(path)
 
 
-def time_recorder(folder: Path, baseline: Path | None, runs: int) -> None:
-    """Print the microseconds for one event of `TraceRecorder.call`, for some kinds of value."""
+def time_recorder(folder: Path, baseline: Path | None) -> None:
+    """Print the microseconds for one event of each kind of call and value. The versions take turns in short rounds."""
     pythons = [(Path(sys.executable), ROOT), *([(baseline.with_name("python"), folder)] if baseline else [])]
-    for stream in ("", str(folder / "stream.jsonl")):
-        for value in ("n", "f'v{n}'", "[n, n + 1]", "{'id': n, 'name': f'v{n}'}"):
-            commands = [([python, "-c", RECORDING, value, stream], cwd) for python, cwd in pythons]
-            times = [[float(subprocess.check_output(one, cwd=cwd)) for one, cwd in commands] for _ in range(runs)]
-            own, *other = map(min, zip(*times, strict=True))
-            ratio = f"   {own / other[0]:.2f} times the baseline" if other else ""
-            print(f"{'streaming' if stream else 'recording'} {value:30}{own:7.1f} µs{ratio}", flush=True)
+    with ExitStack() as stack:
+        workers = [
+            stack.enter_context(
+                subprocess.Popen([python, "-c", RECORDING], cwd=cwd, stdin=PIPE, stdout=PIPE, text=True)
+            )
+            for python, cwd in pythons
+        ]
+        for where, (call, statement) in product(("in memory", "streamed"), RECORDING_CALLS.items()):
+            for name, value in RECORDED_VALUES.items() if "value" in statement else [("", "None")]:
+                rounds = [
+                    [
+                        _round(one, folder / f"{one.pid}" if where == "streamed" else "", statement, value)
+                        for one in workers
+                    ]
+                    for _ in range(RECORDING_ROUNDS)
+                ]
+                ratio = f"   {median(own / other for own, other in rounds):.2f} times the baseline" if baseline else ""
+                print(f"{where:12}{call:14}{name:14}{median(one[0] for one in rounds):7.1f} µs{ratio}", flush=True)
+
+
+def _round(worker: subprocess.Popen[str], stream: Path | str, statement: str, value: str) -> float:
+    assert worker.stdin is not None
+    assert worker.stdout is not None
+    print(stream, statement, value, sep="\t", file=worker.stdin, flush=True)
+    return float(worker.stdout.readline())
 
 
 def main() -> None:
@@ -230,7 +274,7 @@ def main() -> None:
             if name == "draft":
                 time_draft(path, int(DRAFT_LINES * options.megabytes))
             elif name == "recorder":
-                time_recorder(Path(folder), options.baseline, options.runs)
+                time_recorder(Path(folder), options.baseline)
             elif name == "linear":
                 time_growth(path, options.megabytes * 1e6)
             else:

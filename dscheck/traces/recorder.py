@@ -44,6 +44,7 @@ ExceptionTypes = type[BaseException] | tuple[type[BaseException], ...]
 
 _FIRST_LINE = 2  # line 1 of a file is the header
 _FIELD_OF_ATTRIBUTE = {attribute: name for name, (attribute, _) in FIELDS.items()}
+_JSON_SCALARS = SCALAR_TYPES | {bool, float}
 _NO_CLOCK: VectorClock[str] = VectorClock()
 _MESSAGE_ID = re.compile(r"m(\d+)-([0-9a-f]{8})")
 _PARSED_FIELDS = ("init", "clock", "delay", "gaps", "nodes")  # No check would read them from `TraceHeader.other`.
@@ -167,7 +168,7 @@ class TraceRecorder:
                 other exception its outcome is indeterminate.
         """
         with self._lock:
-            fields: dict[str, Any] = {"op": self._new_id("o"), "function": "txn"}
+            fields: dict[str, Any] = {"op": self._new_id("o"), "function": "txn", "key": None}
             self._record(node, "invoke", **fields)
         return RecordedTransaction(
             lambda kind, steps: self._record(node, kind, **fields, value=steps), fail_on, self._snapshot
@@ -400,9 +401,10 @@ class TraceRecorder:
 
     def _write(self, stream: "_Stream", node: str, kind: EventKind, fields: dict[str, Any]) -> None:
         if "value" in fields:
-            key, value = fields.get("key"), fields["value"]
-            with suppress(Exception):  # A stream can record what cannot be copied.
-                key, value = self._snapshots.of(key), self._snapshots.of(value)
+            try:
+                key, value = self._snapshots.of(fields["key"]), self._snapshots.of(fields["value"])
+            except Exception:  # noqa: BLE001 - a stream can record what cannot be copied
+                key, value = fields["key"], fields["value"]
             fields["other"] = self._confused.examine(fields["function"], key, value)
         stream.write(node, kind, self._last_time, fields)
 
@@ -579,10 +581,14 @@ class _Stream:
 
 
 def _is_json(value: Any) -> bool:
-    """Return whether a value is a scalar or a flat record, which need no encoding. One key alone may be a tag."""
-    if type(value) is not dict:
-        return type(value) in SCALAR_TYPES
-    return len(value) > 1 and set(map(type, value)) == {str} and SCALAR_TYPES.issuperset(map(type, value.values()))
+    """Return whether a value has only lists, records and scalars, which need no encoding."""
+    kind = type(value)
+    if kind is dict:
+        for name, part in value.items():
+            if type(name) is not str or name[:1] == "#" or not (type(part) in _JSON_SCALARS or _is_json(part)):
+                return False
+        return True
+    return all(map(_is_json, value)) if kind is list else kind in _JSON_SCALARS
 
 
 def _shared_flag() -> memoryview:

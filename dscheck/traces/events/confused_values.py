@@ -11,7 +11,7 @@ import math
 import reprlib
 import sys
 from collections import OrderedDict, defaultdict, deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import fields, is_dataclass
 from enum import Enum
@@ -56,8 +56,8 @@ class ConfusedValues:
         self._initial = [initial]
         self._found: dict[str, str] = {}
         # Built-in values are never confused with each other, so their texts and maps wait here for another value.
-        self._waiting: OrderedDict[tuple[str, bool, str], Any] | None = OrderedDict()
-        if not self._set_aside("values", initial):
+        self._waiting: dict[str, dict[object, Any]] = {"keys": {}, "values": {}}
+        if not self._set_aside("values", [initial]):
             self._stop_waiting()
 
     def examine(self, function: object, key: object, value: Any) -> dict[str, str]:
@@ -67,7 +67,7 @@ class ConfusedValues:
         keys, values = [key], [value]
         if function == "txn" and isinstance(value, list) and all(isinstance(step, list) for step in value):
             key, keys, values = None, [step[1:2] for step in value], [step[2:] for step in value]
-        if self._set_aside("keys", keys) and self._set_aside("values", values):
+        if self._waiting and self._set_aside("keys", keys) and self._set_aside("values", values):
             return {}
         self._stop_waiting()
         earlier = set(self._found)
@@ -81,29 +81,33 @@ class ConfusedValues:
                     return {CONFUSED: self._found[CONFUSED]}
         return {name: reason for name, reason in self._found.items() if name not in earlier}
 
-    def _set_aside(self, role: str, value: Any, depth: int = 0) -> bool:
-        """Keep the texts and maps in a value for later. Return whether all values so far have had built-in types."""
-        waiting, kind = self._waiting, type(value)
-        if waiting is None or depth > _MAX_BUILT_IN_DEPTH:
-            return False
-        if kind is list or kind is tuple or kind is dict:
-            for part in (*value, *value.values()) if kind is dict else value:
-                is_known = part is None or type(part) is int or (type(part) is str and (role, True, part) in waiting)
-                if not (is_known or self._set_aside(role, part, depth + 1)):
+    def _set_aside(self, role: str, parts: Iterable[Any], depth: int = 0) -> bool:
+        """Keep the texts and maps in some values for later. Return whether they all have built-in types."""
+        waiting = self._waiting[role]
+        for part in parts:
+            kind = type(part)
+            if kind is str:
+                waiting[part] = part
+            elif kind is dict or kind is list or kind is tuple:
+                inner = (*part, *part.values()) if kind is dict else part
+                if depth > _MAX_BUILT_IN_DEPTH or not self._set_aside(role, inner, depth + 1):
                     return False
-        elif kind is not str:
-            return value is None or kind is int or kind is bool or (kind is float and math.isfinite(value))
-        if kind is str or kind is dict:
-            waiting[role, kind is str, str(value)] = value
-            if self._recent is not None and len(waiting) > _MAX_STREAMED:
-                (old_role, _, _), old = waiting.popitem(last=False)
-                self._add_to_filter(old_role, frozenset(map(frozen, old)) if type(old) is dict else old)
+                if kind is dict:
+                    waiting[dict, str(part)] = part
+            elif not (kind is int or part is None or kind is bool or (kind is float and math.isfinite(part))):
+                return False
+        if len(waiting) > 2 * _MAX_STREAMED and self._recent is not None:
+            # In a batch, the many maps that have the same keys are entered once.
+            older = map(waiting.pop, list(waiting)[:-_MAX_STREAMED])
+            for old in {frozenset(one) if type(one) is dict else one for one in older}:
+                self._add_to_filter(role, frozen(old))
         return True
 
     def _stop_waiting(self) -> None:
-        waiting, self._waiting = self._waiting, None
-        for (role, _, _), value in waiting.items() if waiting else ():
-            self._add(role, value, None, None)
+        waiting, self._waiting = self._waiting, {}
+        for role, values in waiting.items():
+            for value in values.values():
+                self._add(role, value, None, None)
 
     def _add(self, role: str, value: Any, key: int | None, field: int | None) -> str | None:
         form = frozen(value)

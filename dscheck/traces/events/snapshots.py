@@ -14,6 +14,11 @@ from typing import Any, NamedTuple, TypeVar
 from dscheck.traces.events.recorded_values import ATOMIC_TYPES, COLLECTIONS, parts_of
 
 Value = TypeVar("Value")
+_MAX_BUILT_IN_DEPTH = 8  # A deeper value may contain itself.
+
+
+class _NotBuiltIn(Exception):
+    """A value needs `deepcopy`."""
 
 
 class _Copy(NamedTuple):
@@ -35,11 +40,14 @@ class Snapshots:
 
     def of(self, value: Value) -> Value:
         """Return a copy of a value."""
-        kind = type(value)
-        if kind in ATOMIC_TYPES:
+        if type(value) in ATOMIC_TYPES:
             return value
-        if _is_flat(value):
-            return kind(value)  # type: ignore[call-arg]
+        try:
+            return _copy_of_built_in(value, _MAX_BUILT_IN_DEPTH)  # type: ignore[no-any-return]
+        except _NotBuiltIn:
+            return self._copy_with_objects(value)
+
+    def _copy_with_objects(self, value: Value) -> Value:
         copied: dict[int, Any] = {}
         copy = deepcopy(value, copied)
         kept: dict[int, Any] = {}
@@ -66,12 +74,14 @@ class Snapshots:
         return copies[address].value
 
 
-def _is_flat(value: Any) -> bool:
-    """Return whether a value is a built-in collection of atomic values, for which a shallow copy is a deep one."""
+def _copy_of_built_in(value: Any, depth: int) -> Any:
+    """Copy nested lists, tuples and dicts of atomic values, several times as fast as `deepcopy`."""
     kind = type(value)
-    if kind is dict:
-        return ATOMIC_TYPES.issuperset(map(type, (*value, *value.values())))
-    return (kind is list or kind is tuple) and ATOMIC_TYPES.issuperset(map(type, value))
+    if depth and kind is dict and ATOMIC_TYPES.issuperset(map(type, value)):
+        return {k: v if type(v) in ATOMIC_TYPES else _copy_of_built_in(v, depth - 1) for k, v in value.items()}
+    if depth and (kind is list or kind is tuple):
+        return kind([one if type(one) in ATOMIC_TYPES else _copy_of_built_in(one, depth - 1) for one in value])
+    raise _NotBuiltIn
 
 
 def _is_identified_record(value: object) -> bool:
