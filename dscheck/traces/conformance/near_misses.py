@@ -223,7 +223,9 @@ class NearMisses:
             yield from self._obstacles(rule, at + 1, scope.bind(parameter.name, value), known)
         if values or rule.kind == "arrival":
             return
-        text = "a quorum" if rule.kind == "quorum" else f"{parameter.name} in {self._source_text(parameter.over)}"
+        span = parameter.over.span  # That of an inlined function is its body.
+        over = self._system.source.words(span.calls[0]) if span and span.calls else self._source_text(parameter.over)
+        text = "a quorum" if rule.kind == "quorum" else f"{parameter.name} in {over}"
         if at in known and parameter.shown:
             recorded = self._item.first.message.fields if self._item.first.message else self._item.first.arguments
             position = str(sum(one.shown for one in rule.parameters[:at]))
