@@ -20,7 +20,7 @@ _EXIT_CODES = {
     TraceOutcome.REJECTED: EXIT_NOT_MET,
     TraceOutcome.UNKNOWN: EXIT_UNKNOWN,
 }
-_WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
+WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
 
 
 @record
@@ -150,7 +150,7 @@ class TraceReport(ShownInNotebooks):
         outcomes = {trace.outcome for trace in self.traces}
         if self.errors or self.interrupted or not outcomes:
             outcomes.add(TraceOutcome.UNKNOWN)
-        return next(outcome for outcome in _WORST_FIRST if outcome in outcomes)
+        return next(outcome for outcome in WORST_FIRST if outcome in outcomes)
 
     @property
     def ok(self) -> bool:

@@ -1,10 +1,9 @@
 """Decides each rule of a rule file on a trace, and explains the result."""
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
-from functools import cached_property
+from functools import cache, cached_property
 
-from dscheck.base.record import record
 from dscheck.base.wording import closest, counted, listed
 from dscheck.language.findings import nearest
 from dscheck.language.rules.terms import (
@@ -36,40 +35,31 @@ from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, Witness, a
 from dscheck.traces.formats.time_bases import MIXED_AT, has_plain_times, scale_name, time_bases_of
 from dscheck.traces.rules.columns import MISSING, Log, misordered_versions
 from dscheck.traces.rules.evaluation import UNBOUNDED, Bindings, Evaluation, TooMuchWork, rows_of
+from dscheck.traces.rules.listing import nearest_template
+from dscheck.traces.rules.reading import RuleReader
+from dscheck.traces.verdict import WORST_FIRST
 
 _ORDERING = ("->", "||")
 _TIMING = ("since", "elapsed", "remaining")
 _MAX_SHOWN = 3  # of the events that a count or a sum includes
 _MAX_VALUES = 8
 _SIMILAR = 0.75
-_WORST_FIRST = (TraceOutcome.REJECTED, TraceOutcome.UNKNOWN, TraceOutcome.ACCEPTED)
-
-
-@record
-class Surroundings:
-    """What the reader knows about the lines that are not events.
-
-    Attributes:
-        doubts: for each event, the first line that may be one although it was not read as one.
-        ends: the least and the greatest timestamp of each file, in nanoseconds.
-        nearest: returns the message of the log that is most similar to a template, or an empty string.
-        file_nodes: the nodes that are named after their file, for lack of anything better.
-        knows_unit: the user has given the unit of timestamps that are plain numbers.
-    """
-
-    doubts: Mapping[str, Doubt]
-    ends: Sequence[int]
-    nearest: Callable[[str], str]
-    file_nodes: frozenset[str]
-    knows_unit: bool
 
 
 class RuleChecker:
-    """Checks the rules of one file on one trace."""
+    """Checks the rules of one file on one trace.
 
-    def __init__(self, rules: RuleFile, trace: Trace, surroundings: Surroundings) -> None:
-        self.rules, self.trace, self.surroundings = rules, trace, surroundings
+    Args:
+        reader: has read the trace, and knows about the lines that are not events.
+        file: the file of the trace, unless it has several.
+        knows_unit: the user has given the unit of timestamps that are plain numbers.
+    """
+
+    def __init__(self, rules: RuleFile, trace: Trace, reader: RuleReader, file: str, *, knows_unit: bool) -> None:
+        self.rules, self.trace, self.reader, self.knows_unit = rules, trace, reader, knows_unit
+        self._ends = reader.ends(trace, file)
         self.used = [term.over for term in rules.terms() if isinstance(term, Variable)]
+        self.nearest = cache(lambda template: nearest_template(template, reader.lines_like(template)))
 
     @cached_property
     def log(self) -> Log:
@@ -77,8 +67,7 @@ class RuleChecker:
         return self._log_of(self.trace)
 
     def _log_of(self, trace: Trace) -> Log:
-        rules = self.rules
-        return Log(trace, has_templates=bool(rules.templates), ends=self.surroundings.ends, terms=rules.terms())
+        return Log(trace, has_templates=bool(self.rules.templates), ends=self._ends, terms=self.rules.terms())
 
     @cached_property
     def counts(self) -> dict[str, int]:
@@ -90,7 +79,7 @@ class RuleChecker:
         """Return a sentence about what the log has instead of an event."""
         texts = [template.text for template in self.rules.templates if template.event == name]
         if texts:
-            near = next(filter(None, map(self.surroundings.nearest, texts)), "")
+            near = next(filter(None, map(self.nearest, texts)), "")
             return f'The nearest template of the log is "{near}".' if near else "No line is similar."
         names = self.log.names()
         if near := nearest(name, names) or "":
@@ -100,7 +89,7 @@ class RuleChecker:
     def check(self, name: str) -> TraceFinding:
         """Decide a rule. The worst result of its claims is its own."""
         findings = [self._check_in_both_orders(name, claim) for claim in self.rules.rules[name]]
-        worst = min(findings, key=lambda finding: _WORST_FIRST.index(finding.outcome))
+        worst = min(findings, key=lambda finding: WORST_FIRST.index(finding.outcome))
         if worst.outcome is TraceOutcome.ACCEPTED and len(findings) > 1:
             worst = accepted(name, "; ".join(dict.fromkeys(finding.unconditional for finding in findings)))
             notes = (note for finding in findings for note in finding.assumptions if isinstance(note, Assumption))
@@ -125,12 +114,12 @@ class RuleChecker:
     @cached_property
     def _by_time(self) -> tuple[Log, int] | None:
         """The log with each file's events in the order of their timestamps, and the first event that this moves."""
-        events = packed(self.trace.events).copied() if self.surroundings.file_nodes else None
+        events = packed(self.trace.events).copied() if self.reader.file_nodes else None
         if events is None or is_declared_total(self.trace):
             return None
         (names, node), seq, times = events.nodes(), events.numbers("seq"), times_of(events)
         backwards = []
-        for code in (code for code, name in enumerate(names) if name in self.surroundings.file_nodes):
+        for code in (code for code, name in enumerate(names) if name in self.reader.file_nodes):
             own = np.flatnonzero((node == code) & marks_of(events, "time"))
             own = own[np.argsort(seq[own], kind="stable")]
             backwards += own[1:][np.diff(times[own]) < 0][:1].tolist()
@@ -186,10 +175,9 @@ class _ClaimCheck:
             summary += f" for {len(failing):,} of {self._counted(len(self._log.members(variable.over)), variable)}"
         summary = "; ".join((summary, *explanation.remarks))
         if certain.any():
-            hint = (
-                self._hint(bindings[variable].least("position")[failing]) if variable and explanation.is_short else ""
-            )
-            finding = rejected(self._name, Fault("rule", summary + hint, explanation.witnesses))
+            if variable and explanation.is_short:
+                summary += self._hint(variable, bindings[variable].least("position")[failing])
+            finding = rejected(self._name, Fault("rule", summary, explanation.witnesses))
             return replace(finding, events=explanation.offending_first())
         doubts = [doubt for doubt, _ in gaps]
         if not is_violated:
@@ -232,9 +220,8 @@ class _ClaimCheck:
             if exempt:
                 problem = f"The rule is vacuous: its premise exempts all {self._counted(exempt, variable)}."
             remedy = "Correct the condition, or check a log in which it occurs."
-            remedy += f" If it need not occur, declare `optional event {variable.over}`." * (
-                variable.over != ALL_EVENTS
-            )
+            if variable.over != ALL_EVENTS:
+                remedy += f" If it need not occur, declare `optional event {variable.over}`."
             return self._unknown([Doubt(Cause.VACUOUS, problem, remedy)])
         phrase = f"holds for {self._counted(len(tested), variable)}"
         phrase += f"; the premise exempts {exempt:,} more" * bool(exempt)
@@ -250,8 +237,8 @@ class _ClaimCheck:
             covers = (name, ALL_EVENTS) if self._rules.templates else (name,)
             if not (variables := [variable for variable in self._variables if variable.over in covers]):
                 continue
-            if name in checker.surroundings.doubts:
-                yield checker.surroundings.doubts[name], variables
+            if name in checker.reader.doubts:
+                yield checker.reader.doubts[name], variables
             elif not count and name not in self._rules.optional and (name != ALL_EVENTS or not self._rules.templates):
                 lines = [template.line for template in self._rules.templates if template.event == name]
                 declared = f" ({self._rules.path}:{lines[0]})" if lines else ""
@@ -279,11 +266,8 @@ class _ClaimCheck:
             near = near or next((one for one in names if one.lower() == name.lower()), "")
             if near or name not in self._run.optional:
                 place = log.event(members[0]).place
-                remedy = (
-                    f"Did you mean `{near}`?"
-                    if near
-                    else f"Log or capture it. The fields are {listed_values(sorted(names))}."
-                )
+                others = f"Log or capture it. The fields are {listed_values(sorted(names))}."
+                remedy = f"Did you mean `{near}`?" if near else others
                 yield Doubt(Cause.INCOMPLETE, f"No `{over}` has the field `{name}`, as at {place}.", remedy, place)
 
     def _ordered_versions(self) -> Iterator[Doubt]:
@@ -312,7 +296,7 @@ class _ClaimCheck:
             yield Doubt(Cause.ORDER, f"The timestamps cannot be compared: {used}.", remedy)
         if trace.unit_doubt:
             yield Doubt(Cause.ORDER, trace.unit_doubt, "")
-        knows_unit = trace.has_header or trace.header.unit != "ns" or self._checker.surroundings.knows_unit
+        knows_unit = trace.has_header or trace.header.unit != "ns" or self._checker.knows_unit
         has_duration = any(isinstance(term, Value) and term.is_number and float(term.text or 0) for term in self._terms)
         if measures and has_duration and has_plain_times(trace) and not knows_unit:
             yield Doubt(Cause.ORDER, "The timestamps are numbers of an unknown unit.", "Pass --time-unit.")
@@ -338,10 +322,9 @@ class _ClaimCheck:
                 if (invalid := invalid & (codes != MISSING)).any():
                     place, text = log.event(invalid.argmax()).place, log.values.texts[codes[invalid.argmax()]]
                     problem = f"`{field.name}` is `{shortened(text)}` at {place}, which is not {wanted}."
-                    remedy = f"Give it a unit, as in `{field.variable.name}.{field.name} * 1ms`."
-                    remedy = (
-                        remedy if field.is_duration else "Capture only that part of the value, or compare it with `==`."
-                    )
+                    remedy = "Capture only that part of the value, or compare it with `==`."
+                    if field.is_duration:
+                        remedy = f"Give it a unit, as in `{field.variable.name}.{field.name} * 1ms`."
                     return Doubt(Cause.SETUP, problem, remedy, place)
         if uses(self._terms, "->"):
             remedy = (
@@ -379,12 +362,11 @@ class _ClaimCheck:
                         note = f'`{field.name}` is never "{value.text}"; its values are {found}.'
                         yield Assumption(AssumptionKind.SCOPE, note)
 
-    def _hint(self, failing: Numbers) -> str:
+    def _hint(self, variable: Variable, failing: Numbers) -> str:
         """Suggest an exemption if only events near an end of the log lack their partners."""
-        variable, margin = self._claim.variable, self._log.size // 20
-        if variable is None or uses(self._terms, "elapsed", "remaining"):
+        if uses(self._terms, "elapsed", "remaining"):
             return ""
-        members = self._log.members(variable.over)
+        members, margin = self._log.members(variable.over), self._log.size // 20
         for is_near, end, function in (
             (failing[0] >= min(members[-1], self._log.size - 1 - margin), "ends", "remaining"),
             (failing[-1] <= max(members[0], margin), "begins", "elapsed"),

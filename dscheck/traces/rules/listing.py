@@ -4,9 +4,9 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from difflib import SequenceMatcher
 
 from dscheck.base.record import record
+from dscheck.base.wording import closest
 from dscheck.language.rules.templates import HOLE, problem_of
 from dscheck.traces.formats.readers import choose, read_source
 from dscheck.traces.formats.reading import ReadOptions
@@ -66,18 +66,12 @@ def template_of_line(text: str, parsed: LogRecord) -> str:
 
 def nearest_template(text: str, lines: Iterable[str]) -> str:
     """Return the template of the line that is most similar to a template, or an empty string if none is similar."""
-    templates = set()
+    templates = {}
     for line in lines:
         with suppress(DamagedLine):
-            templates.add(template_of_line(line, record_of(line)))
-    wanted = HOLE.sub("{_}", text).lower()
-    matcher = SequenceMatcher(b=wanted, autojunk=False)
-    best = (_MIN_SIMILARITY, "")
-    for template in sorted(templates - {""}):
-        matcher.set_seq1(template.lower())
-        if matcher.quick_ratio() > best[0]:
-            best = max(best, (matcher.ratio(), template))
-    return best[1]
+            template = template_of_line(line, record_of(line))
+            templates[template.lower()] = template
+    return templates.get(closest(HOLE.sub("{_}", text).lower(), templates, _MIN_SIMILARITY), "")
 
 
 def listing(paths: Iterable[str], form: str | None, options: ReadOptions) -> list[Listed]:

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import cache, partial
+from functools import partial
 from pathlib import Path
 from time import perf_counter
 
@@ -15,8 +15,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, is_of_rule
 from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.rules.checker import RuleChecker, Surroundings
-from dscheck.traces.rules.listing import nearest_template
+from dscheck.traces.rules.checker import RuleChecker
 from dscheck.traces.rules.reading import RuleReader
 from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.verdict import TraceReport, TraceResult
@@ -87,13 +86,8 @@ class RuleRun:
 
     def check(self, trace: Trace, result: TraceResult, supervised: Supervisor) -> TraceResult:
         """Add to a result the finding of each rule, the count of each event, and notes on those without matches."""
-        reader = self.reader
-        ends = reader.ends(trace, result.file)
-        nearest = cache(lambda template: nearest_template(template, reader.lines_like(template)))
         knows_unit = self._options.reading.times.unit is not None
-        checker = RuleChecker(
-            self.rules, trace, Surroundings(reader.doubts, ends, nearest, frozenset(reader.file_nodes), knows_unit)
-        )
+        checker = RuleChecker(self.rules, trace, self.reader, result.file, knows_unit=knows_unit)
         findings = tuple(supervised(name, partial(checker.check, name)) for name in self.rules.rules)
         if not any(map(is_of_rule, findings)):  # A limit has stopped them all.
             return replace(result, findings=findings)
@@ -105,7 +99,7 @@ class RuleRun:
             # The rules that need an event without any match are unknown, and say so themselves.
             is_needed = template.event not in self.rules.optional and not checker.counts[template.event]
             if template in self.reader.unmatched and not (is_needed and template.event in checker.used):
-                near = checker.surroundings.nearest(template.text)
+                near = checker.nearest(template.text)
                 yield f'No line matches "{template.text}"' + (f'; the nearest template is "{near}".' if near else ".")
         for name in sorted(self.rules.optional) if not self.rules.templates else ():
             if not checker.counts[name]:
