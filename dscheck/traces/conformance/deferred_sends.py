@@ -116,7 +116,7 @@ def _unnumbered(messages: Iterable[SentMessage]) -> tuple[SentMessage, ...]:
 
 def _message(matcher: StepMatcher, sender: Process, receiver: Process, content: Value) -> Message:
     channel = matcher.channels.get((sender, receiver))
-    return sender, receiver, content if channel is None else content[: channel.widths.get(content[0])]
+    return sender, receiver, content if channel is None else channel.content(content)
 
 
 def _in_flight(matcher: StepMatcher, released: Iterable[Message], state: State) -> list[Message]:

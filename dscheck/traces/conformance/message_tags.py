@@ -94,7 +94,7 @@ class MessageTags:
         channel = self._channels.get((sender, receiver))
         if channel is None or message[0] not in channel.widths:
             return (sender, receiver, _PERSISTENT), message
-        return (sender, receiver, channel.slot), message[: channel.widths[message[0]]]
+        return (sender, receiver, channel.slot), channel.content(message)
 
     def _route_of(self, note: EvaluatedNote) -> tuple[_Route, Value]:
         return self._route(*ends_of(note), note.message)

@@ -5,7 +5,7 @@ from typing import Any
 
 from dscheck.model.domains import Domain, Record, Value
 from dscheck.model.layout import layout_of
-from dscheck.model.system import System
+from dscheck.model.system import System, Variable
 from dscheck.model.values import show
 from dscheck.traces.conformance.constraints import EventConstraint, Mismatch, SentMessage
 from dscheck.traces.event_descriptions import shortened
@@ -31,8 +31,7 @@ class SpecText:
         variable, indices = self._layout.slots[slot]
         if not variable.indices:
             return variable.name
-        owner = self._system.process_name(variable.indices[0].process, indices[0])
-        return f"{owner}.{variable.name.partition('.')[2] or variable.name.partition(' ')[0]}"
+        return f"{self._system.process_name(variable.indices[0].process, indices[0])}.{short_name(variable)}"
 
     def message(self, sent: SentMessage) -> str:
         """Format a sent message: `Request(3) to Node[1]`."""
@@ -72,6 +71,11 @@ class SpecText:
         elif isinstance(recorded, frozenset):
             recorded = " or ".join(sorted(recorded)) or "one name in `action` and another in `message`"
         return f"{mismatch.what} is {value}, where {recorded} is recorded"
+
+
+def short_name(variable: Variable) -> str:
+    """Return the unqualified name of a variable: `mode` for `Node.mode`, and `up` for `up Node`."""
+    return variable.name.partition(".")[2] or variable.name.partition(" ")[0]
 
 
 def recorded_text(recorded: Any) -> str:

@@ -45,6 +45,10 @@ class Channel:
     widths: dict[str, int]
     has_ghosts: bool
 
+    def content(self, message: Value) -> Value:
+        """Return a message without its ghost fields."""
+        return message[: self.widths.get(message[0])]
+
 
 def channels_of(system: System) -> dict[tuple[Process, Process], Channel]:
     """Return the channel of each sender and receiver that have one."""
