@@ -10,12 +10,12 @@ from array import array
 from collections.abc import Callable, Container, Hashable, Iterable, Iterator, Mapping, Sequence
 from copy import copy, deepcopy
 from dataclasses import MISSING, fields
-from itertools import chain, count, filterfalse
+from itertools import chain, count, filterfalse, islice
 from operator import attrgetter
 from typing import Any, NamedTuple, overload
 
 from dscheck.base.record import record
-from dscheck.traces.events.arrays import Marks, Numbers, np
+from dscheck.traces.events.arrays import Marks, Numbers, grouped_order, np
 from dscheck.traces.events.event import (
     ALIKE,
     CONFUSED,
@@ -81,6 +81,7 @@ class SharedFields(NamedTuple):
 
 # The shared fields, the frozen key and value, the place and the other fields of an event.
 OperationFields = tuple[SharedFields, Hashable, Hashable, Place, Mapping[str, Any]]
+_Sparse = dict[str, dict[int, Any]]  # For each field, the values of the events that have it, by position.
 
 _SHARED = SharedFields._fields
 _CODED = ("key", "value", "op")
@@ -142,19 +143,6 @@ class EventColumns:
     def place(self, offset: int) -> Place:
         """Return the location of an event."""
         return Place(self.file, self.first_line + offset)
-
-
-@record
-class _Names:
-    """The fields without a column that some event has, and the keys of `Event.other`.
-
-    Attributes:
-        positions: the events that have a field, for those fields that were looked up.
-    """
-
-    fields: frozenset[str]
-    in_other: frozenset[str]
-    positions: dict[str, Numbers]
 
 
 class _Numbering(dict[Any, int]):
@@ -239,16 +227,6 @@ class _FrozenValues(dict[int, Hashable]):
         return value
 
 
-def _by_position(
-    start: int, templates: CodedColumn, entries: Sequence[dict[str, Any]]
-) -> Iterable[tuple[int, dict[str, Any]]]:
-    """Return the position of each event whose template has a non-empty entry, with that entry."""
-    if not any(entries):
-        return ()
-    offsets = np.flatnonzero(templates.translated(map(bool, entries), 0))
-    return zip((start + offsets).tolist(), map(entries.__getitem__, templates.codes[offsets].tolist()), strict=True)
-
-
 class PackedEvents(Sequence[Event]):
     """A sequence of events that is stored in columns.
 
@@ -268,10 +246,9 @@ class PackedEvents(Sequence[Event]):
         self._numbers = {name: array("q") for name in _NUMBERED}
         self._counts = array("q")
         self._first_count = array("q")
-        self._more: dict[int, dict[str, Any]] = {}
-        self._named: tuple[object, int, _Names] | None = None  # the cache of `_names_in_more`
+        self._more: _Sparse = {}  # the fields without a column
         self._unread = unread
-        self._set_aside: dict[int, dict[str, Any]] | None = {}  # the unread fields; None once any was dropped
+        self._set_aside: _Sparse | None = {}  # the unread fields; None once any was dropped
         self.extend(events)
 
     def extend(self, events: Sequence[Event]) -> None:
@@ -281,14 +258,13 @@ class PackedEvents(Sequence[Event]):
         messages = self._messages
         shapes = self._shapes
         start = len(self._row)
-        oversized = []
         self._row.extend([shared[row] for row in map(_shared, events)])
         self._file.extend([files[event.place.file] for event in events])
         self._line.extend([event.place.line for event in events])
         for name, column in self._numbers.items():
             values = [ABSENT if value is None else value for value in map(attrgetter(name), events)]
             if not _extend_clamped(column, values):
-                oversized.append(name)
+                self._keep_exact(name, events, start)
         self._message.extend([-1 if event.msg is None else messages[event.msg] for event in events])
         for name in ("key", "value"):
             recorded = map(attrgetter(name), events)
@@ -297,33 +273,27 @@ class PackedEvents(Sequence[Event]):
         clocks = [event.vector for event in events]
         self._shape.extend([-1 if clock is None else shapes[tuple(clock)] for clock in clocks])
         if not _extend_clamped(self._counts, [*chain.from_iterable([clock.values() for clock in clocks if clock])]):
-            oversized.append("vector")
+            self._keep_exact("vector", events, start)
         if self._unread and len(self) > MAX_RESTORABLE_EVENTS:
             self._set_aside = None
-        for at, rest in enumerate(map(_rest, events), start):
-            if rest == _BLANK:
-                continue
-            if more := self._kept_fields(rest, events[at - start].term):
-                self._more[at] = more
-            if self._unread and self._set_aside is not None and (unread := self._unread_fields(events[at - start])):
-                self._set_aside[at] = unread
-        for name in oversized:  # Only events that a program built can be that large. They keep their exact values.
-            for at, event in enumerate(events, start):
-                self._more.setdefault(at, {})[name] = getattr(event, name)
+        for at, event in enumerate(events, start):
+            if _rest(event) != _BLANK:
+                self._add_rest(event, (at,))
 
-    def _unread_fields(self, event: Event) -> dict[str, Any]:
-        return {name: value for name in self._unread if (value := getattr(event, name))}
+    def _keep_exact(self, name: str, events: Sequence[Event], start: int) -> None:
+        """Store a field that exceeds 64 bits, which only happens in events that a program built."""
+        self._more.setdefault(name, {}).update(enumerate(map(attrgetter(name), events), start))
 
-    def _kept_fields(self, rest: tuple[Any, ...], term: int | None) -> dict[str, Any]:
-        """Return the fields that have no column, are set, and may be read."""
-        more = {}
-        for name, value, blank in zip(_REST, rest, _BLANK, strict=True):
+    def _add_rest(self, event: Event, positions: Sequence[int]) -> None:
+        """Store the fields of an event that have no column, for each of some positions."""
+        for name, value, blank in zip(_REST, _rest(event), _BLANK, strict=True):
             if value == blank:
                 continue
-            kept = _checked_entries(name, value, term) if name in self._unread else value
+            kept = _checked_entries(name, value, event.term) if name in self._unread else value
             if kept != blank:
-                more[name] = kept
-        return more
+                self._more.setdefault(name, {}).update(dict.fromkeys(positions, kept))
+            if name in self._unread and self._set_aside is not None:
+                self._set_aside.setdefault(name, {}).update(dict.fromkeys(positions, value))
 
     def extend_columns(self, columns: EventColumns) -> None:
         """Append events that are in columns already."""
@@ -332,9 +302,6 @@ class PackedEvents(Sequence[Event]):
         size = len(templates.codes)
         if self._unread and (not columns.is_lossless or start + size > MAX_RESTORABLE_EVENTS):
             self._set_aside = None
-        if self._unread and self._set_aside is not None:
-            unread = list(map(self._unread_fields, templates.table))
-            self._set_aside.update(_by_position(start, templates, unread))
         _append(self._row, templates.translated(self._shared.numbers(list(map(_shared, templates.table))), -1))
         _append(self._file, np.full(size, self._files[columns.file], np.int32))
         _append(self._line, np.arange(columns.first_line, columns.first_line + size))
@@ -348,12 +315,13 @@ class PackedEvents(Sequence[Event]):
                 _append(self._codes[name], coded.translated(self._values.codes_of_texts(coded.table), 0))
         _append(self._shape, columns.clock_names.translated(self._shapes.numbers(columns.clock_names.table), -1))
         _append(self._counts, columns.clock_entries)
-        more = [self._kept_fields(_rest(template), template.term) for template in templates.table]
-        self._more.update(_by_position(start, templates, more))
+        if any(_rest(template) != _BLANK for template in templates.table):
+            positions = iter((start + grouped_order(templates.codes, len(templates.table))).tolist())
+            for template, uses in zip(templates.table, np.bincount(templates.codes).tolist(), strict=True):
+                self._add_rest(template, list(islice(positions, uses)))
         offsets = np.flatnonzero(columns.step != ABSENT)
         for at, step in zip((start + offsets).tolist(), columns.step[offsets].tolist(), strict=True):
-            shared = self._more[at]
-            self._more[at] = {**shared, "other": {**shared["other"], "step": step}}
+            self._more["other"][at] = {**self._more["other"][at], "step": step}
 
     def set_keys_and_values(self, keys: CodedColumn, values: CodedColumn) -> None:
         """Replace `key` and `value` of the events whose codes are not -1. The tables hold the values themselves."""
@@ -385,10 +353,10 @@ class PackedEvents(Sequence[Event]):
         self._counts.extend(other._counts)
         other._counts = array("q")
         self._line.extend(other._line)
-        self._more.update({start + at: more for at, more in other._more.items()})
+        _copy_into(self._more, other._more, start)
         self._unread |= other._unread
         if self._set_aside is not None and other._set_aside is not None:
-            self._set_aside.update({start + at: unread for at, unread in other._set_aside.items()})
+            _copy_into(self._set_aside, other._set_aside, start)
         else:
             self._set_aside = None
         other.__init__()  # type: ignore[misc]  # frees the remaining columns
@@ -404,37 +372,28 @@ class PackedEvents(Sequence[Event]):
             _append(counts, self._clock_entries(order[start : start + _CHUNK_SIZE])[2])
         self._counts = counts
         self._first_count = array("q")
-        for column in (
-            self._row,
-            self._file,
-            self._line,
-            self._message,
-            self._shape,
-            *self._numbers.values(),
-            *self._codes.values(),
-        ):
+        columns = self._row, self._file, self._line, self._message, self._shape
+        for column in (*columns, *self._numbers.values(), *self._codes.values()):
             values = self._numbers_of(column)
             values[:] = values[order]
         place = np.empty(len(order), np.int64)
         place[order] = np.arange(len(order))
-        self._more = {int(place[at]): more for at, more in self._more.items()}
-        if self._set_aside:
-            self._set_aside = {int(place[at]): unread for at, unread in self._set_aside.items()}
+        for sparse in (self._more, self._set_aside or {}):
+            for name, by_position in sparse.items():
+                sparse[name] = dict(zip(place[list(by_position)].tolist(), by_position.values(), strict=True))
 
     def copied(self) -> "PackedEvents":
         """Return a copy that may be changed or absorbed. It shares the recorded values, which keep their identity."""
         other = PackedEvents()
         vars(other).update({name: copy(part) for name, part in vars(self).items()})
         other._numbers, other._codes = deepcopy((self._numbers, self._codes))
+        other._more = _copy_into({}, self._more)
+        other._set_aside = None if self._set_aside is None else _copy_into({}, self._set_aside)
         return other
 
     def reordered(self, order: Numbers) -> "PackedEvents":
-        """Return a copy in another order, which is given as for `arrange`. The copy must not be extended."""
-        other = copy(self)
-        for name in ("_row", "_file", "_line", "_message", "_shape"):
-            setattr(other, name, getattr(self, name)[:])
-        other._numbers = {name: column[:] for name, column in self._numbers.items()}
-        other._codes = {name: column[:] for name, column in self._codes.items()}
+        """Return a copy in another order, which is given as for `arrange`."""
+        other = self.copied()
         other.arrange(order)
         return other
 
@@ -444,7 +403,7 @@ class PackedEvents(Sequence[Event]):
         for start in range(0, len(self), _BATCH_SIZE):
             other.extend(list(map(change, self[start : start + _BATCH_SIZE])))
         other._unread = self._unread
-        other._set_aside = self._set_aside
+        other._set_aside = None if self._set_aside is None else _copy_into({}, self._set_aside)
         return other
 
     def restored(self) -> "PackedEvents | None":
@@ -454,9 +413,7 @@ class PackedEvents(Sequence[Event]):
         if not self._set_aside:
             return self
         other = copy(self)
-        other._more = dict(self._more)
-        for at, unread in self._set_aside.items():
-            other._more[at] = self._more.get(at, {}) | unread
+        other._more = _copy_into(_copy_into({}, self._more), self._set_aside)
         other._unread = frozenset()
         other._set_aside = {}
         return other
@@ -512,18 +469,18 @@ class PackedEvents(Sequence[Event]):
             names = self._shapes.known[shape]
             first = self._starts()[at]
             event.vector = dict(zip(names, self._counts[first : first + len(names)], strict=True))
-        if (more := self._more.get(at)) is not None:
-            for name, value in more.items():
-                setattr(event, name, value)
+        for name, by_position in self._more.items():
+            if at in by_position:
+                setattr(event, name, by_position[at])
         return finished(event)
 
     def operation_fields(self, positions: Iterable[int]) -> Iterator[OperationFields]:
         """Yield what a history reads of some events. This is several times faster than building them."""
-        rows, files, more = self.rows(), self._files.known, self._more
+        rows, files, others = self.rows(), self._files.known, self._more.get("other", {})
         row, file, line, keys, values = self._row, self._file, self._line, self._codes["key"], self._codes["value"]
         decoded = _FrozenValues(self._values)
         for at in positions:
-            other = more[at].get("other", NOTHING) if at in more else NOTHING
+            other = others.get(at, NOTHING)
             yield rows[row[at]], decoded[keys[at]], decoded[values[at]], Place(files[file[at]], line[at]), other
 
     def _starts(self) -> "array[int]":
@@ -589,18 +546,14 @@ class PackedEvents(Sequence[Event]):
             return list(map(self.decoded, self.codes(attribute).tolist()))
         if attribute not in _REST:
             return list(map(attrgetter(attribute), self))
-        blank = _BLANK[_REST.index(attribute)]
-        values = [blank] * len(self)
-        for at, more in self._more.items():
-            values[at] = more.get(attribute, blank)
-        return values
+        by_position, blank = self._more.get(attribute, {}), _BLANK[_REST.index(attribute)]
+        return [by_position.get(at, blank) for at in range(len(self))] if by_position else [blank] * len(self)
 
     def with_other_fields(self, names: Sequence[str]) -> Marks:
         """Return a mask of the events that have one of the names in `other`."""
         wanted = frozenset(names)
         mask = np.zeros(len(self), bool)
-        if not wanted.isdisjoint(self._names_in_more().in_other):
-            mask[[at for at, more in self._more.items() if not wanted.isdisjoint(more.get("other", ()))]] = True
+        mask[[at for at, other in self._more.get("other", {}).items() if not wanted.isdisjoint(other)]] = True
         return mask
 
     def lines(self) -> Numbers:
@@ -625,20 +578,8 @@ class PackedEvents(Sequence[Event]):
             mask: Marks = self._spread([row[at] is not None for row in self._shared.known], bool)
             return mask
         mask = np.zeros(len(self), bool)
-        names = self._names_in_more()
-        if attribute in names.fields:
-            if attribute not in names.positions:
-                names.positions[attribute] = np.array([at for at, more in self._more.items() if attribute in more])
-            mask[names.positions[attribute]] = True
+        mask[np.fromiter(self._more.get(attribute, ()), np.int64)] = True
         return mask
-
-    def _names_in_more(self) -> _Names:
-        """Return the names that occur in `_more`, which changes in place only on an append."""
-        if self._named is None or self._named[0] is not self._more or self._named[1] != len(self):
-            fields = frozenset[str]().union(*self._more.values())
-            in_other = frozenset[str]().union(*[more["other"] for more in self._more.values() if "other" in more])
-            self._named = (self._more, len(self), _Names(fields, in_other, {}))
-        return self._named[2]
 
     def numbers(self, attribute: str) -> Numbers:
         """Return the column `seq`, `time` or `lamport`. Absent values are `ABSENT`, and oversized ones are clamped."""
@@ -768,6 +709,15 @@ def _checked_entries(field: str, entries: Mapping[str, Any], term: int | None) -
     if names.isdisjoint(entries) and not (field != "other" and any(of_other_nodes(entries))):
         return {}
     return {name: value for name, value in entries.items() if name in names or field != "other"}
+
+
+def _copy_into(target: _Sparse, source: _Sparse, shift: int = 0) -> _Sparse:
+    """Add the values of `source` to `target`, at later positions. Return `target`."""
+    for name, by_position in source.items():
+        target.setdefault(name, {}).update(
+            {at + shift: one for at, one in by_position.items()} if shift else by_position
+        )
+    return target
 
 
 def _extend_clamped(column: "array[int]", values: list[int]) -> bool:
