@@ -289,7 +289,7 @@ def _validate_steps(
         return doubted(finding, "nothing checked", Doubt(Cause.VACUOUS, cause, remedy))
     compared += [counted(properties.count, "property", "properties")] if properties.count else []
     data = {**finding.data, "compared": coverage}
-    if others := other_fields(problem.classes, is_itf=trace.format == "itf"):
+    if others := other_fields(problem.classes):
         data["other_fields"] = others
     gaps = uncovered(system, grouped, hidden, moves.deliveries.assumed, coverage["blank"])
     assumptions = [Assumption(AssumptionKind.COMPLETENESS, text) for text in gaps]

@@ -15,7 +15,6 @@ from dscheck.traces.formats.fields import FIELDS
 STEP_KINDS = ("internal", "send", "recv")
 _STEP_FIELDS = {"node", "seq", "kind", "args", "vars", "vars_before", "src"}
 _USED_FIELDS = {"msg", "peer", "action", "ts", "ts_err", "vc"}  # but never as values of the spec
-_ITF_PREFIXES = ("#meta", "mbt::")  # The reader keeps these copies only for the writer.
 _COMPARED = {name: name for name in ("actions", "messages", "arguments", "variables")} | {"quiet": "quiet states"}
 
 
@@ -83,10 +82,9 @@ def _uncompared_fields(classes: EventClasses) -> set[str]:
     return {*present, *map(str, classes.unused_names)}
 
 
-def other_fields(classes: EventClasses, *, is_itf: bool) -> list[str]:
+def other_fields(classes: EventClasses) -> list[str]:
     """Return the fields of a trace that are neither compared with the spec nor used to order or group the events."""
-    names = _uncompared_fields(classes) - (_USED_FIELDS - classes.unused_names)
-    return sorted(name for name in names if not (is_itf and name.startswith(_ITF_PREFIXES)))
+    return sorted(_uncompared_fields(classes) - (_USED_FIELDS - classes.unused_names))
 
 
 def unread_fields(classes: EventClasses, system: System, ignored: Collection[str]) -> Iterator[str]:

@@ -2,6 +2,7 @@
 
 import itertools
 import json
+from dataclasses import replace
 
 import pytest
 
@@ -134,9 +135,10 @@ def test_a_run_in_itf() -> None:
 def test_itf_run_round_trips(at_top: dict[str, object], states: list[object]) -> None:
     document = {"#meta": {"format": "ITF"}, **at_top, "vars": ["x", "y"], "states": states}
     (trace,) = read(json.dumps(document), "itf")
-    assert json.loads("".join(WRITERS["itf"]([trace]))) == document
-    native = "".join(WRITERS["native"]([trace]))
-    assert json.loads("".join(WRITERS["itf"](read(native)))) == document
+    for source in ([trace], read("".join(WRITERS["native"]([trace])))):
+        (again,) = read("".join(WRITERS["itf"](source)))
+        assert again.header.initial == trace.header.initial
+        assert [replace(one, place=None) for one in again.events] == [replace(one, place=None) for one in trace.events]
 
 
 COUNTER = """protocol Counter "counts"

@@ -14,7 +14,7 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import EVERYWHERE, NOTHING, Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import EVERYWHERE, Event, Place, Trace, TraceHeader
 from dscheck.traces.events.recorded_values import Map
 from dscheck.traces.formats.readers.json_lines import RECORD, header_in, read_parsed
 from dscheck.traces.formats.reading import ReadOptions
@@ -26,13 +26,10 @@ ACTION = "mbt::actionTaken"
 PICKS = "mbt::nondetPicks"
 META = "#meta"
 FIRST = "#first"  # header field: the metadata of the first state
-TAGGED = "#bigint"  # header field: even small integers are written as `{"#bigint": "…"}`
 OPTIONS = "options"  # in `#meta`: dscheck encoded nulls as `Option` variants
 _META = re.compile(r'\s*\{\s*"#meta"\s*:\s*\{[^}]*"format"\s*:\s*"ITF"')
 _KEYS = re.compile(r'\s*\{(?=(?s:.*)"vars"\s*:\s*\[)(?=(?s:.*)"states"\s*:\s*\[)')
-_SMALL_TAGGED = re.compile(r'"#bigint"\s*:\s*"-?\d{1,15}"')
-_AT_TOP = frozenset({META, "vars", "params", "states", "loop"})
-HEADER_KEYS = _AT_TOP | {FIRST, TAGGED}
+HEADER_KEYS = frozenset({META, "vars", "params", "states", "loop", FIRST, "#bigint"})  # Saved files have the last.
 
 
 def looks_like(head: str, file_name: str) -> str | None:
@@ -84,20 +81,16 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             if position == 0:
                 initial = _variables(state)
             else:
-                events.append(_event(state, place, position, seen))
+                events.append(_event(state, place, seen))
         except (ValueError, RecursionError) as error:
             raise TraceError(place, f"state {position} cannot be read: {error}") from None
     events = _mark_stuttering(events, initial)
     if _has_maps_from_nodes(initial, seen.keys() - {EVERYWHERE}):
-        events = [
-            replace(event, node=EVERYWHERE, seq=number, other={**event.other, META: states[number][1].get(META)})
-            for number, event in enumerate(events, 1)
-        ]
+        events = [replace(event, node=EVERYWHERE, seq=number) for number, event in enumerate(events, 1)]
         seen.clear()
     nodes = tuple(seen) or (EVERYWHERE,)
-    other = _rest(top) | {FIRST: {name: states[0][1][name] for name in (META, ACTION, PICKS) if name in states[0][1]}}
-    if _SMALL_TAGGED.search(cursor.text):
-        other[TAGGED] = True
+    other = {name: value for name, value in top.items() if name == META or not name.startswith("#")}
+    other[FIRST] = {name: states[0][1][name] for name in (META, ACTION, PICKS) if name in states[0][1]}
     header = TraceHeader(options.order or "total", nodes, initial=initial, other=other)
     notes = () if loop is None else (f"The step that loops back to state {loop} is not checked.",)
     return (Trace(source.name, NAME, why, header, tuple(events), notes),)
@@ -144,17 +137,11 @@ def _with_nulls(state: dict[str, Any]) -> dict[str, Any]:
     return {**state, **plain}
 
 
-def _rest(top: dict[str, Any]) -> dict[str, Any]:
-    """Return the top-level members other than `states`, in their order."""
-    rest = {name: value for name, value in top.items() if name != "states"}
-    return {name: value for name, value in rest.items() if name in _AT_TOP or not name.startswith("#")}
-
-
 def _variables(state: dict[str, Any]) -> dict[str, Any]:
     return {name: decode(value) for name, value in state.items() if name not in (META, ACTION, PICKS)}
 
 
-def _event(state: dict[str, Any], place: Place, position: int, seen: dict[str, int]) -> Event:
+def _event(state: dict[str, Any], place: Place, seen: dict[str, int]) -> Event:
     node = str(_meta(state).get("node", EVERYWHERE))
     number = seen[node] = seen.get(node, 0) + 1
     action = state.get(ACTION)
@@ -163,11 +150,11 @@ def _event(state: dict[str, Any], place: Place, position: int, seen: dict[str, i
     picks = state.get(PICKS) or {}
     if not isinstance(picks, dict):
         raise ValueError(f"{PICKS} is not an object")
-    arguments = {str(name): _picked(decode(value)) for name, value in picks.items() if not _is_none(value)}
-    return Event(
-        node, number, action=action or None, arguments=arguments, variables=_variables(state), before=NOTHING,
-        place=place, other=_extra_fields(state, picks, position),
-    )  # fmt: skip
+    # Quint puts an `Option` around each pick.
+    arguments = {
+        name: decode(pick["value"] if _is_some(pick) else pick) for name, pick in picks.items() if not _is_none(pick)
+    }
+    return Event(node, number, action=action or None, arguments=arguments, variables=_variables(state), place=place)
 
 
 def _mark_stuttering(events: list[Event], initial: dict[str, Any]) -> list[Event]:
@@ -183,31 +170,12 @@ def _mark_stuttering(events: list[Event], initial: dict[str, Any]) -> list[Event
     return [*events[:moving], *still]
 
 
-def _extra_fields(state: dict[str, Any], picks: dict[str, Any], position: int) -> Mapping[str, Any]:
-    """Return the parts of a state that the event has no field for, so that the writer can restore them."""
-    extra: dict[str, Any] = {}
-    meta = state.get(META)
-    if not isinstance(meta, dict) or {**meta, "node": ""} != {"index": position, "node": ""}:
-        extra[META] = meta
-    if state.get(ACTION) == "":
-        extra[ACTION] = ""
-    plain = {name: value for name, value in picks.items() if not _is_some(value)}
-    if plain or (PICKS in state and not picks):
-        extra[PICKS] = plain
-    return extra or NOTHING
-
-
 def _is_none(value: Any) -> bool:
     return isinstance(value, dict) and value.get("tag") == "None"
 
 
 def _is_some(value: Any) -> bool:
     return isinstance(value, dict) and value.get("tag") == "Some" and "value" in value
-
-
-def _picked(value: Any) -> Any:
-    """Unwrap the `Option` that Quint puts around a pick."""
-    return value["value"] if _is_some(value) else value
 
 
 NONE: dict[str, Any] = {"tag": "None", "value": {"#tup": []}}

@@ -13,7 +13,7 @@ from typing import Any
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import EVERYWHERE, Event, Place, Trace, TraceHeader
-from dscheck.traces.formats.readers.itf import ACTION, FIRST, META, OPTIONS, PICKS, TAGGED, with_options
+from dscheck.traces.formats.readers.itf import ACTION, FIRST, META, OPTIONS, PICKS, with_options
 from dscheck.traces.formats.readers.json_lines import RECORD
 from dscheck.traces.formats.tagged_values import LARGEST_PLAIN, encode
 from dscheck.traces.formats.writers.json_lines import event_record, header_record
@@ -22,7 +22,7 @@ NAME = "itf"
 _FORMAT = {"format": "ITF", "format-description": "https://apalache-mc.org/docs/adr/015adr-trace.html"}
 
 _OWN = ("vars", "states", META)
-_STATE_FIELDS = {"node", "seq", "action", "args", "vars", "src", META, ACTION, PICKS}
+_STATE_FIELDS = {"node", "seq", "action", "args", "vars", "src"}
 
 
 def write(traces: Sequence[Trace]) -> Iterator[str]:
@@ -39,13 +39,10 @@ def write(traces: Sequence[Trace]) -> Iterator[str]:
     other = trace.header.other
     meta = other.get(META)
     top: dict[str, Any] = {META: {**_FORMAT, **(meta if isinstance(meta, Mapping) else {})}}
-    if isinstance(meta, Mapping) and "format-description" not in meta:
-        del top[META]["format-description"]
     top.update({name: value for name, value in other.items() if not name.startswith("#") and name not in _OWN})
     top["vars"] = _names(trace)
-    big = 0 if other.get(TAGGED) is True else LARGEST_PLAIN
-    states = [{**other[FIRST], **_values(trace.header.initial, big)}]
-    states += [_state(position, event, big) for position, event in enumerate(trace.events, 1)]
+    states = [{**other[FIRST], **_values(trace.header.initial)}]
+    states += [_state(position, event) for position, event in enumerate(trace.events, 1)]
     encoded = with_options([{name: value for name, value in state.items() if name != META} for state in states])
     if any({**state, **encoding} != state for state, encoding in zip(states, encoded, strict=True)):
         top[META][OPTIONS] = True
@@ -116,31 +113,19 @@ def _names(trace: Trace) -> list[str]:
     return [name for name in names if isinstance(name, str) and name not in (ACTION, PICKS)]
 
 
-def _state(position: int, event: Event, big: int) -> dict[str, Any]:
-    state: dict[str, Any] = {META: {"index": position}}
-    if event.node != EVERYWHERE:
-        state[META]["node"] = event.node
+def _state(position: int, event: Event) -> dict[str, Any]:
+    node = {} if event.node == EVERYWHERE else {"node": event.node}
+    state: dict[str, Any] = {META: {"index": position, **node, **event.other.get(META, {})}}
     if event.action is not None:
         state[ACTION] = event.action
-    elif ACTION in event.other:
-        state[ACTION] = event.other[ACTION]
-    original_picks = event.other.get(PICKS)
-    plain = original_picks if isinstance(original_picks, Mapping) else {}
-    picks = {name: {"tag": "Some", "value": encode(value, big=big)} for name, value in event.arguments.items()}
-    if picks or original_picks is not None:
-        state[PICKS] = picks | {name: value for name, value in plain.items() if _pick_is_current(event, name, value)}
-    meta = event.other.get(META, state[META])
-    if isinstance(meta, Mapping):
-        state[META] |= meta
-    else:
-        del state[META]  # the original state had no metadata
-    return {**state, **_values(event.variables, big)}
+    if event.arguments:
+        state[PICKS] = {
+            name: {"tag": "Some", "value": encode(value, big=LARGEST_PLAIN)} for name, value in event.arguments.items()
+        }
+    return {**state, **_values(event.variables)}
 
 
-def _pick_is_current(event: Event, name: str, written: Any) -> bool:
-    """Return whether an untagged or absent pick of the original file still agrees with the event."""
-    return name not in event.arguments or encode(event.arguments[name], big=LARGEST_PLAIN) == written
-
-
-def _values(variables: Mapping[str, Any], big: int) -> dict[str, Any]:
-    return {name: encode(value, big=big) for name, value in variables.items() if name not in (META, ACTION, PICKS)}
+def _values(variables: Mapping[str, Any]) -> dict[str, Any]:
+    return {
+        name: encode(value, big=LARGEST_PLAIN) for name, value in variables.items() if name not in (META, ACTION, PICKS)
+    }
