@@ -34,7 +34,7 @@ from dscheck.traces.events.recorded_values import SCALAR_TYPES
 from dscheck.traces.events.snapshots import Snapshots
 from dscheck.traces.formats.fields import FIELDS, KINDS
 from dscheck.traces.formats.readers import read_traces
-from dscheck.traces.formats.readers.json_lines import FORMAT, header_in, with_unread_zeros, zeros_in
+from dscheck.traces.formats.readers.json_lines import FORMAT, header_in, with_unread_zeros
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.writers import json_lines
 from dscheck.traces.reading.signals import mentions_leader
@@ -112,13 +112,12 @@ class TraceRecorder:
         for field in ("words", "processes"):
             if isinstance(header.get(field), Mapping):
                 header[field] = {text_of_name(key): value for key, value in header[field].items()}
-        self._zeros = zeros_in(header, Place(name, 1))
         fields = (*_PARSED_FIELDS, "lease") if isinstance(header.get("lease"), str) else _PARSED_FIELDS
         parsed = _parsed_header({field: header.pop(field) for field in fields if field in header})
         if initial and parsed.initial:
             raise ValueError("`init` and `initial` are the same header field; pass only one of the two")
         initial = self._snapshots.of(dict(initial or parsed.initial))
-        other = {"recorder": True, **parsed.other, **header, **dict.fromkeys(self._zeros, 0)}
+        other = {"recorder": True, **parsed.other, **header}
         self._header = replace(parsed, order=order, spec=spec, initial=initial, other=other)
         self._confused = ConfusedValues(initial.get("value"), is_streamed=stream_to is not None)
         self._lock_names: WeakKeyDictionary[object, str] = WeakKeyDictionary()
@@ -337,7 +336,7 @@ class TraceRecorder:
             )
         header = replace(self._header, nodes=tuple(dict.fromkeys((*self._header.nodes, *nodes_in(events)))))
         trace = Trace(self._name, "recorded", "it comes from a TraceRecorder", header, events, notes)
-        return with_unread_zeros(trace, self._zeros)
+        return with_unread_zeros(trace, self._name)
 
     def save(self, path: str | PathLike[str]) -> None:
         """Write the events so far to a file in the native format."""

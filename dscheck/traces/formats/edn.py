@@ -8,7 +8,6 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
-from itertools import pairwise
 from typing import Any
 
 from dscheck.traces.errors import TraceError, shortened
@@ -48,15 +47,14 @@ _Error = Callable[[int, str, str], TraceError]  # from a position, a message and
 
 
 class _Open:
-    """A collection whose closing bracket has not been read yet. `ends` has the position after each element of a set."""
+    """A collection whose closing bracket has not been read yet."""
 
-    __slots__ = ("bracket", "discards", "ends", "items", "start")
+    __slots__ = ("bracket", "discards", "items", "start")
 
     def __init__(self, bracket: str, start: int) -> None:
         self.bracket = bracket
         self.start = start
         self.items: list[Any] = []
-        self.ends: list[int] = []
         self.discards = 0
 
 
@@ -101,7 +99,7 @@ def values(
                 raise error(start, f"`{written}` closes nothing", "remove it, or check the brackets before it")
             if top.discards:
                 raise error(start, "#_ has no value to discard", "remove the #_")
-            value = _closed(top, text, error)
+            value = _closed(top, error)
             if repeated is not None and top.bracket == "{" and 2 * len(value) < len(top.items):
                 entries = zip(top.items[::2], top.items[1::2], strict=True)
                 # The keys 1 and 1.0 are two entries, even if their values agree.
@@ -124,8 +122,6 @@ def values(
             yield line, value
         else:
             top.items.append(value)
-            if top.bracket == "#{":
-                top.ends.append(position)
     if len(stack) > 1:
         raise error(stack[-1].start, f"`{stack[-1].bracket}` is never closed", CUT_OFF)
 
@@ -135,11 +131,11 @@ def _is_outermost(stack: list[_Open]) -> bool:
     return len(stack) == 2 and stack[1].bracket in ("[", "(") and not stack[0].discards
 
 
-def _closed(of: _Open, text: str, error: _Error) -> Any:
+def _closed(of: _Open, error: _Error) -> Any:
     if of.bracket == "#{":
         elements = frozenset(map(frozen, of.items))
         if len(elements) < len(of.items):
-            _require_distinct(of, text, error)
+            raise error(of.start, "a set repeats an element", "if the duplicate was observed, record a vector instead")
         return elements
     if of.bracket != "{":
         return of.items
@@ -150,24 +146,6 @@ def _closed(of: _Open, text: str, error: _Error) -> Any:
     if all(isinstance(key, str) for key in keys):
         return dict(zip(keys, items, strict=True))
     return Map(zip(map(frozen, keys), items, strict=True))
-
-
-def _require_distinct(of: _Open, text: str, error: _Error) -> None:
-    """Reject a set that repeats an element. Elements such as `:a` and `"a"` differ, although they are read as equal."""
-    seen = set()
-    for item, (start, end) in zip(of.items, pairwise([of.start + len(of.bracket), *of.ends]), strict=False):
-        tokens = ((token.lastgroup or "", token[token.lastgroup or 0]) for token in _TOKEN.finditer(text, start, end))
-        # Only names and tags lose a difference when they are read.
-        names = sorted(
-            (kind, name)
-            for kind, written in tokens
-            if kind in ("keyword", "string", "character", "atom", "tag")
-            and isinstance(name := _atom(kind, written), str)
-        )
-        element = frozen(item), tuple(names)
-        if element in seen:
-            raise error(start, "a set repeats an element", "if the duplicate was observed, record a vector instead")
-        seen.add(element)
 
 
 def _atom(kind: str, written: str) -> Any:

@@ -124,6 +124,11 @@ def has_settings(header: TraceHeader) -> bool:
     return "settings" in header.other
 
 
+def zero_bounds(header: TraceHeader) -> list[str]:
+    """Return those of `clock` and `delay` that were written as 0 instead of an object."""
+    return [name for name in ("clock", "delay") if header.other.get(name) == 0]
+
+
 def header_with_field(header: TraceHeader, name: str, value: Any) -> TraceHeader:
     """Return a copy of the header with a field of `HEADER_FIELDS` set."""
     return replace(header, other={**header.other, name: value})

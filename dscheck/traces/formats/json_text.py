@@ -11,7 +11,6 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.events.recorded_values import exact_number, fast_decode, frozen
 
 CUT_OFF = "the file ends in the middle of a value; remove the incomplete record and close any open brackets"
-ONLY_RECORDS = "expected JSON here"
 _ARRAY_START = re.compile(r"\s*\[\s*[{\]]")
 _SPACE = re.compile(r"[ \t\n\r]*")
 _FAST_FROM = 2_000  # texts. For fewer, importing msgspec takes longer than it saves.
@@ -51,7 +50,7 @@ def parse(text: str, file: str, line: int) -> Any:
     try:
         return RECORD_DECODER.decode(text)
     except (ValueError, RecursionError) as error:
-        raise _trace_error(error, text, file, line) from None
+        raise _trace_error(error, file, line) from None
 
 
 def parse_object(text: str, file: str, line: int) -> dict[str, Any]:
@@ -130,24 +129,17 @@ def objects_in_array(text: str, file: str) -> Iterator[tuple[int, dict[str, Any]
     cursor.end("array")
 
 
-def _trace_error(error: Exception, text: str, file: str, line: int) -> TraceError:
-    if isinstance(error, json.JSONDecodeError):
-        here = shortened(text[error.pos :].split("\n", 1)[0], 30)
-        place = Place(file, line + error.lineno - 1)
-        remedy = CUT_OFF if _ends_early(error) else "" if text.lstrip().startswith(("{", "[")) else ONLY_RECORDS
-        return TraceError(place, f"not JSON: {_message(error)} at column {error.colno}: {here}", remedy)
-    if isinstance(error, RecursionError):
-        return TraceError(Place(file, line), "JSON is nested too deeply")
-    return TraceError(Place(file, line), f"not JSON: {error}")
-
-
-def _ends_early(error: json.JSONDecodeError) -> bool:
-    return error.msg.startswith("Unterminated string") or not error.doc[error.pos :].strip()
-
-
-def _message(error: json.JSONDecodeError) -> str:
-    """Return the message of a decoding error, without its position."""
-    return error.msg.lower().removesuffix(" starting at")
+def _trace_error(error: Exception, file: str, line: int) -> TraceError:
+    """Describe the failure to parse a text that starts on `line` of `file`."""
+    if not isinstance(error, json.JSONDecodeError):
+        message = "JSON is nested too deeply" if isinstance(error, RecursionError) else f"not JSON: {error}"
+        return TraceError(Place(file, line), message)
+    rest, problem = error.doc[error.pos :], error.msg.lower().removesuffix(" starting at")
+    here = shortened(rest.split("\n", 1)[0], 30)
+    remedy = CUT_OFF if problem == "unterminated string" or not rest.strip() else ""
+    return TraceError(
+        Place(file, line + error.lineno - 1), f"not JSON: {problem} at column {error.colno}: {here}", remedy
+    )
 
 
 class JsonCursor:
@@ -167,7 +159,7 @@ class JsonCursor:
         self.text = text
         self.file = file
         self._counted = 0
-        self._line = first_line
+        self._line = self._first_line = first_line
         self.position = self.start_of_value = 0
         self._skip_space()
 
@@ -180,14 +172,10 @@ class JsonCursor:
 
     def _object(self, members: list[tuple[str, Any]]) -> dict[str, Any]:
         record = dict(members)
-        if len(record) < len(members):
-            self._report_repeated(conflicting_keys(members))
-        return record
-
-    def _report_repeated(self, keys: list[str]) -> None:
-        if self._on_repetition is not None:
-            for key in keys:
+        if len(record) < len(members) and self._on_repetition:
+            for key in conflicting_keys(members):
                 self._on_repetition(self.line, key)
+        return record
 
     def at(self, character: str) -> bool:
         """Return whether `character` comes next."""
@@ -207,11 +195,9 @@ class JsonCursor:
         self.start_of_value = self.position
         try:
             value, self.position = self._decoder.raw_decode(self.text, self.position)
-        except json.JSONDecodeError as error:
-            self.position = min(error.pos, len(self.text))
-            raise self.wrong(f"not JSON: {_message(error)}", is_cut_off=_ends_early(error)) from None
         except (ValueError, RecursionError) as error:
-            raise _trace_error(error, self.text, self.file, self.line) from None
+            line = self._first_line if isinstance(error, json.JSONDecodeError) else self.line
+            raise _trace_error(error, self.file, line) from None
         self._skip_space()
         return value
 
@@ -247,7 +233,8 @@ class JsonCursor:
             name = self.value()
             if not isinstance(name, str) or not self.take(":"):
                 raise self.wrong('expected a name in quotes and ":"')
-            self._report_repeated([name] if name in seen else [])
+            if name in seen and self._on_repetition:
+                self._on_repetition(self.line, name)
             seen.add(name)
             yield name
             if self.take("}"):
@@ -255,10 +242,10 @@ class JsonCursor:
             if not self.take(","):
                 raise self.wrong("expected , or }")
 
-    def wrong(self, message: str, *, is_cut_off: bool = False) -> TraceError:
+    def wrong(self, message: str) -> TraceError:
         """Return an error at the current position."""
         found = shortened(self.text[self.position : self.position + 31].split("\n", 1)[0], 30)
-        remedy = CUT_OFF if is_cut_off or self.at_end() else ""
+        remedy = CUT_OFF if self.at_end() else ""
         return TraceError(Place(self.file, self.line), f"{message}, found {found}", remedy)
 
     def _skip_space(self) -> None:

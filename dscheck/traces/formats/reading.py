@@ -1,13 +1,12 @@
 """The interface and the options that all trace readers share."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Literal
 
 from dscheck.base.record import record
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Event, OrderKind, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, OrderKind, Place, TraceHeader
 from dscheck.traces.events.packed_events import nodes_in
-from dscheck.traces.formats.sources import Source
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 
 
@@ -47,23 +46,6 @@ class ReadOptions:
 
 
 NO_OPTIONS = ReadOptions()
-
-
-@record
-class Reader:
-    """A readable trace format.
-
-    Attributes:
-        name: the value of `--from`.
-        about: a short description.
-        read: returns the executions in a source. Its last argument is the reason for choosing the format.
-        looks_like: given the start of a file and its name, returns the evidence for this format, or None.
-    """
-
-    name: str
-    about: str
-    read: Callable[[Source, ReadOptions, str], tuple[Trace, ...]]
-    looks_like: Callable[[str, str], str | None] = lambda _, __: None
 
 
 def header_of(events: Sequence[Event], order: OrderKind, options: ReadOptions) -> TraceHeader:

@@ -22,9 +22,10 @@ from typing import Any
 from dscheck.base.wording import listed
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.messages import BROADCAST_PEERS, matched_messages
+from dscheck.traces.causality.versions.records import VERSION_FIELDS
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, Place, Trace
-from dscheck.traces.events.packed_events import kinds_of, marks_of, nodes_in, packed
+from dscheck.traces.events.packed_events import column_of, kinds_of, nodes_in, packed
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import STANDARD_INPUT, open_source
@@ -44,6 +45,7 @@ from dscheck.traces.runs import Part
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MAX_FILES = 12  # in a note
 _NO_LINK = "none refers to a message or a node of another"
+_ONE_RUN = "The files are checked as one run. --separate checks them one by one."
 _READ_ALL_ROTATIONS = "Read all rotations in one call, or pass merge=False if they are separate runs."
 
 Log = list[str | Trace]  # rotations, oldest first, or one other source
@@ -92,7 +94,7 @@ class Runs:
         self.reading = replace(self.reading, files=tuple(source for source in sources if isinstance(source, str)))
         self.reading = with_located_mapping(self.reading, files_of(*sources))
         compares_nodes = self._merge is None and not self._is_presumed
-        logs = self._logs(sources)
+        logs = [[source] for source in sources] if self._merge is False else _with_rotation_doubts(_by_log(sources))
         is_split = len(logs) > 1
         for rotations in logs:
             # Rotation can leave an empty file.
@@ -116,20 +118,17 @@ class Runs:
                 yield from self._each(held)
         if len(held) > 1:
             with limited():
-                held, unclear = _with_names(held)
-                is_one_run = not compares_nodes or _have_one_node_each(held) or _are_linked(held)
-                runs = list(self._together(held, unclear)) if is_one_run else []
+                unclear = _name_clock_entries(held)
+                has_one_node_each = all(len(nodes_in(part.trace.events)) <= 1 for part in held)
+                is_one_run = not compares_nodes or has_one_node_each or _are_linked(held)
+                if is_one_run and unclear is not None:
+                    self._refuse(unclear)
+                runs = self._joined(held, _ONE_RUN) if is_one_run and unclear is None else []
             if is_one_run:
                 yield from runs
                 return
         self.apart = (apart or _NO_LINK) if self.reading.among_others and is_split and not self._merge else ""
         yield from self._each(held)
-
-    def _logs(self, sources: Sequence[str | Trace]) -> Sequence[Log]:
-        """Group the sources by log, oldest file first."""
-        if self._merge is False:
-            return [[source] for source in sources]
-        return _with_rotation_doubts(_by_log(sources))
 
     def _join_continuations(self, groups: list[list[Part]], log: Sequence[str]) -> list[Part]:
         """Join each group of a log's executions. If that ties files together, all count as those of the oldest file."""
@@ -139,24 +138,20 @@ class Runs:
         return [
             Part(oldest, self._as_execution(part))
             for group in groups
-            for part in (self._join_rotations(group, log) if len(group) > 1 else group)
+            for part in (self._joined(group, _about_rotations(group, log), rotated=True) if len(group) > 1 else group)
         ]
 
-    def _join_rotations(self, parts: list[Part], log: Sequence[str]) -> list[Part]:
+    def _joined(self, parts: list[Part], why: str, *, rotated: bool = False) -> list[Part]:
+        """Return the one run of some parts, or none if they cannot be merged."""
         from dscheck.traces.runs.joining import joined
 
-        oldest = parts[0].file
-        files = listed((part.file for part in parts), _MAX_FILES)
-        why = f"The {len(parts)} files are read as one rotated log, oldest first: {files}."
-        doubts = SkippedLines(oldest, permitted=skips_unmatched(self.reading))
-        if (gap := missing_rotation(log)) is not None:
-            why += f" Its file number {gap} is missing, so those lines are not checked."
+        first = parts[0].file
+        doubts = SkippedLines(first, permitted=skips_unmatched(self.reading))
         try:
-            trace = joined(parts, why, doubts, rotated=True)
+            return [Part(first, joined(parts, why, doubts, rotated=rotated))]
         except TraceError as error:
             self._refuse(error)
             return []
-        return [Part(oldest, trace)]
 
     def _as_execution(self, part: Part) -> Trace:
         """Apply `--order` to an execution of a rotated log, and name its files."""
@@ -164,20 +159,6 @@ class Runs:
         if not trace.files:
             trace = replace(trace, files=(part.file,), edges=replace(trace.edges, is_one_log=True))
         return replace(trace, header=replace(trace.header, order=self.reading.order or trace.header.order))
-
-    def _together(self, held: list[Part], unclear: TraceError | None) -> Iterator[Part]:
-        from dscheck.traces.runs.joining import joined
-
-        first = held[0].file
-        why = "The files are checked as one run. --separate checks them one by one."
-        try:
-            if unclear is not None:
-                raise unclear
-            run = Part(first, joined(held, why, SkippedLines(first, permitted=skips_unmatched(self.reading))))
-        except TraceError as error:
-            self._refuse(error)
-        else:
-            yield run
 
     def _each(self, held: list[Part]) -> Iterator[Part]:
         """Yield each part as a separate run, and drop the reference to it."""
@@ -197,6 +178,13 @@ class Runs:
         events, assumed = with_names(events, nodes, part.file) if self.reading.among_others else (events, ())
         notes = (*trace.notes, *(note for note in assumed if note not in trace.notes))
         return Part(part.file, replace(trace, events=events, notes=notes, spans=()))
+
+
+def _about_rotations(parts: Sequence[Part], log: Sequence[str]) -> str:
+    files = listed((part.file for part in parts), _MAX_FILES)
+    why = f"The {len(parts)} files are read as one rotated log, oldest first: {files}."
+    gap = missing_rotation(log)
+    return why if gap is None else f"{why} Its file number {gap} is missing, so those lines are not checked."
 
 
 def with_empty_rotations(sources: Sequence[str | Trace], files: Sequence[str]) -> list[str | Trace]:
@@ -278,26 +266,17 @@ def _apart(file: str, trace: Trace, whose: dict[str, str]) -> str:
     return reason
 
 
-def _with_names(parts: list[Part]) -> tuple[list[Part], TraceError | None]:
-    """Assign positional clock entries using the nodes of all parts. Return the parts, and the error if that fails."""
+def _name_clock_entries(parts: list[Part]) -> TraceError | None:
+    """Assign positional clock entries using the nodes of all parts, in place. Return the error if that fails."""
     declared = max((part.trace.declared_nodes for part in parts), key=len)
     try:
         names, assumed = names_of_entries([part.trace.events for part in parts], declared, parts[0].file)
     except TraceError as error:
-        return parts, error
-    if not names:
-        return parts, None
-    named = []
-    while parts:
-        part = parts.pop(0)
-        trace = part.trace
-        events = renamed(trace.events, names)
-        named.append(Part(part.file, replace(trace, events=events, notes=(*trace.notes, *assumed))))
-    return named, None
-
-
-def _have_one_node_each(parts: Sequence[Part]) -> bool:
-    return all(len(nodes_in(part.trace.events)) <= 1 for part in parts)
+        return error
+    for at, part in enumerate(parts if names else ()):
+        events, notes = renamed(part.trace.events, names), (*part.trace.notes, *assumed)
+        parts[at] = Part(part.file, replace(part.trace, events=events, notes=notes))
+    return None
 
 
 def _are_linked(parts: Sequence[Part]) -> bool:
@@ -328,14 +307,10 @@ def _receives_from(events: Sequence[Event], traces: Sequence[Trace]) -> bool:
 def _names_in_clocks(events: Sequence[Event]) -> Iterator[str]:
     """Yield the nodes that vector clocks and versions refer to."""
     yield from packed(events).clock_names()
-    for field in ("version", "context"):
-        for at in marks_of(events, field).nonzero()[0]:
-            yield from getattr(events[int(at)], field)
-    for at in marks_of(events, "dot").nonzero()[0]:
-        yield from (events[int(at)].dot or ())[:1]
-    for at in marks_of(events, "siblings").nonzero()[0]:
-        for sibling in events[int(at)].siblings or ():
-            yield from sibling if isinstance(sibling, Mapping) else sibling[:1]
+    for field in VERSION_FIELDS:
+        for value in filter(None, column_of(events, field)):
+            for version in value if field == "siblings" else (value,):
+                yield from version if isinstance(version, Mapping) else version[:1]
 
 
 def name_of(source: str | Trace) -> str:
@@ -345,11 +320,8 @@ def name_of(source: str | Trace) -> str:
 
 def files_of(*sources: str | Trace) -> list[str]:
     """Return the files that some sources name, or were read from."""
-    return [file for source in sources for file in _files_of(source)]
-
-
-def _files_of(source: str | Trace) -> Sequence[str]:
-    return (source,) if isinstance(source, str) else source.files or (source.execution_of or source.name,)
+    own = ((one,) if isinstance(one, str) else one.files or (one.execution_of or one.name,) for one in sources)
+    return list(chain.from_iterable(own))
 
 
 def _is_one_file(source: str | Trace) -> bool:

@@ -11,6 +11,7 @@ from math import prod
 
 from dscheck.base.record import record
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.causality.versions.records import VERSION_FIELDS
 from dscheck.traces.checks import CONFORMANCE
 from dscheck.traces.checks.evidence import INPUT, MESSAGE_CHECKS
 from dscheck.traces.event_descriptions import listed_values
@@ -36,8 +37,6 @@ _MAX_EVENTS = 20_000  # of files that are checked together although they are not
 _Subject = tuple[str, Hashable]  # `lock`, `key` or `term`, and its name or number
 _UNNAMED_OBJECT: _Subject = ("key", None)
 _NO_TERM: _Subject = ("term", None)
-_ANYTHING: _Subject = ("anything", None)
-_VERSION_FIELDS = ("version", "dot", "context", "siblings")
 _MAY_END_EARLY = re.compile(r"[,;)\]}]")
 _MIN_PAUSE = MINUTE  # between two runs
 
@@ -114,14 +113,14 @@ def revised_results(
     outlined = [(log, outline) for log in logs if (outline := _outline_of_log(log)) is not None]
     revised = dict(enumerate(results))
     tested: list[set[int]] = []
-    for members, shared in _possible_runs([outline for _, outline in outlined]):
+    for members in _linked_groups([outline for _, outline in outlined], _shared_subjects):
         group, outlines = zip(*(outlined[member] for member in members), strict=True)
         positions = [run.position for log in group for run in log]
         if all(results[position].outcome is TraceOutcome.UNKNOWN for position in positions):
             continue
         together = verify_together(group)
         tested.append(set(positions))
-        names = _names(group, results)
+        names, shared = _names(group, results), _name_of_shared(outlines)
         reason = f"{names} could be one run, since they share {shared}. Together they {_describe(together)}"
         is_likely = _is_likely(outlines)
         for position in positions:
@@ -155,7 +154,7 @@ def _why_too_costly(results: Collection[TraceResult], outlines: Sequence[RunOutl
     """Return why files are not merged on trial, or an empty string. A search through unrelated runs may not end."""
     if any(finding.check == CONFORMANCE for result in results for finding in result.answered):
         return "a spec is involved"
-    if _have_unnamed_objects(outlines):
+    if sum(_UNNAMED_OBJECT in outline.subjects for outline in outlines) > 1:
         return "operations without a key may be on different objects"
     return f"they have over {_MAX_EVENTS:,} events" if sum(result.events for result in results) > _MAX_EVENTS else ""
 
@@ -249,7 +248,7 @@ def outline_of(trace: Trace, words: Mapping[str, str]) -> RunOutline | None:
     if trace.format.startswith("jepsen"):
         return None
     events = packed(trace.events)
-    is_versioned = marks_of(events, "key") & np.any([marks_of(events, name) for name in _VERSION_FIELDS], axis=0)
+    is_versioned = marks_of(events, "key") & np.any([marks_of(events, name) for name in VERSION_FIELDS], axis=0)
     is_operation = kinds_of(events, OPERATION_KINDS)
     keys = set(_distinct(events, "key", is_operation | is_versioned))
     if has_micro_operations(events, by_results=True):
@@ -304,13 +303,6 @@ def _bare(name: str) -> str:
     return str(typed("lock", name.lower() if name in ("True", "False") else name))
 
 
-def _possible_runs(outlines: Sequence[RunOutline]) -> Iterator[tuple[list[int], str]]:
-    """Yield the indices of each group of traces that could be one run, and one thing that they share."""
-    for group in _linked_groups(outlines, _shared_subjects):
-        links = (_shared_subjects(outlines[group[0]], outlines[other]) for other in group[1:])
-        yield group, _subject_name(min(next(filter(None, links)), key=str))
-
-
 def _linked_groups(
     outlines: Sequence[RunOutline], link: Callable[[RunOutline, RunOutline], object]
 ) -> Iterator[list[int]]:
@@ -328,12 +320,7 @@ def _linked_groups(
 
 def _may_be_one_run(one: RunOutline, other: RunOutline) -> bool:
     """Return whether neither their headers nor a pause separates two traces, whatever their events record."""
-    return bool(_unless_separated(one, other, frozenset({_ANYTHING})))
-
-
-def _have_unnamed_objects(outlines: Sequence[RunOutline]) -> bool:
-    """Return whether several traces have operations without a key."""
-    return sum(_UNNAMED_OBJECT in outline.subjects for outline in outlines) > 1
+    return bool(_unless_separated(one, other, frozenset({("anything", None)})))
 
 
 def _shared_subjects(one: RunOutline, other: RunOutline) -> frozenset[_Subject]:
@@ -372,8 +359,10 @@ def _unless_separated(one: RunOutline, other: RunOutline, shared: frozenset[_Sub
     return shared if is_shifted or not one.is_dated else shared & first.held
 
 
-def _subject_name(subject: _Subject) -> str:
-    noun, name = subject
+def _name_of_shared(outlines: Sequence[RunOutline]) -> str:
+    """Name one thing that the first trace shares with another."""
+    links = (_shared_subjects(outlines[0], other) for other in outlines[1:])
+    noun, name = min(next(filter(None, links)), key=str)
     if name is None:
         return "operations without a key" if noun == "key" else "roles without a term"
     return f"{noun} {name}"

@@ -7,6 +7,7 @@ from functools import partial
 from importlib import import_module
 from typing import Any
 
+from dscheck.base.record import record
 from dscheck.base.wording import hint
 from dscheck.host.interpreter import gc_paused
 from dscheck.traces.account import Assumption, AssumptionKind
@@ -15,7 +16,7 @@ from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.readers import json_lines
-from dscheck.traces.formats.reading import NO_OPTIONS, Reader, ReadOptions
+from dscheck.traces.formats.reading import NO_OPTIONS, ReadOptions
 from dscheck.traces.formats.sources import Source, open_source
 from dscheck.traces.reading.mapping.log_pattern import compiled
 from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
@@ -30,44 +31,55 @@ def _imported(path: str) -> Any:
     return getattr(import_module(f"dscheck.traces.formats.{module}"), name)
 
 
-def _reader(name: str, about: str, module: str, read: str = "read", looks_like: str | None = "looks_like") -> Reader:
-    """Return the reader that consists of two functions of a module. Without `looks_like`, it is never detected."""
-    reader = Reader(name, about, lambda *arguments: _imported(f"{module}.{read}")(*arguments))
-    if looks_like is None:
-        return reader
-    return replace(reader, looks_like=lambda head, file: _imported(f"{module}.{looks_like}")(head, file))
+@record
+class Reader:
+    """A readable trace format.
 
+    Attributes:
+        name: the value of `--from`.
+        module: the module that reads it, relative to the package of formats.
+        suffix: ends the names of its functions `read` and `looks_like`, if that module has several formats.
+        is_detected: the format can be recognized without options.
+    """
 
-def _export_reader(name: str, about: str) -> Reader:
-    """Return the reader for the export of a log collector, whose messages form a service log or a text log."""
+    name: str
+    module: str
+    suffix: str = ""
+    is_detected: bool = True
 
-    def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
+    def looks_like(self, head: str, file: str) -> str | None:
+        """Return the evidence for this format in the start of a file and its name, or None."""
+        return _imported(f"{self.module}.looks_like{self.suffix}")(head, file) if self.is_detected else None
+
+    def read(self, source: Source, options: ReadOptions, why: str) -> Iterable[Trace]:
+        """Return the executions in a source. `why` is the reason for choosing the format."""
+        if self.name not in _EXPORTS:
+            traces: Iterable[Trace] = _imported(f"{self.module}.read{self.suffix}")(source, options, why)
+            return traces
         from dscheck.traces.formats.readers import service_log, text_log
 
+        lines = _imported(f"{self.module}.lines")  # The messages of an export form a service log or a text log.
+        messages = partial(lines, defaults=options.times) if self.name == "cloudwatch" else lines
         has_pattern = options.pattern or mapping_of(options).pattern
-        lines = _imported(f"exports.{name}.lines")
-        messages = partial(lines, defaults=options.times) if name == "cloudwatch" else lines
-        return (text_log.read if has_pattern else service_log.read)(source, options, why, name, messages)
-
-    return replace(_reader(name, about, f"exports.{name}"), read=read)
+        return (text_log.read if has_pattern else service_log.read)(source, options, why, self.name, messages)
 
 
 # Detection tries the readers in this order.
 READERS: tuple[Reader, ...] = (
-    _export_reader("journald", "exports of the systemd journal"),
-    _export_reader("cloudwatch", "exports of Amazon CloudWatch Logs"),
-    _reader("native", "JSON Lines, dscheck-trace/1", "readers.json_lines"),
-    _reader("itf", "runs of Apalache and Quint, ADR-015", "readers.itf"),
-    _reader("otlp", "OpenTelemetry spans in JSON", "spans.otlp"),
-    _reader("jaeger", "spans of Jaeger in JSON", "spans.jaeger"),
-    _reader("jepsen-json", "Jepsen histories in JSON", "readers.jepsen", "read_json", "looks_like_json"),
-    _reader("jepsen-edn", "Jepsen and Knossos histories in EDN", "readers.jepsen", "read_edn", "looks_like_edn"),
-    _reader("jepsen-log", "logs of Jepsen runs", "readers.jepsen", "read_log", "looks_like_log"),
-    _reader("shiviz", "ShiViz and GoVector logs", "readers.shiviz"),
-    _reader("csv", "tables with named columns", "readers.csv_table"),
-    _reader("log", "service logs in JSON, logfmt or text", "readers.service_log", looks_like=None),
-    _reader("ndjson", "any NDJSON, with a mapping file", "readers.service_log", "read_json", None),
-    _reader("text", "any text log, with a regular expression", "readers.text_log", looks_like=None),
+    Reader("journald", "exports.journald"),
+    Reader("cloudwatch", "exports.cloudwatch"),
+    Reader("native", "readers.json_lines"),
+    Reader("itf", "readers.itf"),
+    Reader("otlp", "spans.otlp"),
+    Reader("jaeger", "spans.jaeger"),
+    Reader("jepsen-json", "readers.jepsen", "_json"),
+    Reader("jepsen-edn", "readers.jepsen", "_edn"),
+    Reader("jepsen-log", "readers.jepsen", "_log"),
+    Reader("shiviz", "readers.shiviz"),
+    Reader("csv", "readers.csv_table"),
+    Reader("log", "readers.service_log", is_detected=False),
+    Reader("ndjson", "readers.service_log", "_json", is_detected=False),
+    Reader("text", "readers.text_log", is_detected=False),
 )
 _EXPORTS = ("journald", "cloudwatch")
 _SPANS = ("otlp", "jaeger")

@@ -134,7 +134,6 @@ _DAMAGED = lazy_pattern(
 _SECOND_OPERATION = lazy_pattern(rf"{_COLUMNS}|{_LOGGED}:?[\w-]+\s+:(?:invoke|ok|fail|info)\s")
 _SPLIT_NUMBER = lazy_pattern(r"\S+\s+-?[\d.]+[,\s]+-?\d")  # Without tabs, other text after a value may be an error.
 _UNREAD_COLUMN = lazy_pattern(r'[^\t]+\t\s*[^\s";\\]+;')  # EDN would take the rest of the value for a comment
-_MAX_CACHED_LENGTH = 40
 _ANY_LOGGER = r"\t[A-Z]+\t\[[^]\n]*\] jepsen\.[\w.-]+: "  # the first operation may come much later
 _LOG_SIGNATURE = lazy_pattern(
     rf"(?:{_LOGGED}|{_PLAIN}):?[\w-]+\s+:(?:invoke|ok|fail|info)\s|{_ANY_LOGGER}", re.MULTILINE
@@ -171,8 +170,10 @@ def _log_line(line: str, file: str, number: int) -> dict[str, Any] | None:
     match = _OPERATION.search(line)
     if match is not None:
         rest = match["rest"]
-        columns = _short_columns(rest) if len(rest) <= _MAX_CACHED_LENGTH else None
-        columns = columns or _parse_columns(rest, file, number)
+        try:
+            columns = _parse_columns(rest)
+        except TraceError as error:
+            raise TraceError(Place(file, number), error.message, error.help) from None
         if "error" in columns and _SECOND_OPERATION.search(rest):
             raise TraceError(Place(file, number), "the line has two operations", "put each on a line of its own")
         is_doubtful = "error" in columns or _UNREAD_COLUMN.match(rest)
@@ -200,21 +201,13 @@ def _require_one_value(rest: str, place: Place) -> None:
 
 
 @lru_cache(maxsize=1024)
-def _short_columns(rest: str) -> dict[str, Any] | None:
-    """Parse columns that many lines repeat. Return None if they are invalid."""
-    try:
-        return _parse_columns(rest, "", 0)
-    except TraceError:
-        return None
-
-
-def _parse_columns(rest: str, file: str, number: int) -> dict[str, Any]:
+def _parse_columns(rest: str) -> dict[str, Any]:
     """Parse the function, value and error of a logged operation. An error that is not EDN stays a string."""
     words: list[Any] = []
     repeated: list[str] = []
     of_value: list[str] = []
     try:
-        for _, word in values(rest, file, number, repeated=repeated):
+        for _, word in values(rest, "", repeated=repeated):
             words.append(word)
             if len(words) == len(("f", "value")):
                 of_value = repeated.copy()

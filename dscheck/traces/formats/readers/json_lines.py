@@ -48,6 +48,7 @@ from dscheck.traces.formats.header_fields import (
     has_mark,
     header_duration,
     header_with_field,
+    zero_bounds,
 )
 from dscheck.traces.formats.json_text import (
     RECORD_DECODER,
@@ -161,8 +162,8 @@ def _with_text_keys(value: Any, file: str, line: int, *, in_list: bool = False) 
 
 
 def with_converted_fields(trace: Trace, file: str) -> Trace:
-    """Apply what `dscheck convert` has saved in the header about the original log."""
-    trace = with_declared_time_bases(trace, file)
+    """Apply what `dscheck convert` has saved in the header about the original log, and doubt bounds that are 0."""
+    trace = with_unread_zeros(with_declared_time_bases(trace, file), file)
     return replace(trace, is_guessed=True) if has_mark(trace.header, GUESSED) else trace
 
 
@@ -178,7 +179,6 @@ class _NativeReader:
         self._traces: list[Trace] = []
         self._sample = RecordSample()
         self._skipped = SkippedLines(file, permitted=options.unmatched == "skip")
-        self._zeros: dict[str, Place] = {}  # the fields of the header that are 0 instead of an object
         self._start_execution(None)
 
     def add_lines(self, lines: Iterable[tuple[int, str]]) -> None:
@@ -232,7 +232,6 @@ class _NativeReader:
         if "format" in record and (header := header_in(record, place, self._options.times.unit)) is not None:
             self._finish_execution()
             self._start_execution(header)
-            self._zeros = zeros_in(record, place)
             return
         if "node" not in record and self._header is None and len(self.events) and is_from_logger(record):
             watch_for_header(record, number, self._skipped)
@@ -281,7 +280,6 @@ class _NativeReader:
 
     def _start_execution(self, header: TraceHeader | None) -> None:
         self._header = header
-        self._zeros = {}
         times = self._options.times
         self._builder = EventBuilder(times=times) if header is None else EventBuilder(header.nodes, header.unit, times)
         has_spec = header is not None and header.spec is not None
@@ -310,7 +308,7 @@ class _NativeReader:
         trace = with_facts(trace, *timing.facts, *order_facts)
         if self._header is None and self._drafts_mapping:
             trace = replace(trace, advice=mapping_advice(self._sample, among_others=among_others))
-        self._traces.append(self._skipped.attach_to(with_unread_zeros(trace, self._zeros)))
+        self._traces.append(self._skipped.attach_to(trace))
         self._skipped = SkippedLines(self._file, permitted=self._skipped.permitted)
 
 
@@ -340,17 +338,12 @@ def _can_be_sorted(events: Sequence[Event], header: TraceHeader) -> bool:
     )
 
 
-def zeros_in(header: Mapping[str, Any], place: Place) -> dict[str, Place]:
-    """Return the fields of a valid header that are 0 instead of an object, with its location."""
-    return {name: place for name in _BOUNDS if type(header.get(name)) in (int, float)}
-
-
-def with_unread_zeros(trace: Trace, zeros: Mapping[str, Place]) -> Trace:
+def with_unread_zeros(trace: Trace, file: str) -> Trace:
     """Report a header field such as `"delay": 0`, which may be meant as a bound, but sets none."""
-    for name, place in zeros.items():
+    for name in zero_bounds(trace.header):
         if marks_of(trace.events, "time").any() and (name == "clock" or kinds_of(trace.events, ("recv",)).any()):
-            problem = f"`{name}` of the header ({place}) is not an object, so it sets no bound."
-            doubt = Doubt(Cause.SETUP, problem, f'Write {{"{_BOUNDS[name]}": 0}}, or remove it.', place)
+            problem = f"`{name}` in the header of {file} is not an object, so it sets no bound."
+            doubt = Doubt(Cause.SETUP, problem, f'Write {{"{_BOUNDS[name]}": 0}}, or remove it.', Place(file, 1))
             trace = replace(trace, unparsed=(*trace.unparsed, doubt))
     return trace
 
@@ -377,9 +370,7 @@ def header_in(record: dict[str, Any], place: Place, unit: str | None = None) -> 
         return None
     if version != FORMAT:
         raise TraceError(place, f"the format is {shortened(version)}; this dscheck reads {FORMAT}")
-    if unit is not None and isinstance(clock := record.get("clock") or {}, dict) and clock.get("unit") is None:
-        record = {**record, "clock": {**clock, "unit": unit}}
-    return _header(record, place)
+    return _header(record, place, unit or "ns")
 
 
 def states_requirements(record: Mapping[str, Any]) -> bool:
@@ -396,13 +387,13 @@ def watch_for_header(record: dict[str, Any], number: int, skipped: SkippedLines)
         skipped.doubt(number, f'looks like a header, but is not read as one without "format": "{FORMAT}"')
 
 
-def _header(record: dict[str, Any], place: Place) -> TraceHeader:
+def _header(record: dict[str, Any], place: Place, unit: Any) -> TraceHeader:
     """Validate the fields of a header."""
 
     def taken(name: str, of: dict[str, Any] = record, called: str = "") -> Any:
         value = of.get(called or name)
         if KINDS[name] == "count" and isinstance(value, str) and has_unit(value):
-            value = header_duration(name, value, taken("unit", clock) or "ns", place)
+            value = header_duration(name, value, taken("unit", clock) or unit, place)
         if (words := expected(name, value)) is not None:
             raise TraceError(place, f"`{called or name}` of the header holds {shortened(str(value))}, not {words}")
         return value
@@ -416,11 +407,12 @@ def _header(record: dict[str, Any], place: Place) -> TraceHeader:
         f"{group}.{name}": value for group, of in (("clock", clock), ("delay", delay)) for name, value in of.items()
     }
     settings |= {name: value for name, value in nested.items() if name not in NESTED_FIELDS}  # to report them
+    settings |= {name: 0 for name in _BOUNDS if type(record.get(name)) in (int, float)}  # likewise
     return TraceHeader(
         order=taken("order") or "per-node",
         nodes=tuple(map(str, taken("nodes") or ())),
         gaps=taken("gaps") or False,
-        unit=taken("unit", clock) or "ns",
+        unit=taken("unit", clock) or unit,
         skew=taken("skew", clock),
         drift_ppm=taken("drift_ppm", clock),
         delay_min=taken("delay_min", delay, "min"),

@@ -26,14 +26,7 @@ from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import omitted_node_notes
 from dscheck.traces.formats.json_text import parse, parse_object, repeated_keys
 from dscheck.traces.formats.line_order import in_order_of_time
-from dscheck.traces.formats.readers.json_lines import (
-    RECORD,
-    decoded,
-    header_in,
-    watch_for_unread_fields,
-    with_unread_zeros,
-    zeros_in,
-)
+from dscheck.traces.formats.readers.json_lines import RECORD, decoded, header_in, watch_for_unread_fields
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE, TextRecord
 from dscheck.traces.formats.sources import Source
@@ -161,7 +154,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
             edges = FileEdges(numbered=reader.builder.numbered_nodes, file_names=reader.file_names)
             trace = replace(trace, has_header=reader.header is not None, edges=edges, declared_nodes=declared)
             trace = with_facts(trace, *timing.facts, *order_facts)
-            traces.append(reader.skipped.attach_to(with_unread_zeros(trace, reader.zeros)))
+            traces.append(reader.skipped.attach_to(trace))
     if not traces:
         raise no_event(source.name, "the regular expression matches nowhere")
     for problem in mapping_doubts(mapping):
@@ -237,7 +230,6 @@ class _Execution:
         self.builder = EventBuilder(times=options.times)
         self.skipped = SkippedLines(file, permitted=options.unmatched == "skip")
         self.header: TraceHeader | None = None
-        self.zeros: dict[str, Place] = {}
         self.spellings = Spellings(mapping.sources)
         self._last: dict[str, int] = {}
         self._last_text = ""
@@ -310,7 +302,6 @@ class _Execution:
         is_second = self.header is not None
         if isinstance(fields, dict):
             self.header = header_in(decoded(fields, place), place, self.builder.times.defaults.unit)
-            self.zeros = zeros_in(fields, place)
         if fields is not None and (is_second or self.header is None):
             self.skipped.doubt(place.line, "has a `format` that is not the only header of its execution", Cause.SETUP)
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from dscheck.traces.events.event import Event, Trace, TraceHeader
 from dscheck.traces.formats.fields import FIELDS
-from dscheck.traces.formats.header_fields import RECORDER, has_mark
+from dscheck.traces.formats.header_fields import RECORDER, has_mark, zero_bounds
 from dscheck.traces.formats.readers.json_lines import FORMAT, OF_HEADER
 from dscheck.traces.formats.tagged_values import encode
 
@@ -52,7 +52,7 @@ def header_record(header: TraceHeader) -> dict[str, Any]:
     other = {name: value for name, value in header.other.items() if name not in OF_HEADER}
     record.update(json.loads(json.dumps(other, default=encode)))  # A program may pass values such as sets.
     if has_mark(header, RECORDER):  # It keeps a 0 in place of bounds, which the reader must doubt too.
-        record.update({name: 0 for name in ("clock", "delay") if header.other.get(name) == 0})
+        record.update(dict.fromkeys(zero_bounds(header), 0))
     return record
 
 
