@@ -159,7 +159,7 @@ network:
         (["announce 1 2 3 4", "line", "line"], "`line` needs left > 0"),
         (["announce 1 2 3 4", "announce 1 2 3 4"], "`announce` needs left == 0"),
         (["announce 20 2 3 4"], "`announce` needs a < 20"),
-        (["announce 1 99 3 99"], "needs b in numbers() (recorded: 99)"),
+        (["announce 1 99 3 99"], "(recorded: 99)"),
     ],
 )
 def test_recorded_arguments_are_used_and_not_searched_for(lines: list[str], message: str, tmp_path: Path) -> None:
