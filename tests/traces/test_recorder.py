@@ -9,6 +9,7 @@ import threading
 import tracemalloc
 from collections import OrderedDict
 from concurrent.futures import ThreadPoolExecutor
+from copy import deepcopy
 from dataclasses import dataclass, field, make_dataclass
 from enum import Enum, Flag
 from types import SimpleNamespace
@@ -176,6 +177,14 @@ def test_initial_values_are_copied():
     store.append(2)
     recorder.call(0, "read").ok(store)
     assert dscheck.verify(recorder, model="register").outcome == "rejected"
+
+
+@pytest.mark.parametrize("inner", [[1], {"#set": [1]}, {1: 2}, [(1, 2)], [[[[[[[[[[1]]]]]]]]]]])
+def test_a_nested_value_is_recorded_as_it_was(recorder, inner):
+    value = {"id": 1.5, "inner": deepcopy(inner)}
+    recorder.call(0, "write", value).ok()
+    value["inner"].clear()
+    assert recorder.trace.events[0].value == {"id": 1.5, "inner": inner}
 
 
 class Secret:
