@@ -179,7 +179,7 @@ def test_initial_values_are_copied():
     assert dscheck.verify(recorder, model="register").outcome == "rejected"
 
 
-@pytest.mark.parametrize("inner", [[1], {"#set": [1]}, {1: 2}, [(1, 2)], [[[[[[[[[[1]]]]]]]]]]])
+@pytest.mark.parametrize("inner", [[1], {"#set": [1]}, {1: 2}, {1, 2}, [(1, 2)], [[[[[[[[[[1]]]]]]]]]]])
 def test_a_nested_value_is_recorded_as_it_was(recorder, inner):
     value = {"id": 1.5, "inner": deepcopy(inner)}
     recorder.call(0, "write", value).ok()

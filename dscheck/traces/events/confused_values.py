@@ -27,6 +27,8 @@ _MAX_SAME_HASH = 1000  # Each new value is compared with all others that have it
 _MAX_STREAMED = 1000  # plain texts and maps
 _MAX_BUILT_IN_DEPTH = 8
 _FILTER_BYTES = 1 << 20
+_BUILT_IN_COLLECTIONS = frozenset({dict, list, tuple, set, frozenset})
+_NEVER_CONFUSED = frozenset({type(None), int, bool, bytes})
 
 _Address = tuple[str, int]  # "keys" or "values", and a hash
 
@@ -88,13 +90,13 @@ class ConfusedValues:
             kind = type(part)
             if kind is str:
                 waiting[part] = part
-            elif kind is dict or kind is list or kind is tuple:
+            elif kind in _BUILT_IN_COLLECTIONS:
                 inner = (*part, *part.values()) if kind is dict else part
                 if depth > _MAX_BUILT_IN_DEPTH or not self._set_aside(role, inner, depth + 1):
                     return False
                 if kind is dict:
                     waiting[dict, str(part)] = part
-            elif not (kind is int or part is None or kind is bool or (kind is float and math.isfinite(part))):
+            elif not (kind in _NEVER_CONFUSED or (kind is float and math.isfinite(part))):
                 return False
         if len(waiting) > 2 * _MAX_STREAMED and self._recent is not None:
             # In a batch, the many maps that have the same keys are entered once.

@@ -75,11 +75,11 @@ class Snapshots:
 
 
 def _copy_of_built_in(value: Any, depth: int) -> Any:
-    """Copy nested lists, tuples and dicts of atomic values, several times as fast as `deepcopy`."""
+    """Copy nested built-in collections of atomic values, several times as fast as `deepcopy`."""
     kind = type(value)
     if depth and kind is dict and ATOMIC_TYPES.issuperset(map(type, value)):
         return {k: v if type(v) in ATOMIC_TYPES else _copy_of_built_in(v, depth - 1) for k, v in value.items()}
-    if depth and (kind is list or kind is tuple):
+    if depth and kind in (list, tuple, set, frozenset):
         return kind([one if type(one) in ATOMIC_TYPES else _copy_of_built_in(one, depth - 1) for one in value])
     raise _NotBuiltIn
 
