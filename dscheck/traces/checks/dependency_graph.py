@@ -2,7 +2,6 @@
 
 from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import replace
-from functools import partial
 from itertools import chain
 from typing import Any
 
@@ -130,7 +129,7 @@ def run(trace: Trace, options: VerifyOptions, *, repeated_values: bool = False) 
                     return unknown(CHECK, "gaps", _MISSING_WRITER)
                 del observations  # the lists that were read take most of the memory
                 verdicts = Verdicts(session_order=session_order)
-                verdicts.decide(known, table, level, seconds, partial(_dependencies, values))
+                verdicts.decide(known, table, level, seconds)
     except Untraceable as error:
         data = {"repeated values": True} if isinstance(error, RepeatedValue) else {}
         return unknown(CHECK, UNTRACEABLE, Doubt(Cause.AMBIGUOUS if data else Cause.SETUP, *error.args), data=data)
@@ -153,10 +152,6 @@ def _session_assumptions(table: OperationTable) -> list[Assumption]:
     """Return an assumption if session order leaves some transactions of a process unordered."""
     text = "Some transactions of a process overlap, and are not ordered."
     return [Assumption(AssumptionKind.ORDER, text)] if first_overlap(table) else []
-
-
-def _dependencies(initial: Mapping[Hashable, Any], table: OperationTable) -> Dependencies:
-    return Dependencies(Observations(table, transactions_of(table), initial), (table.outcomes == OK).tolist())
 
 
 def _validated(trace: Trace, table: OperationTable, options: VerifyOptions) -> PreparedHistory | TraceFinding | None:

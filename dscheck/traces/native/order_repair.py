@@ -2,7 +2,6 @@
 
 import ctypes
 
-from dscheck.base.record import record
 from dscheck.traces.events.arrays import Numbers, np
 
 _TIME_RANGE = 1 << 30
@@ -12,23 +11,6 @@ _INPUT_ARRAYS = 11
 _WORKING_ARRAYS = 5  # the weights and the working memory
 
 Pairs = tuple[Numbers, Numbers]
-
-
-@record
-class RepairProblem:
-    """The input of the search. The header describes the fields.
-
-    Attributes:
-        edges: the sources and the targets.
-        keys: the key of each version, in ascending order.
-        reads: the versions and the snapshot nodes that read them.
-    """
-
-    snapshot_offset: int
-    edges: Pairs
-    keys: Numbers
-    writers: Numbers
-    reads: Pairs
 
 
 class _Repair(ctypes.Structure):
@@ -43,37 +25,43 @@ class _Repair(ctypes.Structure):
 
 
 class NativeRepair:
-    """One search, which is deterministic.
+    """One search, which is deterministic. The header describes its input.
 
-    Attributes:
-        order: the nodes in topological order.
+    Args:
+        order: the nodes in topological order, which the attribute of this name keeps up to date.
+        edges: the sources and the targets.
+        versions: the keys, in ascending order, and the writers.
+        reads: the versions and the snapshot nodes that read them.
     """
 
-    def __init__(self, library: ctypes.CDLL, problem: RepairProblem, order: Numbers) -> None:
+    def __init__(
+        self, library: ctypes.CDLL, order: Numbers, snapshot_offset: int, edges: Pairs, versions: Pairs, reads: Pairs
+    ) -> None:
         self._library = library
         self.order = order
-        nodes, versions = len(order), len(problem.keys)
-        sources, targets = problem.edges
-        read_versions, readers = problem.reads
-        writing = [problem.writers + offset for offset in sorted({0, problem.snapshot_offset})]
-        accessed = np.concatenate([np.tile(np.arange(versions), len(writing)), read_versions])
+        keys, writers = versions
+        nodes, count = len(order), len(keys)
+        sources, targets = edges
+        read_versions, readers = reads
+        writing = [writers + offset for offset in sorted({0, snapshot_offset})]
+        accessed = np.concatenate([np.tile(np.arange(count), len(writing)), read_versions])
         inputs = (
             *_index_lists(sources, targets, nodes),
             *_index_lists(targets, sources, nodes),
             *_index_lists(np.concatenate([*writing, readers]), accessed, nodes),
-            *_index_lists(read_versions, readers, versions),
-            problem.writers,
-            np.searchsorted(problem.keys, problem.keys, "left"),
-            np.searchsorted(problem.keys, problem.keys, "right"),
+            *_index_lists(read_versions, readers, count),
+            writers,
+            np.searchsorted(keys, keys, "left"),
+            np.searchsorted(keys, keys, "right"),
         )
         self._times = np.empty(nodes, np.int32)
         self._arrays = [
             *(np.ascontiguousarray(array, np.int32) for array in inputs),
             self._times,
-            *np.zeros((_WORKING_ARRAYS, versions + _LANES), np.int32),
+            *np.zeros((_WORKING_ARRAYS, count + _LANES), np.int32),
         ]
         addresses = tuple(array.ctypes.data for array in self._arrays)
-        self._struct = _Repair(_SEED, 0, nodes, versions, problem.snapshot_offset, addresses)
+        self._struct = _Repair(_SEED, 0, nodes, count, snapshot_offset, addresses)
 
     def run_round(self, max_work: int) -> tuple[int, int]:
         """Improve the order. Return the number of versions that were in conflict before, and the work done."""

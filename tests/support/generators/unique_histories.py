@@ -45,9 +45,9 @@ def _argument(kind, function, number, state, rng):
     return (number,) if function == "put" else number
 
 
-def unique_lines(kind, rng, operations, clients, timeouts):
+def unique_lines(kind, rng, operations, clients, timeouts, initial=None):
     """Return the events of a linearizable history. An operation that times out takes effect later, or never."""
-    state, lines, running, late = initial_state(kind), [], {}, []
+    state, lines, running, late = initial or initial_state(kind), [], {}, []
     number = 0
     while number < operations or running:
         client = f"c{rng.randrange(clients)}"

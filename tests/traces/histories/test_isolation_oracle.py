@@ -334,16 +334,14 @@ def test_version_order_is_found_in_shuffled_lines(level, staleness, seeds, monke
 
 @pytest.fixture
 def always_repaired(monkeypatch, always_pruned):
-    """Leave the requested level to the canonical order, and all version orders to the local search and its partner."""
-    monkeypatch.setattr(verdicts.Verdicts, "_try_session_order", lambda *_: None)
-    monkeypatch.setattr(verdicts.Verdicts, "_decide_level", lambda *_: None)
+    """Leave all version orders to the local search and its partner."""
     monkeypatch.setattr(pruning.Pruning, "_inferred_edges", lambda _: ())
 
 
 @sweep(12, 3_000)
 @pytest.mark.parametrize("has_runtime", [True, False])
 @pytest.mark.usefixtures("always_repaired")
-def test_canonical_search_agrees_with_brute_force(seeds, has_runtime, monkeypatch):
+def test_local_search_agrees_with_brute_force(seeds, has_runtime, monkeypatch):
     if not has_runtime:
         monkeypatch.setattr(order_repair, "native_library", lambda: None)
     outcomes = set()
@@ -352,7 +350,7 @@ def test_canonical_search_agrees_with_brute_force(seeds, has_runtime, monkeypatc
         transactions = random_transactions(chance, 5, staleness=2, faults=0.1, keys="xy", list_share=0.1)
         session_order, level = chance.random() < 0.5, chance.choice([SI, SERIALIZABLE])
         verdict = levels_of(transactions, level, session_order=session_order)[level]
-        assert verdict in (None, brute_force(transactions, session_order)[level]), seed  # None: no open versions
+        assert verdict is brute_force(transactions, session_order)[level], seed
         outcomes.add(verdict)
     assert outcomes >= {True, False}
 
@@ -375,11 +373,11 @@ def sparse_serial_transactions(chance, size, keys, steps, write_share):
 def test_sparse_shuffled_history_gets_an_order_that_replays(level, keys, steps, write_share, monkeypatch):
     orders = {}
 
-    def record(self, name, *arguments, decide=verdicts.Verdicts._decide_canonically):
+    def record(self, name, *arguments, decide=verdicts.Verdicts._accept):
         decide(self, name, *arguments)
         orders[name] = self._commit_order
 
-    monkeypatch.setattr(verdicts.Verdicts, "_decide_canonically", record)
+    monkeypatch.setattr(verdicts.Verdicts, "_accept", record)
     chance = random.Random(1)
     transactions = in_shuffled_lines(chance, sparse_serial_transactions(chance, 2_000, keys, steps, write_share))
     assert levels_of(transactions, level)[level]
@@ -389,17 +387,6 @@ def test_sparse_shuffled_history_gets_an_order_that_replays(level, keys, steps, 
         for function, key, value in transactions[number].steps:
             assert function == "w" or state.get(key) == value
             state[key] = value
-
-
-@pytest.mark.usefixtures("always_repaired")
-def test_canonical_search_gives_every_order_of_the_lines_the_same_cycle():
-    chance = random.Random(1)
-    transactions = sparse_serial_transactions(chance, 12, 3, 2, 0.5)
-    steps = [["w", 0, -1], ["w", 1, -1]], [["r", 0, -1], ["w", 1, -2]], [["r", 1, -1], ["w", 0, -2]]
-    transactions += [Transaction(one, "ok", 0, 0, 0) for one in steps]
-    findings = [by_graph(in_shuffled_lines(chance, transactions), SERIALIZABLE) for _ in range(3)]
-    assert {finding.outcome for finding in findings} == {"rejected"}
-    assert len({frozenset(witness.text for witness in finding.core) for finding in findings}) == 1
 
 
 PLANTED = {  # Each anomaly violates its level in every version order, whatever other transactions do.

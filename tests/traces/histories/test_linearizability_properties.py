@@ -124,7 +124,7 @@ def _explained(part: Partition, order: Sequence[int]) -> bool:
 def plain_search(part: Partition) -> PartitionResult:
     """Search in Python, without the pruning that a model supplies."""
     model = copy(part.object)
-    vars(model).update(looks_ahead=False, foresight=lambda *_: None, expiries=lambda *_: {})
+    vars(model).update(looks_ahead=False, expiries=lambda *_: {})
     return decide([replace(part, object=model)], nodes=1_000_000, shortcuts=False, native=False)[0]
 
 

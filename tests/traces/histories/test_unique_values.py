@@ -1,6 +1,7 @@
 """The algorithms for appends, queues, stacks and sets with unique values agree with brute force."""
 
 from collections import Counter
+from dataclasses import replace
 from random import Random
 
 import pytest
@@ -77,6 +78,19 @@ def test_special_case_agrees_with_search_on_prefixes(kind, seeds):
             prefix, _ = part.prefix(end)
             found = shortcut_for(prefix)
             assert found is None or found.linearizable is decide([prefix], shortcuts=False)[0].linearizable, seed
+
+
+@pytest.mark.parametrize("seeds", SEEDS, ids=len)
+@pytest.mark.parametrize(("kind", "put"), [("queue", "enqueue"), ("stack", "push")])
+def test_initial_values_are_like_puts_before_the_history(kind, put, seeds):
+    for seed in seeds:
+        rng = Random(seed)
+        before = [line for value in (-1, -2) for line in (("c0", "invoke", put, value), ("c0", "ok", put, None))]
+        lines = unique_lines(kind, rng, 8, 3, 0.15, initial=(-1, -2))
+        lines = corrupted(lines, rng) if seed % 2 else lines
+        found = shortcut_for(replace(only_partition(kind, lines), initial=(-1, -2)))
+        assert found or kind == "stack", seed
+        assert found is None or found.linearizable is is_linearizable(kind, before + lines), seed
 
 
 @pytest.mark.parametrize("kind", UPDATES)

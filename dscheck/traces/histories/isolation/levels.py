@@ -28,21 +28,12 @@ _REPAIR_WORK_PER_SEARCH_WORK = 3
 class Level(ABC):
     """The decision of one level for one history.
 
-    The search starts from the order of the lines, or with `ignore_lines` from that of the table. Strict
-    serializability needs the lines.
-
     Attributes:
         graph: if the level is satisfied, its topological order is a valid commit order.
     """
 
     def __init__(
-        self,
-        known: Dependencies,
-        table: OperationTable,
-        sessions: SessionOrder | None,
-        budget: WorkBudget,
-        *,
-        ignore_lines: bool = False,
+        self, known: Dependencies, table: OperationTable, sessions: SessionOrder | None, budget: WorkBudget
     ) -> None:
         self._known = known
         self._table = table
@@ -52,7 +43,7 @@ class Level(ABC):
         if sessions is not None:
             earlier, later = np.array(sessions.pairs, np.int32).reshape(-1, 2).T
             edges = np.concatenate([edges, edge_rows(earlier, later, Relation.SESSION)])
-        times = np.arange(len(table)) if ignore_lines else np.where(table.outcomes == OK, table.ends, table.calls)
+        times = np.where(table.outcomes == OK, table.ends, table.calls)
         self.graph = self._build(edges, np.concatenate([times, np.full(known.nodes - len(table), -1)]))
 
     @abstractmethod

@@ -16,7 +16,7 @@ from dscheck.traces.histories.isolation.anomalies import Relation
 from dscheck.traces.histories.isolation.dependencies import OpenVersions
 from dscheck.traces.histories.isolation.graph import LevelGraph, VersionColumns
 from dscheck.traces.native.library import native_library
-from dscheck.traces.native.order_repair import NativeRepair, RepairProblem
+from dscheck.traces.native.order_repair import NativeRepair
 
 _COMPARISONS_PER_UNIT = 500  # of `WorkBudget`
 _MAX_COMPARISONS_PER_ROUND = 200_000_000  # A round cannot be interrupted.
@@ -38,7 +38,10 @@ class OrderRepair:
         comparisons = sum(len(one.readers) ** 2 for one in open_versions)
         if 0 < comparisons < _MAX_COMPARISONS_PER_ROUND // 2 and (library := native_library()) is not None:
             order = np.array(graph.extended([], _ranks_by_reads(graph, budget)).order)
-            self._search = NativeRepair(library, _problem(graph, VersionColumns(open_versions)), order)
+            versions, offset = VersionColumns(open_versions), graph.snapshot_offset
+            edges = graph.edges[:, 0], graph.edges[:, 1]
+            reads = np.repeat(np.arange(len(versions.keys)), versions.read_counts), versions.readers + offset
+            self._search = NativeRepair(library, order, offset, edges, (versions.keys, versions.writers), reads)
         self.is_available = self._search is not None
 
     def run(self, max_work: int) -> LevelGraph:
@@ -54,12 +57,6 @@ class OrderRepair:
             conflicts, comparisons = self._search.run_round(_MAX_COMPARISONS_PER_ROUND)
             self._budget.spend(1 + comparisons // _COMPARISONS_PER_UNIT + len(self._search.order) // 4)
         return self._graph.extended([], np.argsort(self._search.order))
-
-
-def _problem(graph: LevelGraph, versions: VersionColumns) -> RepairProblem:
-    edges = graph.edges[:, 0], graph.edges[:, 1]
-    reads = np.repeat(np.arange(len(versions.keys)), versions.read_counts), versions.readers + graph.snapshot_offset
-    return RepairProblem(graph.snapshot_offset, edges, versions.keys, versions.writers, reads)
 
 
 def _ranks_by_reads(graph: LevelGraph, budget: WorkBudget) -> Numbers:

@@ -134,9 +134,5 @@ def _search_result(part: Partition, search: LinearizationSearch) -> PartitionRes
 
 def _last_return_examined(search: LinearizationSearch) -> int:
     """Return the last window that a failed search depended on. Pruning may look beyond the deepest one reached."""
-    problem = search.problem
-    if not problem.foresees:
-        return search.deepest
-    if not problem.object.looks_ahead:
-        return len(problem.windows) - 1
-    return max([search.deepest, *(target for target, _ in problem.targets[search.deepest])])
+    targets = search.problem.targets[search.deepest] if search.problem.object.looks_ahead else ()
+    return max([search.deepest, *(target for target, _ in targets)])

@@ -11,6 +11,7 @@ from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.models.object_type import Unknown
 
 NO_TAKE = -1
+NO_PUT = -1  # of a value that is there initially
 
 
 class Lifetime(NamedTuple):
@@ -58,20 +59,21 @@ def match_values(part: Partition, method: str) -> Matching | PartitionResult | N
     """Pair each put with the take of its value.
 
     Returns:
-        A refutation if a value is taken twice, without a put or before its put. None if a value is put twice, or if
-        the object is not empty initially.
+        A refutation if a value is taken twice, without a put or before its put. None if a value is put twice.
     """
-    if part.initial:
-        return None
     called, returned = part.intervals
     matching = Matching([], [], [], [], {})
-    puts: dict[Hashable, int] = {}
+    # The initial values count as put one after the other, before the first event.
+    puts = {value: (NO_PUT, 2 * rank, 2 * rank + 1) for rank, value in enumerate(part.initial, -len(part.initial) - 1)}
+    if len(puts) < len(part.initial):
+        return None
     takes: dict[Hashable, list[int]] = {}
     open_takes: dict[Hashable, int] = {}
     for index, call in enumerate(part.calls_at(range(len(part)))):
         if call.function == "put":
-            if puts.setdefault(call.argument, index) != index:
+            if call.argument in puts:
                 return None
+            puts[call.argument] = index, called[index], returned[index]
         elif call.result is Unknown.RESULT:
             matching.blind_takes.append(index)
         elif returned[index] == inf:
@@ -83,14 +85,14 @@ def match_values(part: Partition, method: str) -> Matching | PartitionResult | N
     if any(returned[take] != inf for take in matching.blind_takes):
         return None
     for value, (take, *others) in takes.items():
-        if others or value not in puts or called[puts[value]] > returned[take]:
+        if others or value not in puts or puts[value][1] > returned[take]:
             return PartitionResult(part, False, method, conflicting=(take, *others[:1]))
-    for value, put in puts.items():
+    for value, (put, start, end) in puts.items():
         if value in takes:
             [take] = takes[value]
-            matching.taken.append(Lifetime(put, take, called[put], returned[put], called[take], returned[take]))
-        elif returned[put] != inf:
-            life = Lifetime(put, NO_TAKE, called[put], returned[put], inf, inf)
+            matching.taken.append(Lifetime(put, take, start, end, called[take], returned[take]))
+        elif end != inf:
+            life = Lifetime(put, NO_TAKE, start, end, inf, inf)
             if value in open_takes:
                 matching.claimed.append(life.taken_by(part, open_takes[value]))
             else:
@@ -152,5 +154,5 @@ def refuted_by(part: Partition, method: str, violation: Violation) -> PartitionR
     """Return the refutation by the completed operations of a violation."""
     lives, others = violation
     _, returned = part.intervals
-    named = [index for life in lives for index in (life.put, life.take) if index != NO_TAKE and returned[index] != inf]
+    named = [index for life in lives for index in (life.put, life.take) if index >= 0 and returned[index] != inf]
     return PartitionResult(part, False, method, conflicting=(*named, *others))

@@ -56,7 +56,6 @@ class EncodedHistory:
         self.slots: list[int] = [0] * len(part)
         self._state_number: dict[State, int] = {part.initial: 0}
         self._next: list[dict[int, tuple[int, ...]]] = [{} for _ in self.calls]
-        self._possible = self.object.foresight(self.items, part.initial)
         self._expiries = self.object.expiries(self.items, part.initial)
         self._kinds: list[int] = kinds.tolist()
         self._called: list[int] = part.called.tolist()
@@ -65,23 +64,14 @@ class EncodedHistory:
         self._keeps = [self.object.keeps_state(call) for call in self.calls]
         self._make_windows(part.by_return().tolist())
 
-    @property
-    def foresees(self) -> bool:
-        """Whether pruning may discard a state before the search reaches the return that it contradicts."""
-        return self._possible is not None or self.object.looks_ahead
-
     def next_states(self, kind: int, state: int) -> tuple[int, ...]:
-        """Return the states after a call; none if the call is illegal or its states are pruned."""
+        """Return the states after a call; none if the call is illegal."""
         known = self._next[kind]
         successors = known.get(state)
         if successors is None:
             before = self.states[state]
             self.budget.spend(_WORK_PER_STEP + (len(before) // 4 if isinstance(before, tuple | frozenset) else 0))
-            after = self.object.step(before, self.calls[kind])
-            possible = self._possible
-            successors = known[state] = tuple(
-                [self._number(successor) for successor in after if possible is None or possible(successor)]
-            )
+            successors = known[state] = tuple(map(self._number, self.object.step(before, self.calls[kind])))
         return successors
 
     @cached_property

@@ -17,6 +17,7 @@ from math import inf
 
 from dscheck.traces.histories.drains import drain_steps
 from dscheck.traces.histories.linearizability.lifetimes import (
+    NO_PUT,
     NO_TAKE,
     Lifetime,
     Matching,
@@ -35,7 +36,7 @@ METHOD = "a queue with distinct values"
 
 
 def distinct_queue(part: Partition) -> PartitionResult | None:
-    """Decide a queue that starts empty and whose values are distinct. Return None for any other history."""
+    """Decide a queue whose values are distinct. Return None for any other history."""
     matching = match_values(part, METHOD) if part.object.name == "queue" else None
     if not isinstance(matching, Matching):
         return matching
@@ -72,7 +73,7 @@ def _order_drained_values(part: Partition, matching: Matching) -> PartitionResul
             if latest is None or latest.put_called < life.put_called:
                 latest = life
             elif life.put_returned < latest.put_called:
-                first, second = (format_value(part.item(one.put).call.argument) for one in (latest, life))
+                first, second = (format_value(part.item(one.take).call.result) for one in (latest, life))
                 reason = f"the drain returns {first} before {second}, which was enqueued earlier"
                 return replace(refuted_by(part, METHOD, ([latest, life], ())), reason=reason)
             lives[number] = life._replace(put_called=latest.put_called)
@@ -111,7 +112,7 @@ def _linearization(part: Partition, lives: list[Lifetime], empty_takes: dict[int
     for number, span in enumerate(spans):
         order += _merged(_ordered(span))
         order += [index for _, index in moments[number : number + 1]]
-    return _without_surplus_takes(part, order)
+    return _without_surplus_takes(part, [index for index in order if index != NO_PUT])
 
 
 def _without_surplus_takes(part: Partition, order: Sequence[int]) -> tuple[int, ...]:

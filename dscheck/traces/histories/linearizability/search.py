@@ -10,7 +10,7 @@ These rules prune the search:
 - Among pending operations with equal calls, only the one that returns first is tried. Swapping it with another
   preserves any linearization. Indeterminate operations count as returning last.
 - A node is discarded if it differs from a visited one only by having used more indeterminate operations.
-- A state is discarded if the model knows that it cannot lead to an upcoming read, or to any linearization.
+- A state is discarded if the model knows that it cannot lead to an upcoming read.
 """
 
 from collections.abc import Iterator

@@ -20,6 +20,7 @@ from typing import NamedTuple
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.lifetimes import (
+    NO_PUT,
     NO_TAKE,
     Lifetime,
     Matching,
@@ -48,7 +49,7 @@ class _Layer(NamedTuple):
 
 
 def distinct_stack(part: Partition) -> PartitionResult | None:
-    """Decide a stack that starts empty and whose values are distinct. Return None if the search must decide."""
+    """Decide a stack whose values are distinct. Return None if the search must decide."""
     matching = match_values(part, METHOD) if part.object.name == "stack" else None
     if not isinstance(matching, Matching):
         return matching
@@ -140,4 +141,4 @@ def _linearization(lives: list[Lifetime], layers: list[_Layer], empty_takes: dic
         if life.take_called < life.put_returned:
             moment = max(life.put_called, life.take_called) + 0.5
             steps += [(moment, 2 * number, life.put), (moment, 2 * number + 1, life.take)]
-    return [index for moment, _, index in sorted(steps) if moment != inf]
+    return [index for moment, _, index in sorted(steps) if moment != inf and index != NO_PUT]

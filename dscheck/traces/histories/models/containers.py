@@ -2,7 +2,7 @@
 
 import collections
 from bisect import bisect_left
-from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from decimal import Decimal
 from fractions import Fraction
@@ -440,41 +440,6 @@ class Buffer(_Container):
         if value is Unknown.RESULT or value in initial:
             return True
         return any(value in (other.argument, other.result) for other in needed)
-
-    def foresight(self, items: Sequence[Item], initial: State) -> Callable[[State], bool] | None:
-        """Build a test of whether the contents can be removed in the recorded order; None unless values are distinct.
-
-        Of two stored values, the one that leaves first cannot be taken strictly after the other. The search can
-        therefore discard wrongly ordered contents when they arise, long before the wrong value comes out.
-        """
-        values: set[Hashable] = set(initial)
-        if len(values) < len(initial):
-            return None
-        take_called: dict[Hashable, float] = {}
-        take_returned: dict[Hashable, float] = {}
-        first_indeterminate_take = inf
-        for item in items:
-            if item.call.function == "put":
-                if item.call.argument in values:
-                    return None
-                values.add(item.call.argument)
-            elif item.call.result is Unknown.RESULT:
-                first_indeterminate_take = min(first_indeterminate_take, item.called)
-            elif item.call.result is not None:
-                if item.call.result in take_called:
-                    return None
-                take_called[item.call.result] = item.called
-                take_returned[item.call.result] = item.end
-
-        def can_leave(state: State) -> bool:
-            latest = -inf  # the latest invocation among the takes of the values that leave earlier
-            for value in reversed(state) if self._lifo else state:
-                if take_returned.get(value, inf) < latest:
-                    return False
-                latest = max(latest, min(take_called.get(value, inf), first_indeterminate_take))
-            return True
-
-        return can_leave
 
 
 def drained_values(drain: Operation) -> tuple[Hashable, ...]:

@@ -5,7 +5,7 @@ and values are hashable.
 """
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from enum import Enum
 from math import inf
 from typing import Any, Literal, NamedTuple, TypeVar
@@ -248,10 +248,6 @@ class ObjectType(ABC):
     def helps(self, call: Call, needed: Sequence[Call], initial: State) -> bool:
         """Return False if a call is irrelevant to the needed ones: a legal sequence stays so without all such calls."""
         return True
-
-    def foresight(self, items: Sequence[Item], initial: State) -> Callable[[State], bool] | None:
-        """Return a necessary condition on the states of any linearization of the items, or None."""
-        return None
 
     def expiries(self, items: Sequence[Item], initial: State) -> Mapping[int, float]:
         """Return for some indeterminate items, by index, a position after which applying them is pointless."""
