@@ -183,7 +183,7 @@ def _undecided(results: Sequence[PartitionResult], max_nodes: int) -> TraceFindi
     undecided = [result for result in results if result.linearizable is None]
     progress = [
         f"{key_label(result.part.name) or 'the object'}: "
-        f"{result.explained:,} of {counted(result.returns, 'return')} explained"
+        f"{result.explained:,} of {counted(len(result.part.by_return()), 'return')} explained"
         for result in undecided
     ]
     objects = f" for {len(undecided):,} of {counted(len(results), 'object')}" if len(results) > 1 else ""

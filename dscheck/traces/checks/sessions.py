@@ -135,19 +135,17 @@ def _edges(operations: Sequence[Operation]) -> list[_Edge]:
     By transitivity, it suffices to link each operation to the last read and the last write of its process.
     """
     requirements: list[_Edge] = []
-    earlier: dict[str, dict[tuple[str, Hashable], Operation]] = {}
-    last: dict[tuple[str, str], tuple[str, Hashable]] = {}
+    latest: dict[str, dict[str, Operation]] = {}  # by process, and by kind of access
     for current in sorted(operations, key=lambda operation: operation.call):
         kind, value = _use(current)
-        seen = earlier.setdefault(current.process, {})
-        for (before, older), operation in seen.items():
+        seen = latest.setdefault(current.process, {})
+        for operation in seen.values():
+            before, older = _use(operation)
             if older != value or (before, kind) == ("read", "write"):  # A value cannot be read before its only write.
                 requirements.append(_Edge(_GUARANTEE[before, kind], operation, current, older, value))
-        if current.outcome != "ok":
-            continue  # It may take effect after later operations, or never.
-        seen.pop(last.get((current.process, kind), (kind, value)), None)
-        last[current.process, kind] = kind, value
-        seen[kind, value] = current
+        if current.outcome == "ok":  # Otherwise it may take effect after later operations, or never.
+            seen.pop(kind, None)  # keeps the accesses in program order
+            seen[kind] = current
     return requirements
 
 
@@ -205,10 +203,7 @@ def _contradiction(key: Hashable, cycle: Sequence[_Edge], keys: int) -> TraceFin
     else:
         all_of = "all " if len(names) > 1 else ""
         opening = f"{key_prefix(key)}{' and '.join(names)} cannot {all_of}hold: no order of the values fits."
-    operations: dict[int, Operation] = {}
-    for edge in cycle[:6]:
-        operations.setdefault(edge.earlier.call, edge.earlier)
-        operations.setdefault(edge.later.call, edge.later)
+    operations = {operation.call: operation for edge in cycle[:6] for operation in (edge.earlier, edge.later)}
     *earlier, last = (operations[call] for call in sorted(operations))
     breaks = next((f"breaks {edge.guarantee}" for edge in cycle if edge.later is last), "")
     core = (witness(last, breaks), *map(witness, earlier))

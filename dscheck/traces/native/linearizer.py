@@ -2,8 +2,7 @@
 
 import ctypes
 from enum import IntEnum
-from types import TracebackType
-from typing import Any, Self
+from typing import Any
 
 from dscheck.base.record import record
 from dscheck.traces.events.arrays import Numbers, np
@@ -44,7 +43,6 @@ class ObjectHistories:
     kinds: Numbers
     called: Numbers
     returned: Numbers
-    repeatable: bool = False
 
 
 _ARRAYS = ("starts", "initial_states", "transitions", "kinds", "called", "returned", "results", "order")
@@ -64,7 +62,7 @@ def _address(array: Any) -> int | None:
 
 
 class Linearizer:
-    """The searches of several objects. Leaving its `with` block frees them.
+    """The searches of several objects.
 
     Attributes:
         results: a row per object, indexed by `Result`.
@@ -74,7 +72,7 @@ class Linearizer:
         MemoryError: the system refused memory.
     """
 
-    def __init__(self, library: ctypes.CDLL, histories: ObjectHistories, workers: int) -> None:
+    def __init__(self, library: ctypes.CDLL, histories: ObjectHistories, workers: int, *, repeatable: bool) -> None:
         library.linearizer_new.restype = ctypes.c_void_p
         library.linearizer_run.restype = ctypes.c_uint64
         library.linearizer_begin_turn.restype = library.linearizer_free.restype = None
@@ -90,17 +88,13 @@ class Linearizer:
             *(np.ascontiguousarray(array, np.int32) for array in narrow),
         ]
         addresses = map(_address, (*self._inputs, self.results, self.order))
-        struct = _Histories(objects, histories.repeatable, *addresses)
+        struct = _Histories(objects, repeatable, *addresses)
         self._handle = ctypes.c_void_p(library.linearizer_new(ctypes.byref(struct)))
         if not self._handle:
             raise MemoryError("no memory is left for the search")
 
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(
-        self, kind: type[BaseException] | None, problem: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def close(self) -> None:
+        """Free the searches."""
         self._library.linearizer_free(self._handle)
 
     def begin_turn(self, nodes_per_operation: int, max_nodes: int) -> None:

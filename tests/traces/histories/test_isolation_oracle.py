@@ -373,11 +373,12 @@ def sparse_serial_transactions(chance, size, keys, steps, write_share):
 def test_sparse_shuffled_history_gets_an_order_that_replays(level, keys, steps, write_share, monkeypatch):
     orders = {}
 
-    def record(self, name, *arguments, decide=verdicts.Verdicts._accept):
+    def record(self, name, *arguments, decide=verdicts.Verdicts._decide_level):
         decide(self, name, *arguments)
-        orders[name] = self._commit_order
+        if self.satisfied[name]:
+            orders.setdefault(name, self._commit_order)
 
-    monkeypatch.setattr(verdicts.Verdicts, "_accept", record)
+    monkeypatch.setattr(verdicts.Verdicts, "_decide_level", record)
     chance = random.Random(1)
     transactions = in_shuffled_lines(chance, sparse_serial_transactions(chance, 2_000, keys, steps, write_share))
     assert levels_of(transactions, level)[level]

@@ -6,7 +6,7 @@ from dscheck.base.limits import BudgetExhausted, LimitReached, WorkBudget
 from dscheck.traces.events.history import OperationTable
 from dscheck.traces.histories.isolation.anomalies import Anomaly, InvalidRead, MissedWrite
 from dscheck.traces.histories.isolation.dependencies import Dependencies
-from dscheck.traces.histories.isolation.levels import LEVELS, Level, level_forbidding
+from dscheck.traces.histories.isolation.levels import LEVELS, level_forbidding
 from dscheck.traces.histories.isolation.session_order import SessionOrder
 from dscheck.traces.histories.isolation.version_order import VersionOrderSearch
 from dscheck.traces.options import ISOLATION_LEVELS, STRICT, IsolationLevel
@@ -63,9 +63,10 @@ class Verdicts:
         if requested not in (STRICT, "read-committed"):
             # Real time leaves few version orders to try, and a success settles every level.
             self._decide_level(STRICT, known, table, sessions, WorkBudget(work))
-        if requested in _SEARCHED and sessions is None:
+        if requested in _SEARCHED and sessions is None and self.satisfied[requested] is None:
+            # Most stores keep session order, which prunes far more.
             budget = WorkBudget(work, min_seconds=seconds * _SHARE_OF_SESSIONS)
-            self._try_session_order(requested, known, table, budget)
+            self._decide_level(requested, known, table, SessionOrder(table), budget)
         self._decide_level(requested, known, table, sessions, WorkBudget(work, min_seconds=seconds))
         with suppress(LimitReached, MemoryError):
             for level in reversed(list(self.satisfied)):
@@ -85,22 +86,6 @@ class Verdicts:
         with suppress(BudgetExhausted):
             self.anomaly = VersionOrderSearch(graph, known.open_versions, budget).cycle_of(self._commit_order) or cycle
 
-    def _accept(self, name: IsolationLevel, level: Level, known: Dependencies) -> None:
-        self.record(name, holds=True)
-        self._commit_order = level.graph.commit_order().tolist()
-        if name == STRICT:
-            self.serial_order = [one for one in self._commit_order if known.committed[one]]
-
-    def _try_session_order(
-        self, name: IsolationLevel, known: Dependencies, table: OperationTable, budget: WorkBudget
-    ) -> None:
-        """Accept a level if it even holds with session order, which most stores keep and which prunes far more."""
-        if self.satisfied[name] is None:
-            level = LEVELS[name](known, table, SessionOrder(table), budget)
-            with suppress(BudgetExhausted):
-                if next(level.violations(), None) is None:
-                    self._accept(name, level, known)
-
     def _decide_level(
         self,
         name: IsolationLevel,
@@ -114,7 +99,12 @@ class Verdicts:
         level = LEVELS[name](known, table, sessions, budget)
         with suppress(BudgetExhausted):
             for violation in level.violations():
+                if sessions is not None and not self._session_order:
+                    return  # It may rest on a session order that is not required.
                 self.anomaly = violation
                 self.record(name, holds=False)
             if self.satisfied[name] is None:
-                self._accept(name, level, known)
+                self.record(name, holds=True)
+                self._commit_order = level.graph.commit_order().tolist()
+                if name == STRICT:
+                    self.serial_order = [one for one in self._commit_order if known.committed[one]]

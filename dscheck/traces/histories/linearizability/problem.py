@@ -6,7 +6,7 @@ per slot records which pending operations have taken effect.
 """
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cached_property
 from math import inf
 
@@ -97,11 +97,13 @@ class EncodedHistory:
         self.budget.spend(_WORK_PER_STEP + len(available) // 4)
         return self.object.reachable(self.states[state], self.calls[self.windows[target].kind], available)
 
-    def item_in(self, window: int, bit: int) -> int:
-        """Return the operation that occupies a slot in a window."""
+    def items_in(self, window: int, mask: int) -> Iterator[int]:
+        """Yield the operations that occupy some slots in a window."""
         now = self.items[self.windows[window].item].end
-        holders = self._holders[bit]
-        return holders[bisect_left(holders, now, key=self._called.__getitem__) - 1]
+        while bit := mask & -mask:
+            holders = self._holders[bit]
+            yield holders[bisect_left(holders, now, key=self._called.__getitem__) - 1]
+            mask ^= bit
 
     def _number(self, state: State) -> int:
         number = self._state_number.setdefault(state, len(self.states))

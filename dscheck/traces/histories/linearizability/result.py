@@ -41,11 +41,6 @@ class PartitionResult:
         returned = [index for index in self.conflicting if self.part.item(index).returned is not None]
         return max(returned or range(len(self.part)), key=lambda index: self.part.item(index).returned or -1)
 
-    @property
-    def returns(self) -> int:
-        """The number of operations that returned."""
-        return int((self.part.ends != NEVER).sum())
-
 
 def is_linearization(part: Partition, order: Sequence[int]) -> bool:
     """Whether an order contains every completed operation exactly once, respects real time, and is legal."""

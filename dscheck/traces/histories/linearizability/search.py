@@ -13,8 +13,6 @@ These rules prune the search:
 - A state is discarded if the model knows that it cannot lead to an upcoming read.
 """
 
-from collections.abc import Iterator
-
 from dscheck.traces.histories.linearizability.problem import EncodedHistory
 
 Node = tuple[int, int, int]  # returns passed, state, mask
@@ -87,15 +85,20 @@ class LinearizationSearch:
         """Return the linearization that was found. It omits the optional operations that did not take effect."""
         if self._end is None:
             return []
-        backwards: list[int] = []
+        moves = []
         here = self._end
         while (came := self._from[here]) is not None:
-            here, moved = came
-            backwards += reversed([self.problem.item_in(here[0], here[2] ^ moved[2]), *self._settling(moved)])
-        return [*self._settling((0, 0, 0)), *reversed(backwards)]
+            moves.append(came)
+            here, _ = came
+        order: list[int] = []
+        self._settled((0, 0, 0), order)
+        for (passed, _, mask), moved in reversed(moves):
+            order += self.problem.items_in(passed, mask ^ moved[2])
+            self._settled(moved, order)
+        return order
 
-    def _settled(self, node: Node) -> Node:
-        """Linearize all legal read-only operations, and advance past the returns of linearized operations."""
+    def _settled(self, node: Node, order: list[int] | None = None) -> Node:
+        """Linearize all legal read-only operations, also in `order`, and pass the returns of linearized operations."""
         passed, state, mask = node
         windows = self.problem.windows
         while passed < len(windows):
@@ -103,6 +106,8 @@ class LinearizationSearch:
             legal = known.get(state)
             if legal is None:
                 legal = known[state] = self._legal(passed, state)
+            if order is not None:
+                order += self.problem.items_in(passed, legal & ~mask)
             mask |= legal
             bit = windows[passed].bit
             if not mask & bit:
@@ -117,22 +122,6 @@ class LinearizationSearch:
             if self.problem.next_states(kind, state):
                 legal |= bit
         return legal
-
-    def _settling(self, node: Node) -> Iterator[int]:
-        """Yield the operations that `_settled` linearizes."""
-        passed, state, mask = node
-        windows = self.problem.windows
-        while passed < len(windows):
-            new = self._legal(passed, state) & ~mask
-            mask |= new
-            while new:
-                bit = new & -new
-                new ^= bit
-                yield self.problem.item_in(passed, bit)
-            if not mask & windows[passed].bit:
-                return
-            mask ^= windows[passed].bit
-            passed += 1
 
     def _is_dominated(self, node: Node) -> bool:
         """Whether an otherwise equal node was reached with a subset of this node's optional operations."""
