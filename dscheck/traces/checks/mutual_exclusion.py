@@ -53,9 +53,9 @@ NOT_HELD = "released but not held"
 def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
     """Check every lock of a trace. Events with `lock` and `holds` are its acquires and releases."""
     indices = acquires_and_releases(trace)
-    used = _first_of_each_use(trace, indices)
-    if not used:
+    if not indices:
         return TraceFinding(CHECK, TraceOutcome.NOT_ASKED, "the trace records no acquire or release of a lock")
+    used = _first_of_each_use(trace, indices)
     lease = header_value(trace.header, "lease")
     locks = tuple(sorted({str(event.lock) for event in used}))
     examined = int((marks_of(trace.events, "lock") & marks_of(trace.events, "holds")).sum())

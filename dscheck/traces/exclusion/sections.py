@@ -166,6 +166,8 @@ def acquires_and_releases(trace: Trace) -> list[int]:
     """
     events = trace.events
     taken = marks_of(events, "lock") & marks_of(events, "holds")
+    if not taken.any():  # spares sorting the events
+        return []
     for index in (taken & kinds_of(events, ("fail",))).nonzero()[0].tolist():
         taken[index] = events[index].holds
     for index in (taken & packed(events).with_other_fields(("observes",))).nonzero()[0].tolist():

@@ -63,8 +63,9 @@ def match_values(part: Partition, method: str) -> Matching | PartitionResult | N
     """
     called, returned = part.intervals
     matching = Matching([], [], [], [], {})
-    # The initial values count as put one after the other, before the first event.
-    puts = {value: (NO_PUT, 2 * rank, 2 * rank + 1) for rank, value in enumerate(part.initial, -len(part.initial) - 1)}
+    puts: dict[Hashable, tuple[int, float, float]] = {}  # the put of each value, with its interval
+    for rank, value in enumerate(part.initial, -len(part.initial)):  # as if put in turn before the first event
+        puts[value] = NO_PUT, 2 * rank, 2 * rank + 1
     if len(puts) < len(part.initial):
         return None
     takes: dict[Hashable, list[int]] = {}
