@@ -6,11 +6,9 @@ from typing import Any
 
 from dscheck.report.diagrams.picture import Figure, figures_of
 from dscheck.report.errors import NoSuchResult
-from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import Report
-from dscheck.traces.events.event import EVERYWHERE, Event, Trace, TraceHeader
+from dscheck.traces.events.event import EVERYWHERE, Event
 from dscheck.traces.events.recorded_values import Map
-from dscheck.traces.formats.readers.itf import FIRST
 from dscheck.traces.formats.writers import itf
 from dscheck.traces.verdict import TraceReport
 
@@ -32,12 +30,7 @@ def report_as_itf(report: Report | TraceReport) -> str:
 def run_as_itf(picture: Figure) -> str:
     """Export a figure's run, with all variables in every state."""
     assert picture.run is not None
-    trace = trace_of(picture.run, picture.name)
-    return "".join(itf.write([trace]))
-
-
-def trace_of(run: Counterexample, name: str) -> Trace:
-    """Convert a run to a trace in which every event records the whole state."""
+    run = picture.run
     state = {variable: typed(run.initial_json.get(variable), text) for variable, text in run.initial.items()}
     states = [dict(state)]
     events = []
@@ -52,8 +45,7 @@ def trace_of(run: Counterexample, name: str) -> Trace:
     maps = {name for values in states for name, value in values.items() if isinstance(value, Map)}
     for values in states:  # An empty map prints like an empty set.
         values.update({name: Map() for name in maps if values.get(name) == frozenset()})
-    other = {FIRST: itf.first_state(events), **({} if run.loop_from is None else {"loop": run.loop_from})}
-    return Trace(name, itf.NAME, "a run of a spec", TraceHeader("total", initial=states[0], other=other), tuple(events))
+    return "".join(itf.write_run(states[0], events, run.loop_from))
 
 
 def typed(value: Any, text: str) -> Any:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from functools import lru_cache
 from typing import Any
 
-from dscheck.base.wording import closest
+from dscheck.base import wording
 from dscheck.traces.account import detail
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.arrays import first_occurrences, np
@@ -48,7 +48,7 @@ _AUXILIARY_FIELDS = frozenset(
     {"other", "step", "observes", "torn", "message", "revision", "mod_revision", "version", "token", *GROUP_SYNONYMS}
     | {REPORTED_LEADER, LOSSY}
 )
-_MAX_UNREAD_FIELDS = 6
+_MAX_LISTED = 6
 _LIKELY_MEANT = {
     "time": "ts", "timestamp": "ts", "type": "kind", "function": "f", "clock": "vc", "arguments": "args",
     "variables": "vars", "state": "vars",
@@ -386,11 +386,10 @@ class EventBuilder:
         may_be_misspelled = False
         for name, place in self.unknown.items():
             if name in unused or name not in _AUXILIARY_FIELDS:
-                near = _LIKELY_MEANT[name] if name in _LIKELY_MEANT else closest(name, FIELDS, 0.7)
+                near = _LIKELY_MEANT[name] if name in _LIKELY_MEANT else wording.closest(name, FIELDS, 0.7)
                 may_be_misspelled |= bool(near)
                 descriptions.append(f"`{name}` ({place}{f'; did you mean `{near}`?' if near else ''})")
-        more = f" and {len(descriptions) - _MAX_UNREAD_FIELDS} more" if len(descriptions) > _MAX_UNREAD_FIELDS else ""
-        fields = f"{', '.join(descriptions[:_MAX_UNREAD_FIELDS])}{more}"
+        fields = wording.listed(descriptions, _MAX_LISTED)
         note = f"No check reads {fields}, except conformance if the spec has such a variable or argument."
         return (note if may_be_misspelled else detail(note),) if descriptions else ()
 
@@ -429,16 +428,15 @@ def _with_entry(other: Any, name: str, value: Any) -> dict[str, Any]:
 
 def undeclared_node(place: Place, node: str, nodes: frozenset[str]) -> TraceError:
     """Return the error for an event whose node is not among the `nodes` of its header."""
-    shown = sorted(nodes)[:10]
-    names = f"it names {', '.join(shown)}{', …' if len(nodes) > len(shown) else ''}"
-    return TraceError(place, f"the header does not name the node `{node}`", names)
+    names = wording.listed(sorted(nodes), _MAX_LISTED)
+    return TraceError(place, f"the header does not name the node `{node}`", f"it names {names}")
 
 
 def _likely_word(name: str, value: str) -> str:
     """Guess which value of `kind` or `hold` was meant."""
     if name == "hold":
         return "false" if value in ("0", "false", "no", "n", "off") or value.startswith(("rel", "un")) else "true"
-    return KIND_SYNONYMS.get(value) or closest(value, KINDS) or "internal"
+    return KIND_SYNONYMS.get(value) or wording.closest(value, KINDS) or "internal"
 
 
 def _field_error(place: Place, name: str, value: Any, expected: str) -> TraceError:

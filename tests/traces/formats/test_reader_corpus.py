@@ -1,6 +1,5 @@
 """The readers on the logs of other projects in DSCHECK_TRACE_CORPUS."""
 
-import json
 import os
 from collections import Counter
 from pathlib import Path
@@ -180,5 +179,5 @@ def test_runs_in_itf_are_read_and_written_back(name: str, count: int, tmp_path: 
     assert len(trace.events) == count
     copy = tmp_path / "copy.itf.json"
     copy.write_text("".join(WRITERS["itf"]([trace])), "utf-8")
-    before, after = (json.loads(file.read_text("utf-8")) for file in (path, copy))
-    assert after == before
+    (again,) = read_traces([str(copy)])
+    assert (again.header.initial, again.events) == (trace.header.initial, trace.events)

@@ -25,7 +25,7 @@ NAME = "itf"
 ACTION = "mbt::actionTaken"
 PICKS = "mbt::nondetPicks"
 META = "#meta"
-FIRST = "#first"  # header field: the metadata of the first state
+FIRST = "#first"  # header field: the metadata of the first state, which also marks a trace that was read from ITF
 OPTIONS = "options"  # in `#meta`: dscheck encoded nulls as `Option` variants
 _META = re.compile(r'\s*\{\s*"#meta"\s*:\s*\{[^}]*"format"\s*:\s*"ITF"')
 _KEYS = re.compile(r'\s*\{(?=(?s:.*)"vars"\s*:\s*\[)(?=(?s:.*)"states"\s*:\s*\[)')
@@ -67,9 +67,10 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
         raise TraceError(
             Place(source.name, 1), f"`loop` is {loop!r:.40}, not the number of one of {len(states)} states"
         )
+    notes = () if loop is None else (f"The step that loops back to state {loop} is not checked.",)
     if isinstance(written := _meta(top).get(RECORD), dict):
         traces = read_parsed(_embedded_records(written, states, source.name), source.name, options, why)
-        return tuple(replace(trace, format=NAME) for trace in traces)
+        return tuple(replace(trace, format=NAME, notes=(*trace.notes, *notes)) for trace in traces)
     if _meta(top).pop(OPTIONS, None) is True:
         states = [(line, _with_nulls(state)) for line, state in states]
     events: list[Event] = []
@@ -92,7 +93,6 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     other = {name: value for name, value in top.items() if name == META or not name.startswith("#")}
     other[FIRST] = {name: states[0][1][name] for name in (META, ACTION, PICKS) if name in states[0][1]}
     header = TraceHeader(options.order or "total", nodes, initial=initial, other=other)
-    notes = () if loop is None else (f"The step that loops back to state {loop} is not checked.",)
     return (Trace(source.name, NAME, why, header, tuple(events), notes),)
 
 
