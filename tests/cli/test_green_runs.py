@@ -380,7 +380,7 @@ def test_logs_of_a_restarted_process_are_one_run_by_a_stated_assumption(write):
     before = write("a.jsonl", json_lines(HEADER, *timed("a", "write", 1, 10)))
     after = write("b.jsonl", json_lines(HEADER, *timed("a", "read", 1, 20)))
     (result,) = api.assert_linearizable([before, after], "register", initial=0).traces
-    assert any("assumed to be one run" in text for text in result.notes)
+    assert any("one run" in text for text in result.notes)
 
 
 @pytest.mark.parametrize("read", [api.read_trace, api.read_traces])

@@ -327,7 +327,8 @@ class _Verification:
         """Report errors in the spec and the rule file that the options name, before any trace is read."""
         options = self._options
         model = options.model if options.model is not None and names_a_spec(options.model) else None
-        for path, load in ((options.spec or model, self._loaded_specs), (options.rules, self._load_rules)):
+        spec = model if options.spec is None else options.spec
+        for path, load in ((spec, self._loaded_specs), (options.rules, self._load_rules)):
             try:
                 if path is not None:
                     with self._limits.enforced():
