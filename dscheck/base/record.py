@@ -5,11 +5,12 @@ standard decorator compiles up to six methods per class, and dscheck declares hu
 `dscheck check specs/peterson.dsc --check two --workers 1` used 2.3 times the CPU time (median of 15 runs, Python
 3.11).
 
-Here most methods are shared. `__init__` must be fast, so it is compiled, but only once for all classes of the
-same shape; each class gets a copy with its own field names when it is first instantiated.
+Here most methods are shared. A class with many instances needs a fast `__init__`, so that is compiled, but only once
+for all classes of the same shape; each class gets a copy with its own field names.
 """
 
 import dataclasses
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import KW_ONLY, MISSING, Field, FrozenInstanceError, field, fields
 from functools import cache, cached_property
@@ -18,6 +19,8 @@ from types import CodeType, FunctionType, SimpleNamespace
 from typing import Any, NoReturn, TypeVar, dataclass_transform
 
 _Class = TypeVar("_Class")
+_FEW_INSTANCES = 8  # Most classes have no more, and compiling their `__init__` would take a thirtieth of a small check.
+_instances = Counter[type]()
 
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
@@ -50,7 +53,7 @@ def _build_class(declared: type[_Class], **methods: object) -> type[_Class]:
     namespace["__dataclass_params__"] = SimpleNamespace(repr=True, frozen="__setattr__" in methods)
     namespace["__match_args__"] = tuple(definition.name for definition in all_fields.values() if not definition.kw_only)
     namespace["__qualname__"] = declared.__qualname__
-    namespace["__init__"] = _initialise_first
+    namespace["__init__"] = _initialise_in_loop
     namespace.setdefault("__repr__", _repr)
     metaclass: Any = type(declared)
     return metaclass(declared.__name__, declared.__bases__, namespace | methods)  # type: ignore[no-any-return]
@@ -72,17 +75,31 @@ def _declared_fields(declared: type, namespace: dict[str, Any]) -> Iterator[Any]
         yield definition
 
 
-# --- Methods created on first instantiation ---
+# --- Methods created on demand ---
 
 
-def _initialise_first(self: object, *arguments: object, **named: object) -> None:
-    """Install the real `__init__`, `__eq__` and `__hash__` of the class, then initialise its first instance."""
+def _initialise_in_loop(self: object, *arguments: object, **named: object) -> None:
+    """Initialise one of the first instances of a class, and install the methods that the class needs by now."""
     cls: Any = type(self)
-    cls.__eq__, hashed = _make_eq_and_hash([definition.name for definition in fields(cls) if definition.compare])
-    if cls.__hash__ is not None:
-        cls.__hash__ = hashed
-    cls.__init__ = _make_init(cls)
-    cls.__init__(self, *arguments, **named)
+    definitions = cls.__dataclass_fields__
+    if cls not in _instances:
+        cls.__eq__, hashed = _make_eq_and_hash([name for name in definitions if definitions[name].compare])
+        if cls.__hash__ is not None:
+            cls.__hash__ = hashed
+    _instances[cls] += 1
+    values = dict(zip(cls.__match_args__, arguments, strict=False), **named)
+    has_surplus = len(values) < len(arguments) + len(named)
+    for name, definition in definitions.items():
+        if name not in values and (definition.default is not MISSING or _has_factory(definition)):
+            values[name] = definition.default_factory() if definition.default is MISSING else definition.default
+    if _instances[cls] > _FEW_INSTANCES or has_surplus or values.keys() != definitions.keys():
+        cls.__init__ = _make_init(cls)  # It also reports wrong arguments.
+        cls.__init__(self, *arguments, **named)
+        return
+    for name, value in values.items():
+        object.__setattr__(self, name, value)
+    if hasattr(self, "__post_init__"):
+        self.__post_init__()
 
 
 def _make_eq_and_hash(names: Iterable[str]) -> tuple[Callable[[object, object], Any], Callable[[object], int]]:
@@ -92,7 +109,7 @@ def _make_eq_and_hash(names: Iterable[str]) -> tuple[Callable[[object, object], 
     def equal(self: object, other: object) -> Any:
         if other.__class__ is not self.__class__:
             return NotImplemented
-        return compared(self) == compared(other)
+        return self is other or compared(self) == compared(other)
 
     def hashed(self: object) -> int:
         return hash(compared(self))

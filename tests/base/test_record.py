@@ -3,14 +3,14 @@
 import copy
 import pickle
 from collections.abc import Callable
-from dataclasses import KW_ONLY, FrozenInstanceError, dataclass, field, fields, is_dataclass, replace
+from dataclasses import KW_ONLY, FrozenInstanceError, astuple, dataclass, field, fields, is_dataclass, replace
 from functools import cached_property
 from pprint import pformat
 from typing import Any
 
 import pytest
 
-from dscheck.base.record import mutable, record
+from dscheck.base.record import _FEW_INSTANCES, mutable, record
 
 
 class Point:
@@ -78,7 +78,8 @@ Pair = record(
     ],
 )
 def test_repr_matches_the_dataclass(made: Callable[[dict[str, Any]], Any]) -> None:
-    ours, standard = made(RECORDS), made(STANDARD)
+    kinds = {cls.__name__: _copied(cls) for cls in (Point, Nothing, Spoken, Positive)}
+    ours, standard = made(kinds), made(STANDARD)
     assert repr(ours) == repr(standard)
     assert pformat(ours, width=5) == pformat(standard, width=5)
     for expected_field in fields(standard):
@@ -87,8 +88,9 @@ def test_repr_matches_the_dataclass(made: Callable[[dict[str, Any]], Any]) -> No
     assert type(ours).__match_args__ == type(standard).__match_args__
     assert type(ours).__slots__ == type(standard).__slots__
     assert is_dataclass(ours)
-    assert ours == made(RECORDS)
-    assert hash(ours) == hash(made(RECORDS))
+    for _ in range(_FEW_INSTANCES + 1):  # Later instances take a different path.
+        later = made(kinds)
+        assert (later, hash(later), astuple(later)) == (ours, hash(ours), astuple(standard))
     assert ours != standard
 
 
@@ -103,13 +105,19 @@ def test_equality_uses_compared_fields_and_class(kinds: dict[str, Any]) -> None:
     assert kinds["Nothing"]() != kinds["Spoken"]("")
 
 
-@pytest.mark.parametrize("kinds", [RECORDS, STANDARD], ids=["record", "dataclass"])
-@pytest.mark.parametrize("arguments", [(), (1, 2, "", {}, True), (1, 2, "", {}, True, 5)], ids=len)
-def test_wrong_arguments_are_refused(kinds: dict[str, Any], arguments: tuple[object, ...]) -> None:
+@pytest.mark.parametrize("declare", [_copied, _standard], ids=["record", "dataclass"])
+@pytest.mark.parametrize(
+    ("arguments", "named"),
+    [((), {}), ((), {"y": 1}), ((1, 2, "", {}, True), {}), ((1,), {"x": 1}), ((1,), {"z": 1}), ((), {"z": 1})],
+)
+def test_wrong_arguments_are_refused(
+    declare: Callable[[type], Any], arguments: tuple[object, ...], named: dict[str, int]
+) -> None:
+    point = declare(Point)
     for _ in range(2):  # the first instantiation takes a different path
         with pytest.raises(TypeError, match="argument"):
-            kinds["Point"](*arguments)
-        kinds["Point"](1)
+            point(*arguments, **named)
+        point(1)
 
 
 @pytest.mark.parametrize("kinds", [RECORDS, STANDARD], ids=["record", "dataclass"])
