@@ -207,8 +207,11 @@ def _is_irreducible(request: Request, auto: AutoReductions) -> bool:
     if not all(unpreserved_properties(request.system, name) for name, _ in ANALYSES):
         return False
     wanted = [name for name in auto.chosen if name != "symmetry" or request.engine in {"auto", "native"}]
-    context = replace(context_of(request, wanted, auto.cache), min_permutations=MIN_PERMUTATIONS)
-    return set(wanted) <= refusals_of(request, context).keys()
+    for name in sorted(wanted, key=lambda name: name != "symmetry"):  # Its analysis is the shortest.
+        context = replace(context_of(request, [name], auto.cache), min_permutations=MIN_PERMUTATIONS)
+        if name not in refusals_of(request, context):
+            return False
+    return True
 
 
 def _has_counterexample(request: Request, result: Exploration) -> bool:
