@@ -103,7 +103,8 @@ def unified(values: Iterable[Expression]) -> tuple[Expression, ...]:
 
 
 def _has_untyped_empty(domain: Domain) -> bool:
-    return domain in domains.UNTYPED_EMPTY or any(map(_has_untyped_empty, domains.inner_domains(domain)))
+    inner = domains.inner_domains(domain)
+    return bool(inner) and (domain in domains.UNTYPED_EMPTY or any(map(_has_untyped_empty, inner)))
 
 
 def unwrap(value: Expression, what: str, span: Span | None) -> Expression:

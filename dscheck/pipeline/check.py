@@ -26,12 +26,7 @@ from dscheck.model.system import System
 from dscheck.results.verdict import BlockResult, CheckResult
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.verdicts.block_results import configure_blocks, proofs_of
-from dscheck.verdicts.check_results import (
-    refuted_result,
-    replay_command,
-    result_of,
-    with_proofs,
-)
+from dscheck.verdicts.check_results import refuted_result, replay_command, result_of, with_proofs
 from dscheck.verdicts.expectations import (
     after_pruning,
     depth_bound,

@@ -29,13 +29,8 @@ from dscheck.pipeline.check import lower_plan, run_check
 from dscheck.results.graph import GraphTooLarge
 from dscheck.results.verdict import BlockResult, CheckResult, FileResult, Report, strictly
 from dscheck.verdicts.block_results import chosen_blocks, configure_blocks, evaluate_blocks
-from dscheck.verdicts.check_results import (
-    skipped_result,
-    with_resume_command,
-)
-from dscheck.verdicts.expectations import (
-    end_text,
-)
+from dscheck.verdicts.check_results import skipped_result, with_resume_command
+from dscheck.verdicts.expectations import end_text
 from dscheck.verdicts.vacuity.detection import ambiguous_settings
 from dscheck.version import version
 

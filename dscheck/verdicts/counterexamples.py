@@ -8,7 +8,6 @@ from dscheck.base.property_kinds import KINDS, Method
 from dscheck.base.source import Span
 from dscheck.explanations.descriptions import Describer, describe_run, failure_text, timer_of
 from dscheck.explanations.disabled_actions import explain_deadlock, lost_messages
-from dscheck.explanations.histories import explain_history, timeline_of
 from dscheck.explanations.obstacles import Obstacles, obstacles_to
 from dscheck.explanations.refinement import explain_refinement
 from dscheck.model.layout import State, layout_of
@@ -62,12 +61,15 @@ def counterexample_of(
     explained = replace(
         described,
         unmatched=isinstance(origin, Refinement) and bool(described.steps),
-        history=timeline_of(system, origin, run) if isinstance(origin, Monitor) else None,
         why=reasons,
         line=system.source.line_of(_location(violation, prop)),
         loop_from=None if loop is None else loop.begins,
         fairness=() if lasso is None else lasso.fairness,
     )
+    if isinstance(origin, Monitor):
+        from dscheck.explanations.histories import timeline_of
+
+        explained = replace(explained, history=timeline_of(system, origin, run))
     if not is_brief:
         from dscheck.explanations.causes import causes_of
 
@@ -159,6 +161,8 @@ def _reasons(
             if isinstance(prop.origin, TimeLimit):
                 return ()  # Its explanation needs the times.
             if isinstance(prop.origin, Monitor):
+                from dscheck.explanations.histories import explain_history
+
                 return explain_history(system, prop.origin, run)
             return explain_formula(system, prop.condition, last, last)
 

@@ -16,10 +16,7 @@ from dscheck.model.plans import Plan
 from dscheck.model.system import System
 from dscheck.results.verdict import BlockResult
 from dscheck.search.exploration import Exploration
-from dscheck.verdicts.expectations import (
-    awaited,
-    expected_steps,
-)
+from dscheck.verdicts.expectations import awaited, expected_steps
 
 _MIN_SECONDS_FOR_TIMES = 3.0  # Lets a run that was found just before the timeout be confirmed.
 

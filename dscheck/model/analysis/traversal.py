@@ -13,6 +13,8 @@ from dscheck.model.system import Definition, Parameter, Property, Rule
 Tree = Expression | Effect | Rule | Parameter | Property | Definition | tuple["Tree", ...] | None
 
 EXPRESSION_CLASSES = frozenset(get_args(Expression))
+_BINDERS = (Quantified, Collected, Let)
+_NO_NAMES = frozenset[str]()
 # Fairness obligations are skipped because they are evaluated only to label transitions.
 _SKIPPED_FIELDS = frozenset({"domain", "span", "failure", "obligations"})
 
@@ -22,17 +24,19 @@ def inner_fields(kind: type) -> tuple[str, ...]:
     """Return the fields of a class that can contain expressions, in the order of their declaration."""
     if kind in (Literal, Bound) or not is_dataclass(kind):
         return ()
-    return tuple(field.name for field in fields(kind) if field.name not in _SKIPPED_FIELDS)
+    return tuple(one.name for one in fields(kind) if one.name not in _SKIPPED_FIELDS and one.type not in (str, bool))
 
 
-def children_of(whole: Expression | Effect) -> Iterator[Expression]:
-    """Yield the direct subexpressions of a node. The nested blocks of an effect are not included."""
+def children_of(whole: Expression | Effect) -> list[Expression]:
+    """Return the direct subexpressions of a node. The nested blocks of an effect are not included."""
     kind: type = type(whole)
+    children: list[Expression] = []
     for name in inner_fields(kind):
         value = getattr(whole, name)
-        for child in value if type(value) is tuple else (value,):
-            if type(child) in EXPRESSION_CLASSES:
-                yield child
+        parts = value if type(value) is tuple else (value,)
+        if parts and type(parts[0]) in EXPRESSION_CLASSES:  # A tuple holds either expressions or effects.
+            children += parts
+    return children
 
 
 def parts_of(tree: Tree) -> list[Expression]:
@@ -86,11 +90,11 @@ def free_names(expression: Expression) -> frozenset[str]:
     """Return the names that an expression mentions and does not bind."""
     if isinstance(expression, Bound):
         return frozenset({expression.name})
-    names = [free_names(child) for child in children_of(expression)]
-    if isinstance(expression, Quantified | Collected | Let):
+    names = map(free_names, children_of(expression))
+    if isinstance(expression, _BINDERS):
         # The first child is the collection or the value, which is outside the scope of the name.
-        names[1:] = [inner - {expression.name} for inner in names[1:]]
-    return frozenset[str]().union(*names)
+        return next(names) | (_NO_NAMES.union(*names) - {expression.name})
+    return _NO_NAMES.union(*names)
 
 
 def has_requirement(effects: Effects) -> bool:

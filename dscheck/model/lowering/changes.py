@@ -76,9 +76,7 @@ def _requirements_hold(lowering: Lowering, effect: Effect) -> Expression:
         return precondition(lowering, (effect,))
     except GuardTooLarge:
         message = "the requirements of this step are too complex to determine whether it has an effect"
-        raise lowering.refuse(
-            "DS0505", message, next(children_of(effect)).span, "split it into several steps"
-        ) from None
+        raise lowering.refuse("DS0505", message, children_of(effect)[0].span, "split it into several steps") from None
 
 
 def _is_new(lowering: Lowering, write: Write) -> Expression:

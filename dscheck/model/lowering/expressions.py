@@ -304,7 +304,7 @@ def read_variable(
 ) -> Read:
     """Return a read of a process variable."""
     domain = lowering.domain(lowering.checked.processes[process].variables[name].type)
-    return replace(Read(f"{process}.{name}", indices, domain, scope.old), span=span)
+    return Read(f"{process}.{name}", indices, domain, scope.old, span)
 
 
 def _attribute(lowering: Lowering, expression: syntax.Attribute, scope: LoweringScope) -> Expression:

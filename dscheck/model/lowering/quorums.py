@@ -26,11 +26,7 @@ from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expr
 from dscheck.model.lowering.byzantine import every_message, message_of, payload, record_byzantine_message
 from dscheck.model.lowering.calls import cut_variable, is_linked
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, implication, negation
-from dscheck.model.lowering.deliveries import (
-    handler_scope,
-    has_ordinary_handler,
-    if_effective,
-)
+from dscheck.model.lowering.deliveries import handler_scope, has_ordinary_handler, if_effective
 from dscheck.model.lowering.expressions import lower_condition, lower_expression
 from dscheck.model.lowering.failure_conditions import compare, failure_condition
 from dscheck.model.lowering.persistent_messages import Ends, mailbox_of, may_repeat

@@ -8,11 +8,7 @@ from dscheck.language import syntax
 from dscheck.model.analysis.traversal import conjuncts, effects_in
 from dscheck.model.domains import Id, Record, Set
 from dscheck.model.effects import LetIn, Note
-from dscheck.model.expressions import (
-    Apply,
-    Bound,
-    Literal,
-)
+from dscheck.model.expressions import Apply, Bound, Literal
 from dscheck.model.lowering.assumptions import assumed
 from dscheck.model.lowering.context import TRUE, Lowering
 from dscheck.model.lowering.deadlines import Deadlines, timer_kind

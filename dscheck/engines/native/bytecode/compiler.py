@@ -7,40 +7,14 @@ from typing import TYPE_CHECKING, NamedTuple, assert_never
 
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.cells import MAX_CELLS, Cells
-from dscheck.engines.native.bytecode.expressions import (
-    DISTINCT,
-    MOST_NAMES,
-    WAYS,
-    Expressions,
-    Names,
-    number_of,
-)
+from dscheck.engines.native.bytecode.expressions import DISTINCT, MOST_NAMES, WAYS, Expressions, Names, number_of
 from dscheck.engines.native.bytecode.image import Image, Parts
 from dscheck.engines.native.bytecode.pool import Constants, Pool, UnknownLiteral, literals_in
 from dscheck.engines.precedence import Instance, Move, Precedence
 from dscheck.model.analysis.traversal import conjuncts
-from dscheck.model.domains import (
-    Bool,
-    Domain,
-    Id,
-    List,
-    Set,
-    Stamp,
-    Value,
-    Vector,
-    element_of,
-    inner_domains,
-)
+from dscheck.model.domains import Bool, Domain, Id, List, Set, Stamp, Value, Vector, element_of, inner_domains
 from dscheck.model.effects import Assert, Choose, Count, Effect, Effects, ForEach, If, LetIn, Note, Require, Write
-from dscheck.model.expressions import (
-    Apply,
-    Bound,
-    Collected,
-    Connective,
-    Expression,
-    Literal,
-    Quantified,
-)
+from dscheck.model.expressions import Apply, Bound, Collected, Connective, Expression, Literal, Quantified
 from dscheck.model.layout import State, layout_of
 from dscheck.model.real_time import ZONE, is_zone
 from dscheck.model.system import Rule, System

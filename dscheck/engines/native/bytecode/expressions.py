@@ -43,9 +43,7 @@ from dscheck.model.expressions import (
     Quantified,
     Read,
 )
-from dscheck.model.system import (
-    System,
-)
+from dscheck.model.system import System
 from dscheck.runtime.recipes import RUNTIME
 
 MOST_NAMES = 2048  # Half of the binding stack in interpreter.h; step formulas use the other half.
