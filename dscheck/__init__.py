@@ -56,7 +56,7 @@ if TYPE_CHECKING:
     from dscheck.testing.model_based.driver import Deviation, PropertyBroken, drive
     from dscheck.testing.model_based.hypothesis_machine import machine_for
     from dscheck.testing.model_based.roles import WrongAdapter
-    from dscheck.traces.checks import WrongQuestion
+    from dscheck.traces.checks.definition import WrongQuestion
     from dscheck.traces.errors import TraceError
     from dscheck.traces.events.event import Event, Trace
     from dscheck.traces.finding import TraceFinding, TraceOutcome
@@ -171,7 +171,7 @@ _EXPORT_MODULES = {
     "PlaceError": "dscheck.engines.errors",
     "UnknownEngine": "dscheck.engines.registry",
     "WrongAdapter": "dscheck.testing.model_based.roles",
-    "WrongQuestion": "dscheck.traces.checks",
+    "WrongQuestion": "dscheck.traces.checks.definition",
 }
 
 

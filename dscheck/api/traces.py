@@ -9,7 +9,7 @@ from typing import Any
 
 from dscheck.base.options import names_in, setting_texts
 from dscheck.report.text.traces_as_text import traces_as_text
-from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.durations import Duration
 from dscheck.traces.events.event import OrderKind, Trace
 from dscheck.traces.formats.readers import read_traces as read_files

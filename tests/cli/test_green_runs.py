@@ -18,7 +18,7 @@ from dscheck.base.source import examples_folder
 from dscheck.host.terminal import split_command
 from dscheck.report.exports.junit import report_as_junit
 from dscheck.testing.assumption_log import collecting
-from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.verdicts.running_check import RunningCheck
 
 pytestmark = pytest.mark.second_tier
@@ -205,7 +205,7 @@ HISTORY = '{"node":"a","kind":"invoke","f":"write","value":1}\n{"node":"a","kind
 
 def test_a_requirement_that_the_selected_checks_ignore_is_noted(write):
     write("a.jsonl", HISTORY)
-    note = "--delivery: not checked, because --checks selects other checks."
+    note = "--delivery: not used, because --checks selects other checks."
     assert note in api.verify("a.jsonl", checks="linearizability", model="register", delivery=["fifo"]).traces[0].notes
     assert note not in api.verify("a.jsonl", checks="delivery", delivery=["fifo"]).traces[0].notes
 

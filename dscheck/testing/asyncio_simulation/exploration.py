@@ -29,8 +29,7 @@ from dscheck.testing.asyncio_simulation.trace_checks import OUTGROWN_SPEC, Trace
 from dscheck.testing.asyncio_simulation.watchdog import Watchdog
 from dscheck.testing.failed_assertions import module_names
 from dscheck.testing.patching import CannotPatch
-from dscheck.traces.checks import names_a_spec
-from dscheck.traces.options import UNSET, VerifyOptions
+from dscheck.traces.options import UNSET, VerifyOptions, names_a_spec
 
 _REPEAT_INTERVAL = 29  # a prime, so that every kind of sample is repeated
 _MAX_RESTARTS = 3

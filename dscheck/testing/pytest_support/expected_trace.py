@@ -26,7 +26,7 @@ from dscheck.base.wording import closest, listed
 from dscheck.cli.verify import check_options, parse_options
 from dscheck.host.terminal import dscheck_command
 from dscheck.testing.pytest_support.selection import SIDECAR, SPEC_SUFFIX, sidecar_of
-from dscheck.traces.checks import CONFORMANCE, MODELS, NAMES
+from dscheck.traces.checks import CONFORMANCE, NAMES
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, TraceHeader
@@ -36,6 +36,7 @@ from dscheck.traces.formats.json_text import object_or_none, objects_in_array, s
 from dscheck.traces.formats.readers import choose, itf, json_lines, read_source, shiviz
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
+from dscheck.traces.histories.models.catalogue import MODELS
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.mapping.named_mappings import mapping_names

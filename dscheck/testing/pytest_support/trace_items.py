@@ -19,7 +19,7 @@ from dscheck.testing.pytest_support.expected_trace import (
 from dscheck.testing.pytest_support.options import CheckItem, NotMet, display_path, seconds_of
 from dscheck.testing.pytest_support.settings import record_assumptions
 from dscheck.testing.pytest_support.trace_detection import is_plain_telemetry
-from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.runner import verification as trace_verification
 
 if TYPE_CHECKING:

@@ -17,21 +17,7 @@ from dscheck.traces.checks import (
 )
 from dscheck.traces.checks.definition import TraceCheck, WrongQuestion
 from dscheck.traces.events.event import Trace
-from dscheck.traces.histories.models.catalogue import MODELS
-from dscheck.traces.options import VerifyOptions, names_a_spec
-
-__all__ = [
-    "CHECKS",
-    "CONFORMANCE",
-    "MODELS",
-    "NAMES",
-    "TraceCheck",
-    "WrongQuestion",
-    "checks_for",
-    "chosen_checks",
-    "names_a_spec",
-    "subjects_of",
-]
+from dscheck.traces.options import VerifyOptions
 
 CONFORMANCE = "conformance"
 CHECKS: tuple[TraceCheck, ...] = (

@@ -230,7 +230,6 @@ DEFINITION = TraceCheck(
     CHECK,
     _run,
     options=("skew", "drift_ppm", "delay_min", "delay_max", "lease"),
-    header_fields=("lease",),
     validate=_validate,
     subjects=frozenset({Subject.LOCKS, Subject.ROLES, Subject.MESSAGES, Subject.TIMES}),
 )

@@ -7,7 +7,7 @@ from dscheck.base.record import record
 from dscheck.traces.account import Subject
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding
-from dscheck.traces.formats.header_fields import header_value
+from dscheck.traces.formats.header_fields import HEADER_FIELDS, header_value
 from dscheck.traces.options import VerifyOptions
 
 RunCheck = Callable[[Trace, VerifyOptions], TraceFinding]
@@ -23,10 +23,8 @@ class TraceCheck:
 
     Attributes:
         name: the name that `--checks` accepts.
-        options: the main fields of `VerifyOptions` that it reads.
-        header_fields: the entries of `HEADER_FIELDS` that it reads.
-        required_by: those of its options and header fields that make no sense without it. If one is set, a trace to
-            which the check does not apply is unknown.
+        options: the main fields of `VerifyOptions` that it reads. The header may set those that it has too.
+        required_by: the options that make no sense without it. With one, a trace to which it does not apply is unknown.
         validate: raises `WrongQuestion` if one of its options is invalid. It is called even if the check does not run.
         by_name: it runs only when it is requested.
         selected_by: an option that requests it, as `--checks` does.
@@ -41,7 +39,6 @@ class TraceCheck:
     name: str
     run: RunCheck
     options: tuple[str, ...] = ()
-    header_fields: tuple[str, ...] = ()
     required_by: tuple[str, ...] = ()
     validate: Callable[[VerifyOptions], None] | None = None
     by_name: bool = False
@@ -56,13 +53,10 @@ class TraceCheck:
         """Whether its own option requests the check."""
         return self.selected_by is not None and options.is_set(self.selected_by)
 
-    def is_required(self, trace: Trace, options: VerifyOptions) -> bool:
-        """Whether the options or the header set one of `required_by`."""
-        return any(
-            (name in self.options and options.is_set(name))
-            or (name in self.header_fields and header_value(trace.header, name))
-            for name in self.required_by
-        )
+
+def is_given(name: str, trace: Trace, options: VerifyOptions) -> bool:
+    """Whether an option, or the header field of the same name, is set."""
+    return options.is_set(name) or (name in HEADER_FIELDS and bool(header_value(trace.header, name)))
 
 
 def words_of(trace: Trace, options: VerifyOptions) -> dict[str, str]:

@@ -503,7 +503,6 @@ DEFINITION = TraceCheck(
     CHECK,
     _run,
     options=("delivery",),
-    header_fields=("delivery", "sort"),
     required_by=("delivery",),
     validate=_validate,
     subjects=frozenset({Subject.MESSAGES, Subject.TIMES}),

@@ -5,14 +5,15 @@ This module compares that evidence with the contents of the trace. A rejection s
 timestamps that cannot be compared. A check that `--checks` excluded has no finding to review.
 """
 
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import compress, repeat
+from functools import cache
 from typing import Literal
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject, as_doubt
+from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
 from dscheck.traces.causality.history_order import repeated_number, rests_on_timestamps, why_files_overlap
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total, ordinary_skew
@@ -32,7 +33,7 @@ from dscheck.traces.checks import (
 from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lossy_value
 from dscheck.traces.event_descriptions import counted_with, listed_values
 from dscheck.traces.events.arrays import Marks, np
-from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY, REPORTED_LEADER, Event, Fact, Place, Trace
+from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY, REPORTED_LEADER, Event, Fact, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR, OPERATION_KINDS
 from dscheck.traces.events.lossy_values import (
     equals_no_copy,
@@ -76,25 +77,10 @@ UNPARSED = "unparsed lines"
 
 _ONE_NODE = "one node"
 _NOTHING_CHECKED = "nothing checked"
+_SUPPLY_FIELD = "Record the missing field, supply it with --mapping, or select other checks with --checks."
 _HISTORY_CHECKS = tuple(check.name for check in CHECKS if check.of_history)
 _REAL_TIME_CHECKS = tuple(check.name for check in CHECKS if check.in_real_time)
 MESSAGE_CHECKS = (causality.CHECK, delivery.CHECK, clock_bounds.CHECK, could_precede.CHECK)
-_Selector = Callable[[Sequence[Event]], Marks]
-
-
-def _having(*attributes: str) -> _Selector:
-    return lambda events: np.logical_or.reduce([marks_of(events, name) for name in attributes])
-
-
-def _of_kinds(*kinds: str) -> _Selector:
-    return lambda events: kinds_of(events, kinds)
-
-
-def _in_trace_with_roles(events: Sequence[Event]) -> Marks:
-    """Select all events if any has a role, since a node may record its terms and its roles separately."""
-    roles = marks_of(events, "role")
-    selected: Marks = roles | roles.any()
-    return selected
 
 
 def _naming_a_leader(events: Sequence[Event]) -> Marks:
@@ -112,83 +98,56 @@ def _operation_events(events: Sequence[Event]) -> Marks:
     return kinds_of(events, OPERATION_KINDS) & _by_clients(events)
 
 
-def _invocations_with_arguments(events: Sequence[Event]) -> Marks:
-    """Select the invocations whose `args` belong to no action of a spec. A model would run without them."""
-    return marks_of(events, "arguments") & kinds_of(events, ("invoke",)) & ~marks_of(events, "action")
-
-
-def _events_naming_operations(events: Sequence[Event]) -> Marks:
-    """Select the events with `f`, except those that carry versions, which the causality check examines."""
-    selected = marks_of(events, "function")
-    if (selected & ~kinds_of(events, OPERATION_KINDS)).any():
-        selected &= ~_having(*VERSION_FIELDS)(events)
-    return selected & _by_clients(events)
-
-
 @record
-class _Subject:
-    """The events that a check must examine before it may accept.
-
-    Attributes:
-        noun: what one such event is called.
-        contested: the check cannot fail unless two nodes have such events with the same value of this attribute. It
-            is empty if any two nodes will do, and None if one node can fail the check.
-    """
-
-    noun: str
-    select: _Selector
-    contested: str | None = None
-
-
-_SUBJECTS = {
-    **dict.fromkeys(_HISTORY_CHECKS, _Subject("operation event", _operation_events)),
-    mutual_exclusion.CHECK: _Subject("lock event", _having("holds"), contested="lock"),
-    single_leader.CHECK: _Subject("role event", _having("role"), contested=""),
-}
-
-
-@record
-class _FieldPair:
-    """A field that has no meaning without a companion field.
+class _LoneField:
+    """A field that some events have without the companion that gives it a meaning.
 
     Attributes:
         checks: the checks that read the field.
-        is_optional: the checks are unknown only if all events with the field lack the companion.
+        is_tolerated: these checks may skip the events, because others have both fields.
     """
 
     checks: tuple[str, ...]
-    field: str
-    with_field: _Selector
-    companion: str
-    with_companion: _Selector
-    is_optional: bool = False
+    omission: Omission
+    is_tolerated: bool
 
 
-_FIELD_PAIRS = (
-    _FieldPair(
-        _HISTORY_CHECKS,
-        "`f`",
-        _events_naming_operations,
-        "`kind` that is invoke, ok, fail or info",
-        _of_kinds(*OPERATION_KINDS),
-    ),
-    _FieldPair(_HISTORY_CHECKS, "`args`", _invocations_with_arguments, "`value`", _having("value")),
-    _FieldPair(
-        (delivery.CHECK,),
-        "`msg`",
-        _having("msg"),
-        "`kind` that is send or recv",
-        _of_kinds("send", "recv"),
-        is_optional=True,
-    ),
-    _FieldPair((mutual_exclusion.CHECK,), "`lock`", _having("lock"), "`hold`", _having("holds"), is_optional=True),
-    _FieldPair((mutual_exclusion.CHECK,), "`hold`", _having("holds"), "`lock`", _having("lock")),
-    _FieldPair((single_leader.CHECK,), "`term`", _having("term"), "`role`", _in_trace_with_roles),
-    _FieldPair(
-        (single_leader.CHECK,), f"`{REPORTED_LEADER}`", _naming_a_leader, "`role` or `term`", _having("role", "term")
-    ),
-    _FieldPair((clock_bounds.CHECK,), "`ts_err`", _having("time_error"), "`ts`", _having("time"), is_optional=True),
-)
+@once_per_trace
+def _lone_fields(trace: Trace) -> list[_LoneField]:
+    events = packed(trace.events)
+    has = cache(events.marks)
+    found = []
+
+    def require(
+        checks: tuple[str, ...], field: str, having: Marks, companion: str, complete: Marks, *, for_all: bool = True
+    ) -> None:
+        if (lacking := having & ~complete).any():
+            subject, place = (
+                counted_with(int(lacking.sum()), "event", "has", "have"),
+                events[int(lacking.argmax())].place,
+            )
+            text = f"{subject} `{field}` but no {companion}, the first at {place}."
+            omission = Omission(MISSING_FIELD, text, _SUPPLY_FIELD, place=place)
+            found.append(_LoneField(checks, omission, not for_all and bool((having & complete).any())))
+
+    # The causality check examines events with versions, and `args` with an action are those of a spec.
+    named = has("function") & ~np.logical_or.reduce([has(name) for name in VERSION_FIELDS]) & _by_clients(events)
+    require(_HISTORY_CHECKS, "f", named, "`kind` that is invoke, ok, fail or info", kinds_of(events, OPERATION_KINDS))
+    with_arguments = has("arguments") & kinds_of(events, ("invoke",)) & ~has("action")
+    require(_HISTORY_CHECKS, "args", with_arguments, "`value`", has("value"))
+    is_message = kinds_of(events, ("send", "recv"))
+    require((delivery.CHECK,), "msg", has("msg"), "`kind` that is send or recv", is_message, for_all=False)
+    has_lease = header_value(trace.header, "lease") is not None
+    of_locks = (mutual_exclusion.CHECK, clock_bounds.CHECK) if has_lease else (mutual_exclusion.CHECK,)
+    require(of_locks, "lock", has("lock"), "`hold`", has("holds"), for_all=False)
+    require(of_locks, "hold", has("holds"), "`lock`", has("lock"))
+    if not has("role").any():  # Otherwise a node may record its terms and its roles separately.
+        require((single_leader.CHECK,), "term", has("term"), "`role`", has("role"))
+    require(
+        (single_leader.CHECK,), REPORTED_LEADER, _naming_a_leader(events), "`role` or `term`", has("role") | has("term")
+    )
+    require((clock_bounds.CHECK,), "ts_err", has("time_error"), "`ts`", has("time"), for_all=False)
+    return found
 
 
 def require_evidence(
@@ -223,8 +182,10 @@ def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> Trac
     if is_rejected or finding.outcome is TraceOutcome.UNKNOWN:
         return finding
     evidence = finding.evidence or Evidence(0)
-    omissions = [*_missing_fields(trace, finding.check), *_unread_times(trace, finding), *evidence.omissions]
-    omissions += (*_split_identities(trace, finding), *_doubtful_nodes(trace, finding))
+    omissions = [one.omission for one in _lone_fields(trace) if finding.check in one.checks and not one.is_tolerated]
+    omissions += evidence.omissions
+    if finding.outcome is TraceOutcome.ACCEPTED:
+        omissions += _misreadings(trace, finding)
     omissions = omissions or list(_unexamined(trace, finding, evidence))
     only_allows = set(header_value(trace.header, "delivery") or ()) == {"duplicates"}  # That demands nothing.
     if is_required and not (omissions or only_allows) and (lack := _lack_of(trace, finding)):
@@ -306,11 +267,10 @@ def _confusion_marks(trace: Trace, initial: object) -> Iterator[Mapping[str, obj
 def skipped_field_notes(trace: Trace) -> Iterator[Assumption]:
     """Yield a note for each field or operation that was skipped, where that does not affect the verdict."""
     events = packed(trace.events)
-    for pair in _FIELD_PAIRS:
-        for text, _, affects_all in _incomplete_events(events, pair) if pair.is_optional else ():
-            if not affects_all:
-                subjects = subjects_of(pair.checks[0]) - {Subject.TIMES}
-                yield Assumption(AssumptionKind.SCOPE, f"{text} They are not checked.", subjects)
+    for lone in _lone_fields(trace):
+        if lone.is_tolerated:
+            subjects = subjects_of(lone.checks[0]) - {Subject.TIMES}
+            yield Assumption(AssumptionKind.SCOPE, f"{lone.omission.reason} They are not checked.", subjects)
     if (kinds_of(events, ("ok",)) & ~_by_clients(events)).any():
         text = f"`{FAULT_INJECTOR}` is taken for a fault injector, so its operations are not checked."
         yield Assumption(AssumptionKind.SCOPE, text, [Subject.OPERATIONS])
@@ -414,18 +374,6 @@ def _needs_order_of_nodes(trace: Trace, finding: TraceFinding) -> bool:
     return finding.outcome is TraceOutcome.ACCEPTED or (needs_order and finding.outcome is TraceOutcome.REJECTED)
 
 
-def _unread_times(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
-    """Report that an acceptance rests on the order of the lines, which times that were not read contradict."""
-    uses_lines = finding.check in _REAL_TIME_CHECKS and trace.header.order != "total"
-    if trace.unread_time and uses_lines and finding.outcome is TraceOutcome.ACCEPTED:
-        yield Omission(
-            MISSING_FIELD,
-            f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards.",
-            "Read it with a mapping file that sets `ts`, or pass --order total if the lines are in real-time order.",
-            Cause.ORDER,
-        )
-
-
 def _text_of_two_types(trace: Trace, field: Literal["key", "value"]) -> str | None:
     """Return a key or value that is both a string and another type, if a log or a table leaves types to a guess."""
     if not guesses_types(trace):
@@ -435,30 +383,27 @@ def _text_of_two_types(trace: Trace, field: Literal["key", "value"]) -> str | No
     return of_two_types(field, [events.decoded(code) for code in codes])
 
 
-def _split_identities(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
-    is_accepted = finding.check in _HISTORY_CHECKS and finding.outcome is TraceOutcome.ACCEPTED
-    if is_accepted and (twice := _text_of_two_types(trace, "key")) is not None:
-        yield Omission(
-            MISSING_FIELD,
-            f"The key {twice} is read both as a string and as another type, which were checked as two objects.",
-            'Write it in one way, or pass a mapping file with `key = "#" + key`.',
-            Cause.AMBIGUOUS,
+def _misreadings(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
+    """Yield the signs that an acceptance rests on a wrong order of events, or on a wrong identity."""
+    if trace.unread_time and finding.check in _REAL_TIME_CHECKS and trace.header.order != "total":
+        reason = f"The lines may not be in real-time order: {trace.unread_time} looks like a time, and goes backwards."
+        remedy = (
+            "Read it with a mapping file that sets `ts`, or pass --order total if the lines are in real-time order."
         )
-    # Other results that wrongly differ cause a rejection, and `prepare` has compared the arguments.
-    if is_accepted and finding.data.get("workload") == "unique-ids" and (twice := _text_of_two_types(trace, "value")):
-        reason = f"The ID {twice} is read both as a string and as another type, so it may be a duplicate."
-        yield Omission(MISSING_FIELD, reason, "Record all IDs in one format.", Cause.AMBIGUOUS)
-
-
-def _doubtful_nodes(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
-    """Report a node whose events have no order, and a client that was taken for the fault injector."""
-    if finding.outcome is not TraceOutcome.ACCEPTED:
-        return
+        yield Omission(MISSING_FIELD, reason, remedy, Cause.ORDER)
     if (event := repeated_number(trace)) is not None:
         reason = f"Two events of {event.node} have the number {event.seq}, the second at {event.place}."
         yield Omission("order", reason, "Continue `seq` after a restart, or omit it.", Cause.ORDER, event.place)
     if finding.check not in _HISTORY_CHECKS:
         return
+    if (twice := _text_of_two_types(trace, "key")) is not None:
+        reason = f"The key {twice} is read both as a string and as another type, which were checked as two objects."
+        remedy = 'Write it in one way, or pass a mapping file with `key = "#" + key`.'
+        yield Omission(MISSING_FIELD, reason, remedy, Cause.AMBIGUOUS)
+    # Other results that wrongly differ cause a rejection, and `prepare` has compared the arguments.
+    if finding.data.get("workload") == "unique-ids" and (twice := _text_of_two_types(trace, "value")):
+        reason = f"The ID {twice} is read both as a string and as another type, so it may be a duplicate."
+        yield Omission(MISSING_FIELD, reason, "Record all IDs in one format.", Cause.AMBIGUOUS)
     rows = [(row.node.lstrip(":") == FAULT_INJECTOR, row) for row in packed(trace.events).rows()]
     of_clients = {row.function for is_injector, row in rows if not is_injector and row.kind == "invoke"}
     if any(is_injector and row.kind == "ok" and row.function in of_clients for is_injector, row in rows):
@@ -466,66 +411,44 @@ def _doubtful_nodes(trace: Trace, finding: TraceFinding) -> Iterator[Omission]:
         yield Omission("not examined", reason, "Give that client another name.", Cause.AMBIGUOUS)
 
 
-def _missing_fields(trace: Trace, check: str) -> Iterator[Omission]:
-    checks_leases = check == clock_bounds.CHECK and header_value(trace.header, "lease") is not None
-    for pair in _FIELD_PAIRS:
-        if check in pair.checks or (checks_leases and mutual_exclusion.CHECK in pair.checks):
-            for text, place, affects_all in _incomplete_events(trace.events, pair):
-                if affects_all or not pair.is_optional:
-                    remedy = "Record the missing field, supply it with --mapping, or select other checks with --checks."
-                    yield Omission(MISSING_FIELD, text, remedy, place=place)
-
-
-def _incomplete_events(events: Sequence[Event], pair: _FieldPair) -> Iterator[tuple[str, Place, bool]]:
-    """If events lack the companion field, yield a sentence, the first one, and whether all with the field do."""
-    with_field = pair.with_field(events)
-    if with_field.any() and (lacking := with_field & ~pair.with_companion(events)).any():
-        subject, place = counted_with(int(lacking.sum()), "event", "has", "have"), events[int(lacking.argmax())].place
-        text = f"{subject} {pair.field} but no {pair.companion}, the first at {place}."
-        yield text, place, bool((lacking == with_field).all())
-
-
 def _unexamined(trace: Trace, finding: TraceFinding, evidence: Evidence) -> Iterator[Omission]:
     is_unpaired = finding.check == delivery.CHECK and finding.counts.get("sends") and not finding.counts["receipts"]
     if is_unpaired and kinds_of(trace.events, ("recv",)).any():
         reason = "No receipt has a message id, so none was compared with a send."
         yield Omission(MISSING_FIELD, reason, "Record it as `msg_id`, or supply `msg` with --mapping.")
-    subject = _SUBJECTS.get(finding.check)
-    if subject is None:
-        return
-    selected = subject.select(trace.events)
-    if finding.check == single_leader.CHECK:  # It skips the roles that belong to no election.
-        selected &= packed(trace.events).map_rows(lambda row: row.role in evidence.values, bool)
-    present = int(selected.sum())
-    if evidence.events < present:
-        reason = f"The check examined {evidence.events:,} of {counted(present, subject.noun)}."
-        is_skipped = finding.outcome is TraceOutcome.NOT_ASKED
-        remedy = finding.reason if is_skipped else "Select another check with --checks."
+    if finding.check in _HISTORY_CHECKS:
+        yield from _skipped(finding, evidence, _operation_events(trace.events), "operation event")
+    elif finding.check == mutual_exclusion.CHECK:
+        yield from _skipped(finding, evidence, marks_of(trace.events, "holds"), "lock event")
+    if finding.outcome is TraceOutcome.ACCEPTED and finding.check in (mutual_exclusion.CHECK, single_leader.CHECK):
+        yield from _uncontested(trace, finding.check, evidence)
+
+
+def _skipped(finding: TraceFinding, evidence: Evidence, selected: Marks, noun: str) -> Iterator[Omission]:
+    if evidence.events < (present := int(selected.sum())):
+        reason = f"The check examined {evidence.events:,} of {counted(present, noun)}."
+        remedy = finding.reason if finding.outcome is TraceOutcome.NOT_ASKED else "Select another check with --checks."
         yield Omission("not examined", reason, remedy, Cause.SETUP)
-    elif present and subject.contested is not None:
-        nodes = compress(column_of(trace.events, "node"), selected)
-        names = compress(column_of(trace.events, subject.contested), selected) if subject.contested else repeat(None)
-        uses = set(zip(names, nodes, strict=False))
-        # Other nodes that are recorded could have competed, unless a guessed reading has missed their events.
-        recorded = {node for node in nodes_in(trace.events) if node.lstrip(":") != FAULT_INJECTOR}
-        users = {node for _, node in uses}
-        is_sole_user = len(users) == 1 and not recorded <= users
-        if trace.is_guessed or not is_sole_user:
-            yield from _uncontested(uses, subject, evidence)
 
 
-def _uncontested(uses: Collection[tuple[object, str]], subject: _Subject, evidence: Evidence) -> Iterator[Omission]:
-    """Report that no two nodes compete for anything, given the pairs of a lock or other object and its user."""
-    nodes = {node for _, node in uses}
-    remedy = "Pass the logs of all nodes together, with --merge if necessary."
-    if len(nodes) == 1:
-        reason = f"The {subject.noun}s come from only one node, {nodes.pop()}, so they cannot show a conflict"
-    elif len({name for name, _ in uses}) == len(uses):
-        reason = f"No two nodes use the same {subject.contested}, so the trace cannot show a conflict"
-        remedy = f"Check the names. {remedy}"
+def _uncontested(trace: Trace, check: str, evidence: Evidence) -> Iterator[Omission]:
+    """Report that no two nodes compete for a lock or a role."""
+    if check == mutual_exclusion.CHECK:
+        rows = zip(*(column_of(trace.events, field) for field in ("lock", "node", "holds")), strict=True)
+        noun, uses = "lock", {(lock, node) for lock, node, holds in rows if holds is not None}
     else:
-        return
-    yield Omission(_ONE_NODE, f"{reason} (seen: {listed_values(evidence.values)}).", remedy, Cause.VACUOUS)
+        rows = zip(*(column_of(trace.events, field) for field in ("role", "node")), strict=True)
+        noun, uses = "role", {(None, node) for role, node in rows if role in evidence.values}
+    users = {node for _, node in uses}
+    remedy, seen = "Pass the logs of all nodes together, with --merge if necessary.", listed_values(evidence.values)
+    # Other nodes that are recorded could have competed, unless a guessed reading has missed their events.
+    others = {node for node in nodes_in(trace.events) if node.lstrip(":") != FAULT_INJECTOR} - users
+    if len(users) == 1 and (trace.is_guessed or not others):
+        reason = f"The {noun} events come from only one node, {users.pop()}, so they cannot show a conflict"
+        yield Omission(_ONE_NODE, f"{reason} (seen: {seen}).", remedy, Cause.VACUOUS)
+    elif len(users) > 1 and len({name for name, _ in uses}) == len(uses):
+        reason = f"No two nodes use the same lock, so the trace cannot show a conflict (seen: {seen})."
+        yield Omission(_ONE_NODE, reason, f"Check the names. {remedy}", Cause.VACUOUS)
 
 
 def _is_covered_by_linearizability(trace: Trace, finding: TraceFinding, findings: Sequence[TraceFinding]) -> bool:

@@ -79,7 +79,6 @@ DEFINITION = TraceCheck(
     CHECK,
     in_possible_orders(_run),
     options=("isolation", "session_order", "initial", "timeout"),
-    header_fields=("words",),
     validate=_validate,
     by_name=True,
     selected_by="isolation",

@@ -204,8 +204,7 @@ def _validate(options: VerifyOptions) -> None:
 DEFINITION = TraceCheck(
     CHECK,
     in_possible_orders(_run),
-    options=("model", "object", "initial", "timeout"),
-    header_fields=("model", "words", "lease"),
+    options=("model", "object", "initial", "lease", "timeout"),
     required_by=("model", "object", "initial"),
     validate=_validate,
     of_history=True,

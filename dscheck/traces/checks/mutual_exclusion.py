@@ -262,6 +262,6 @@ def _misuse(trace: Trace, use: LockUse) -> Exclusion | None:
 DEFINITION = TraceCheck(
     CHECK,
     lambda trace, options: check(trace, words_of(trace, options)),
-    header_fields=("lease",),
+    options=("lease",),
     subjects=frozenset({Subject.LOCKS, Subject.MESSAGES, Subject.TIMES}),
 )

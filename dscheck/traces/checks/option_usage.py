@@ -1,8 +1,10 @@
 """Relates options to a trace: the checks that they imply, and the options that have no effect on it."""
 
+from collections.abc import Iterator, Mapping
+
 from dscheck.traces.causality.history_order import after_skipped_number
 from dscheck.traces.checks import causality, checks_for, chosen_checks
-from dscheck.traces.checks.definition import words_of
+from dscheck.traces.checks.definition import is_given, words_of
 from dscheck.traces.checks.workloads import is_built_in
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import operation_names
@@ -18,31 +20,44 @@ def checks_implied_by_options(trace: Trace, options: VerifyOptions) -> tuple[str
     return tuple(
         check.name
         for check in checks_for(trace, options)
-        if check.is_selected(options) or (not options.checks and check.is_required(trace, options))
+        if check.is_selected(options)
+        or (not options.checks and any(is_given(name, trace, options) for name in check.required_by))
     )
 
 
-def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool) -> tuple[str, ...]:
-    """Return a note for each option or header field that has nothing to apply to."""
-    header = trace.header
-    events = trace.events
+def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool) -> Iterator[str]:
+    """Yield a note for each reason why options or header fields have nothing to apply to."""
+    for reason, settings in _unusable_settings(trace, options, has_spec=has_spec):
+        if unused := [name for name, value in settings.items() if value]:
+            yield f"{', '.join(unused)}: not used, because {reason}."
+    # The causality check rejects a skipped number, and the checks of histories mention it themselves.
+    is_reported = any(check.name == causality.CHECK or check.of_history for check in chosen_checks(options))
+    if not (is_reported or trace.header.gaps) and (event := after_skipped_number(trace)) is not None:
+        yield f"`seq` skips a number before {event.place}, so events may be missing."
+
+
+def _unusable_settings(
+    trace: Trace, options: VerifyOptions, *, has_spec: bool
+) -> Iterator[tuple[str, Mapping[str, object]]]:
+    """Yield each thing that the verification lacks, with the settings that need it and whether they are given."""
+    header, events = trace.header, trace.events
     has_leaders = header_value(header, "crashes") and marks_of(events, "role").any()
-    bounds = (
-        ("clock skew", header.skew, "time", "a timestamp, `ts`"),
-        ("clock drift", header.drift_ppm, "time", "a timestamp, `ts`"),
-        ("minimum delay", header.delay_min, "time", "a timestamp, `ts`"),
-        ("maximum delay", header.delay_max is not None, "time", "a timestamp, `ts`"),
-        ("lease", header_value(header, "lease") is not None and not has_leaders, "lock", "a `lock`"),
-    )
-    notes = [
-        f"The {name} is not used, because no event has {field}."
-        for name, value, attribute, field in bounds
-        if value and not marks_of(events, attribute).any()
-    ]
-    has_delays = (header.delay_min or header.delay_max is not None) and marks_of(events, "time").any()
-    if has_delays and not kinds_of(events, ("recv",)).any():
-        notes.append("The bounds on delays are not used, because no event has the kind `recv`.")
-    spec_options = {
+    lease = {"--lease": header_value(header, "lease") is not None and not has_leaders}
+    delays = {"--delay-min": header.delay_min, "--delay-max": header.delay_max is not None}
+    if not marks_of(events, "time").any():
+        yield "no event has a timestamp, `ts`", {"--skew": header.skew, "--drift-ppm": header.drift_ppm, **delays}
+    elif not kinds_of(events, ("recv",)).any():
+        yield "no event has the kind `recv`", delays
+    if not marks_of(events, "lock").any():
+        yield "no event has a `lock`", lease
+    if options.checks:
+        read = {f"--{name.replace('_', '-')}" for check in chosen_checks(options) for name in check.options}
+        given = {"--delivery": is_given("delivery", trace, options), "--model": options.model or options.object}
+        unread = {name: value for name, value in (given | lease | delays).items() if name not in read}
+        yield "--checks selects other checks", unread
+    if has_spec:
+        return
+    of_specs = {
         "--sends-only": options.sends_only,
         "--hidden": options.hidden,
         "--ignore": options.ignored,
@@ -52,30 +67,8 @@ def unused_option_notes(trace: Trace, options: VerifyOptions, *, has_spec: bool)
         **{f"the header's `{name}`": header_value(header, name) for name in _OF_SPECS},
         "the header's `settings`": has_settings(header),
     }
-    unused = [option for option, value in spec_options.items() if value and not has_spec]
-    if unused:
-        notes.append(f"{', '.join(unused)}: not used, because there is no spec.")
-    if not has_spec and options.object is None and (words := words_of(trace, options)):
+    yield "there is no spec", of_specs
+    if options.object is None and (words := words_of(trace, options)):
         recorded = {name.lower() for name in operation_names(events, {})}
-        notes += [
-            f"--word {word}={name} is not used, because no model has such an operation."
-            for word, name in words.items()
-            if word in recorded and not is_built_in(name)
-        ]
-    if options.checks:
-        given = {
-            "delivery": options.delivery or header_value(header, "delivery"),
-            "model": options.model or options.object,
-            "lease": header_value(header, "lease") is not None and not has_leaders,
-            "delay_min": header.delay_min,
-            "delay_max": header.delay_max is not None,
-        }
-        chosen = chosen_checks(options)
-        read = {name for check in chosen for name in (*check.options, *check.header_fields)}
-        if unread := [f"--{name.replace('_', '-')}" for name, value in given.items() if value and name not in read]:
-            notes.append(f"{', '.join(unread)}: not checked, because --checks selects other checks.")
-        # The causality check rejects a skipped number, and the checks of histories mention it themselves.
-        is_reported = header.gaps or any(check.name == causality.CHECK or check.of_history for check in chosen)
-        if not is_reported and (event := after_skipped_number(trace)) is not None:
-            notes.append(f"`seq` skips a number before {event.place}, so events may be missing.")
-    return tuple(notes)
+        unknown = {f"--word {word}={name}": word in recorded for word, name in words.items() if not is_built_in(name)}
+        yield "no model has such an operation", unknown

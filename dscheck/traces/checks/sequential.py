@@ -174,7 +174,6 @@ DEFINITION = TraceCheck(
     CHECK,
     run,
     options=("model", "object", "initial", "timeout"),
-    header_fields=("model", "words"),
     by_name=True,
     of_history=True,
 )

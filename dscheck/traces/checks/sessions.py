@@ -214,7 +214,6 @@ DEFINITION = TraceCheck(
     CHECK,
     run,
     options=("initial",),
-    header_fields=("words",),
     by_name=True,
     of_history=True,
 )

@@ -455,6 +455,5 @@ DEFINITION = TraceCheck(
     CHECK,
     lambda trace, options: check(trace, words_of(trace, options)),
     options=("words",),
-    header_fields=("words", "crashes"),
     subjects=frozenset({Subject.ROLES, Subject.MESSAGES, Subject.TIMES}),
 )

@@ -295,7 +295,6 @@ DEFINITION = TraceCheck(
     CHECK,
     _run,
     options=("workload", "initial"),
-    header_fields=("words",),
     validate=_validate,
     by_name=True,
     selected_by="workload",

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from dscheck.base.wording import hint
 from dscheck.host.terminal import shell_command
-from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.options import VerifyOptions, names_a_spec
 
 _NEIGHBOURS: dict[str, Path] = {}  # the folder of each module that a model file has imported from beside it

@@ -10,7 +10,7 @@ from time import perf_counter
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.source import SourceFile
 from dscheck.language.rules.lowering import read_rules
-from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, is_of_rule
 from dscheck.traces.formats.sources import STANDARD_INPUT

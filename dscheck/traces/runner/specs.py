@@ -26,7 +26,6 @@ from dscheck.model.system import System
 from dscheck.model.untimed import lower_without_time
 from dscheck.search.stepper import StepperFactory
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.checks import names_a_spec
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.steps import Steps
@@ -38,7 +37,7 @@ from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.spec_actions import NotAnObject
 from dscheck.traces.histories.models.spec_object import SpecObjects
-from dscheck.traces.options import VerifyOptions
+from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.runner.model_bounds import with_outgrown_bounds, without_ranges
 from dscheck.traces.verdict import Unreadable
 

@@ -8,7 +8,8 @@ from typing import Any
 
 from dscheck.base.wording import closest
 from dscheck.traces.account import Cause, Doubt
-from dscheck.traces.checks import MODELS, NAMES, WrongQuestion, names_a_spec
+from dscheck.traces.checks import NAMES
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.durations import NANOSECONDS, has_unit
 from dscheck.traces.errors import TraceError, shortened
@@ -25,8 +26,8 @@ from dscheck.traces.formats.header_fields import (
     expected,
 )
 from dscheck.traces.formats.readers import json_lines
-from dscheck.traces.histories.models.catalogue import object_named
-from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions
+from dscheck.traces.histories.models.catalogue import MODELS, object_named
+from dscheck.traces.options import DELIVERY_WORDS, VerifyOptions, names_a_spec
 
 _CHOICES: dict[str, Collection[str]] = {
     "order": ORDERS,

@@ -17,9 +17,9 @@ from dscheck.base.wording import closest
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
-from dscheck.traces.checks import CONFORMANCE, TraceCheck, checks_for, chosen_checks, names_a_spec
+from dscheck.traces.checks import CONFORMANCE, checks_for, chosen_checks
 from dscheck.traces.checks.claims import with_unchecked_claims
-from dscheck.traces.checks.definition import words_of
+from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.evidence import (
     INPUT,
     require_evidence,
@@ -40,7 +40,7 @@ from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.input_files import is_directory, trace_files
 from dscheck.traces.long_runs import progress_to
-from dscheck.traces.options import VerifyOptions
+from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.reading.draft import NO_DRAFT
 from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.reading.summary import node_notes

@@ -9,7 +9,7 @@ import pytest
 
 import dscheck
 from dscheck.cli.commands import run
-from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.role_names import is_leader
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.input_files import group_rotations

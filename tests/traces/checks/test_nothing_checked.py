@@ -63,8 +63,8 @@ def test_fields_shared_between_checks_do_not_cause_unknown(tmp_path):
             {},
             "no `hold`, the first at t.jsonl:2",
         ),
-        (['{"node":"a","vc":{"a":1}}'], {"skew": 5}, "skew is not used, because no event has a time"),
-        (['{"node":"a","vc":{"a":1}}'], {"lease": 5}, "lease is not used, because no event has a `lock`"),
+        (['{"node":"a","vc":{"a":1}}'], {"skew": 5}, "--skew: not used"),
+        (['{"node":"a","vc":{"a":1}}'], {"lease": 5}, "--lease: not used"),
         (['{"node":"a","vc":{"a":1}}'], {"hidden": ["x"], "words": {"a": "b"}}, "--hidden, --word: not used"),
     ],
 )

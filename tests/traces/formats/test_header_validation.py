@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 import dscheck
-from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.checks.definition import WrongQuestion
 
 EVENTS = [{"node": "a", "kind": "send", "msg": "m"}, {"node": "b", "kind": "recv", "msg": "m"}]
 

@@ -373,7 +373,7 @@ def test_a_header_may_name_a_model_by_its_synonym():
 
 def test_a_misspelled_word_of_the_header_is_reported():
     (result,) = with_header([("a", "put", 1, None), ("a", "get", None, 1)], words={"put": "enqeue"}).traces
-    assert "put=enqeue is not used" in " ".join(result.notes)
+    assert "put=enqeue: not used" in " ".join(result.notes)
 
 
 @pytest.mark.parametrize("number", [Decimal, Fraction])

@@ -10,7 +10,7 @@ import pytest
 
 import dscheck
 from dscheck.report.diagrams.dependency_cycle import cycle_of
-from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.event import TraceHeader
 from dscheck.traces.histories.isolation import origin_search
 from dscheck.traces.options import ISOLATION_LEVELS

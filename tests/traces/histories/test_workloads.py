@@ -12,7 +12,8 @@ import numpy as np
 import pytest
 
 import dscheck
-from dscheck.traces.checks import WrongQuestion, workloads
+from dscheck.traces.checks import workloads
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.histories.workloads.catalogue import BY_NAME
 from dscheck.traces.options import WORKLOADS, VerifyOptions
 from dscheck.traces.runner.verification import verify

@@ -10,7 +10,8 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import dscheck
-from dscheck.traces.checks import WrongQuestion, clock_bounds, could_precede
+from dscheck.traces.checks import clock_bounds, could_precede
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.exclusion.sections import Section, leases_by_lock
 from dscheck.traces.finding import TraceFinding, TraceOutcome

@@ -7,10 +7,10 @@ import pytest
 import dscheck
 from dscheck.base.limits import OutOfTime
 from dscheck.traces import checks as registry
-from dscheck.traces.checks import CHECKS, NAMES, WrongQuestion, chosen_checks
+from dscheck.traces.checks import CHECKS, NAMES, chosen_checks
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.event import Event, Trace, TraceHeader
 from dscheck.traces.finding import TraceFinding, TraceOutcome
-from dscheck.traces.formats.header_fields import HEADER_FIELDS
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.runner.verification import verify
 
@@ -37,8 +37,7 @@ def replaced(monkeypatch):
 @pytest.mark.parametrize("check", CHECKS, ids=lambda check: check.name)
 def test_each_registered_check_is_complete(check):
     assert set(check.options) <= QUESTION_FIELDS
-    assert set(check.header_fields) <= set(HEADER_FIELDS)
-    assert set(check.required_by) <= {*check.options, *check.header_fields}
+    assert set(check.required_by) <= set(check.options)
     found = check.run(TRACE, VerifyOptions())
     assert found.check == check.name
     assert found.outcome is (ACCEPTED if check.name == "causality" else NOT_ASKED)

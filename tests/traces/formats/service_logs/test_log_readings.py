@@ -8,7 +8,7 @@ import pytest
 import dscheck
 from dscheck.cli.commands import run
 from dscheck.testing.pytest_support.expected_trace import WrongSidecar, expected_of
-from dscheck.traces.checks import WrongQuestion
+from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.events.recorded_values import exact_number
 from dscheck.traces.formats.service_logs.log_lines import parse_line
 from dscheck.traces.formats.timestamps import parse_date
