@@ -1,6 +1,7 @@
 """Counts, lists and spelling suggestions in messages."""
 
 from collections.abc import Iterable
+from pathlib import Path
 
 
 def counted(number: int, noun: str, plural: str = "") -> str:
@@ -20,6 +21,16 @@ def closest(word: str, known: Iterable[str], cutoff: float = 0.6) -> str:
     from difflib import get_close_matches
 
     return next(iter(get_close_matches(word, known, 1, cutoff)), "")
+
+
+def similar_path(path: Path) -> str:
+    """Return the path in the same folder whose name is most similar, or an empty string."""
+    try:
+        names = [other.name for other in path.parent.iterdir() if other.name != path.name]
+    except (OSError, ValueError):
+        return ""
+    suggestion = closest(path.name, names, 0.5)
+    return str(path.with_name(suggestion)) if suggestion else ""
 
 
 def hint(word: str, known: Iterable[str], otherwise: str = "") -> str:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from dscheck.base.diagnostics import Diagnostic, SpecError, UserError
 from dscheck.base.source import SourceFile, examples_folder
-from dscheck.base.wording import closest
+from dscheck.base.wording import similar_path
 from dscheck.host.files import files_below
 from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax
@@ -135,20 +135,11 @@ def _read(path: Path) -> SourceFile | tuple[str, Diagnostic]:
 
 
 def _missing_file_help(path: Path) -> str:
-    suggestion = _similar_path(path)
+    suggestion = similar_path(path)
     is_example = os.path.lexists(examples_folder() / f"{path.stem}{SUFFIX}")
     if is_example and Path(suggestion).stem != path.stem:
         return f"`dscheck examples {path.stem}` copies the example of that name into this folder"
     return f"did you mean {suggestion}?" if suggestion else ""
-
-
-def _similar_path(path: Path) -> str:
-    try:
-        names = [other.name for other in path.parent.iterdir() if other.name != path.name]
-    except OSError:
-        return ""
-    suggestion = closest(path.name, names, 0.5)
-    return str(path.with_name(suggestion)) if suggestion else ""
 
 
 def _decode(name: str, data: bytes) -> SourceFile | tuple[str, Diagnostic]:

@@ -56,13 +56,14 @@ class HappensBefore:
 
     def before(self, first: int, second: int) -> bool:
         """Return whether `first` happened before `second`."""
-        return bool(self._before(self.columns.row[first], self.columns.row[second]))
+        return bool(self.rows_before(self.columns.row[first], self.columns.row[second]))
 
     def before_all(self, first: Numbers, second: Numbers) -> Marks:
         """Apply `before` elementwise."""
-        return self._before(self.columns.row[first], self.columns.row[second])
+        return self.rows_before(self.columns.row[first], self.columns.row[second])
 
-    def _before(self, rows: Numbers, later: Numbers) -> Marks:
+    def rows_before(self, rows: Numbers, later: Numbers) -> Marks:
+        """Apply `before` to the events in some rows."""
         node = self.columns.node[rows]
         if self.matrix is None:
             before: Marks = (rows < later) & (node == self.columns.node[later])

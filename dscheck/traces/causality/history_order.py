@@ -72,7 +72,7 @@ def _against_total_order(trace: Trace) -> tuple[str, ...]:
     if trace.header.order != "total" or (timestamps[:-1] <= timestamps[1:]).all():
         return ()
     columns = columns_of(trace)
-    times = recorded_intervals(trace, columns, timed, trace.header.skew or 0)
+    times = recorded_intervals(trace, timed)
     is_early = times.latest[columns.row] < np.maximum.accumulate(times.earliest[columns.row])
     if not is_early.any():
         return ()

@@ -76,7 +76,7 @@ class KnownOrder:
         """Apply `before` elementwise."""
         before = self.causal.before_all(first, second)
         if self.times is not None:
-            before |= self.times.latest[self.columns.row[first]] < self.times.earliest[self.columns.row[second]]
+            before |= self.times.before(self.columns.row[first], self.columns.row[second])
         return before
 
     @cached_property
@@ -167,7 +167,7 @@ def _order_with(trace: Trace, timed: Marks) -> KnownOrder | NoOrder:
     if is_declared_total(trace):
         recorded = Intervals(columns.index, columns.index)
     elif timed.any():
-        recorded = recorded_intervals(trace, columns, timed, trace.header.skew or 0)
+        recorded = recorded_intervals(trace, timed)
     else:
         return KnownOrder(causal)
     narrowed = recorded.narrowed(causal)
@@ -181,41 +181,24 @@ def _order_with(trace: Trace, timed: Marks) -> KnownOrder | NoOrder:
     return KnownOrder(causal, times, contradiction=(int(cause), int(columns.index[effect])), recorded=recorded)
 
 
-@record
-class TimestampOrder:
-    """The order that timestamps give, against which messages and vector clocks are tested. It may contradict them.
+def timestamp_orders(trace: Trace, *, assumed: bool) -> Iterator[Intervals]:
+    """Yield the intervals by each event's own timestamp, and then those by the timestamps of its causes and effects.
 
-    Attributes:
-        source: names the timestamps, after the word "by".
-    """
-
-    columns: Columns
-    times: Intervals
-    source: str
-
-    def before_all(self, first: Numbers, second: Numbers) -> Marks:
-        """Return, elementwise, whether the interval of `first` ends before that of `second` begins."""
-        before: Marks = self.times.latest[self.columns.row[first]] < self.times.earliest[self.columns.row[second]]
-        return before
-
-
-def timestamp_orders(trace: Trace, *, assumed: bool) -> Iterator[TimestampOrder]:
-    """Yield the order by each event's own timestamp, and then the one by the timestamps of its causes and effects.
+    Messages and vector clocks are tested against them, and may contradict them.
 
     Args:
-        assumed: yield the orders that hold only if the clocks agree, instead of those within the declared errors.
+        assumed: yield the intervals that hold only if the clocks agree, instead of those within the declared errors.
             There are none under a drift bound, which declares clocks that need not agree.
     """
     declared = has_declared_error(trace)
     timed = marks_of(trace.events, "time") if assumed else declared
     if not timed.any() or (assumed and (trace.header.drift_ppm is not None or (timed == declared).all())):
         return
-    columns = columns_of(trace)
-    recorded = recorded_intervals(trace, columns, timed, trace.header.skew or 0)
-    yield TimestampOrder(columns, recorded, "their timestamps")
+    recorded = recorded_intervals(trace, timed)
+    yield recorded
     causal = happens_before(trace)
     if isinstance(causal, HappensBefore) and (causal.greatest_in_past(recorded.earliest) > recorded.latest).any():
-        yield TimestampOrder(columns, recorded.narrowed(causal), "the timestamps of their causes and effects")
+        yield recorded.narrowed(causal)
 
 
 @once_per_trace
@@ -225,10 +208,10 @@ def ordinary_skew(trace: Trace) -> int:
     The result is 0 if no effect is, if the amount is too large for synchronized clocks, or if messages in the other
     direction rule the offset out.
     """
-    order = next(timestamp_orders(trace, assumed=True), None)
-    if order is None or not has_known_unit(trace) or isinstance(causal := happens_before(trace), NoOrder):
+    recorded = next(timestamp_orders(trace, assumed=True), None)
+    if recorded is None or not has_known_unit(trace) or isinstance(causal := happens_before(trace), NoOrder):
         return 0
-    times, node = order.times.narrowed(program_order(order.columns)), order.columns.node
+    times, node = recorded.narrowed(program_order(causal.columns)), causal.columns.node
     effects, causes = causal.edges_between_nodes()
     if not len(late := effects[times.latest[effects] < causal.greatest_in_past(times.earliest)[causes]]):
         return 0
@@ -253,7 +236,7 @@ def too_close(trace: Trace) -> Doubt:
     """Return the doubt about events whose timestamps are equal, or differ by less than the errors of their clocks."""
     or_total = "or pass --order total if the lines are in real-time order."
     # Two clocks differ by up to twice the skew. Timestamps that are coarser than that would be too close anyway.
-    if (skew := trace.header.skew) and 2 * skew >= truncations(trace, columns_of(trace)).max():
+    if (skew := trace.header.skew) and 2 * skew >= truncations(trace).max():
         problem = "Given the skew, the timestamps are too close to determine the order."
         return Doubt(Cause.ORDER, problem, f"Lower --skew if the clocks are better than that, {or_total}")
     problem = "The timestamps are too close to determine the order."

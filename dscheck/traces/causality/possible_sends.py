@@ -46,7 +46,7 @@ class PossibleSends:
         if isinstance(order, HappensBefore) and has_partial_vectors(trace):
             self._counters += self._bounded_entries(has_vector)
         self._times = {
-            assumed: by_time.times.narrowed(self._order)
+            assumed: by_time.narrowed(self._order)
             for assumed in (False, True)
             if (by_time := next(timestamp_orders(trace, assumed=assumed), None)) is not None
         }

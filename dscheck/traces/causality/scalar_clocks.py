@@ -66,7 +66,7 @@ def hybrid_time_fault(trace: Trace) -> Fault | None:
         return None
     # Each of two clocks may be off by the skew and by its own error.
     bound = 2 * (trace.header.skew or 0) + max(error or 0 for error in columns.events.column("time_error"))
-    for at, truncated in zip(stamped.tolist(), truncations(trace, columns)[columns.row[stamped]].tolist(), strict=True):
+    for at, truncated in zip(stamped.tolist(), truncations(trace)[columns.row[stamped]].tolist(), strict=True):
         event = columns.events[at]
         if event.hybrid is not None and event.time is not None:
             off = abs(event.hybrid[0] - event.time)

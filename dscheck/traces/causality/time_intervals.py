@@ -6,7 +6,7 @@ K. Marzullo, S. Owicki: Maintaining the time in a distributed system. PODC 1983.
 from collections.abc import Mapping
 
 from dscheck.base.record import record
-from dscheck.traces.causality.columns import Columns, int64_array, once_per_trace
+from dscheck.traces.causality.columns import columns_of, int64_array, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.arrays import Marks, Numbers, np
@@ -24,6 +24,10 @@ class Intervals:
 
     earliest: Numbers
     latest: Numbers
+
+    def before(self, rows: Numbers, later: Numbers) -> Marks:
+        """Return, elementwise, whether the interval of a row ends before that of another begins."""
+        return self.latest[rows] < self.earliest[later]
 
     def narrowed(self, order: HappensBefore) -> "Intervals":
         """Bound each event by its causes and effects too. An interval becomes empty if they contradict it."""
@@ -58,31 +62,27 @@ def truncated_clocks(trace: Trace) -> Mapping[str, TimeBase]:
     return {**dict.fromkeys(in_seconds, TimeBase()), **inexact}
 
 
-def unclear_at_ties(trace: Trace, columns: Columns) -> Marks:
+def unclear_at_ties(trace: Trace) -> Marks:
     """Mark the rows that may be later than others with their timestamp: it is truncated, or from a log or table."""
-    nodes = {*truncated_clocks(trace), *trace.time_bases}
+    columns, nodes = columns_of(trace), {*truncated_clocks(trace), *trace.time_bases}
     return np.array([node in nodes for node in columns.nodes], bool)[columns.node]
 
 
-def truncations(trace: Trace, columns: Columns) -> Numbers:
+def truncations(trace: Trace) -> Numbers:
     """Return for each row the resolution to which its timestamp is truncated, or 0 if it is exact."""
-    bases = truncated_clocks(trace)
+    columns, bases = columns_of(trace), truncated_clocks(trace)
     by_node = [bases[node].resolution if node in bases else 0 for node in columns.nodes]
     return np.minimum(int64_array(by_node), _MAX_ERROR)[columns.node]
 
 
-def recorded_intervals(trace: Trace, columns: Columns, chosen: Marks, skew: int) -> Intervals:
-    """Return the intervals that the timestamps give.
-
-    Args:
-        chosen: the events whose timestamps count. The intervals of the others are unbounded.
-        skew: the maximum offset of a clock from real time.
-    """
-    error = np.full(len(columns.index), min(skew, _MAX_ERROR))
+def recorded_intervals(trace: Trace, chosen: Marks) -> Intervals:
+    """Return the intervals that the timestamps of some events and the skew give. The others are unbounded."""
+    columns = columns_of(trace)
+    error = np.full(len(columns.index), min(trace.header.skew or 0, _MAX_ERROR))
     with_error = np.flatnonzero(marks_of(trace.events, "time_error"))
     own_errors = int64_array([trace.events[at].time_error or 0 for at in with_error.tolist()])
     error[columns.row[with_error]] += np.minimum(own_errors, _MAX_ERROR)
-    ahead = error + np.maximum(truncations(trace, columns) - 1, 0)
+    ahead = error + np.maximum(truncations(trace) - 1, 0)
     bounded = chosen[columns.index] & (ahead < _MAX_ERROR)
     time = times_of(trace.events)[columns.index]
     return Intervals(

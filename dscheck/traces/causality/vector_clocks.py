@@ -23,7 +23,6 @@ from dscheck.traces.causality.vector_rules import (
     NOT_CLOSED,
     TOO_MUCH,
     VectorFault,
-    VectorResult,
 )
 from dscheck.traces.errors import TraceError
 from dscheck.traces.event_descriptions import placed, witness
@@ -52,13 +51,11 @@ class ClockResult:
     """The result of checking the vector clocks of a trace.
 
     Attributes:
-        matrix: the result for the clocks by themselves.
         deliveries: the number of deliveries that have a clock and a known send.
         unexplained: in a trace with message ids, the number of clocks that grew although their source is not known.
     """
 
     fault: Fault | None
-    matrix: VectorResult
     deliveries: int = 0
     unexplained: int = 0
 
@@ -73,17 +70,16 @@ def check_vector_clocks(trace: Trace, matching: Matching) -> ClockResult:
     stamped = marks_of(trace.events, "vector")
     rows = np.flatnonzero(stamped[columns.index])
     require_memory(len(rows), len(columns.nodes))
-    matrix = check_recorded_vectors(trace)
-    if (fault := matrix.fault) is not None:
+    if (fault := check_recorded_vectors(trace).fault) is not None:
         other = int(rows[fault.other]) if fault.other >= 0 else -1
         explained = _explained(columns, rows, replace(fault, row=int(rows[fault.row]), other=other))
         deliveries = stamped[matching.send_of.deliveries].sum() + stamped[list(matching.candidates)].sum()
-        return ClockResult(explained, matrix, int(deliveries))
+        return ClockResult(explained, int(deliveries))
     merges = Merges(trace, matching)
     fault = merges.first_fault()
     unexplained = merges.count_unexplained() if matching.send_of or matching.candidates else 0
     found = _disagreement(trace, rows, matching) if fault is None else _explained(columns, rows, fault)
-    return ClockResult(found, matrix, merges.count_deliveries(), unexplained)
+    return ClockResult(found, merges.count_deliveries(), unexplained)
 
 
 def _disagreement(trace: Trace, rows: Numbers, matching: Matching) -> Fault | None:

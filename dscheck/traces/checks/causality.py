@@ -21,6 +21,7 @@ from dscheck.traces.causality.columns import Columns, TableTooLarge, columns_of
 from dscheck.traces.causality.happens_before import (
     HappensBefore,
     NoOrder,
+    check_recorded_vectors,
     happens_before,
     matching_of,
     message_cycle,
@@ -119,15 +120,16 @@ def _undecided(fault: Fault, counts: Mapping[str, int]) -> TraceFinding:
 
 
 def _timestamp_fault(trace: Trace, *, assumed: bool) -> Fault | None:
-    for order in () if assumed and ordinary_skew(trace) else timestamp_orders(trace, assumed=assumed):
+    columns, edges = columns_of(trace), matching_of(trace).edges()
+    for times in () if assumed and ordinary_skew(trace) else timestamp_orders(trace, assumed=assumed):
         causal = happens_before(trace)
         if isinstance(causal, NoOrder):  # It does not fit in memory.
-            effects, causes = (matching_of(trace).edges().deliveries, matching_of(trace).edges().sends)
+            effects, causes = columns.row[edges.deliveries], columns.row[edges.sends]
         else:
-            effects, causes = (order.columns.index[rows] for rows in causal.edges_between_nodes())
-        for at in np.flatnonzero(order.before_all(effects, causes))[:1]:
-            effect, cause = trace.events[int(effects[at])], trace.events[int(causes[at])]
-            reason = f"{placed(effect)} happens after {placed(cause)}, but precedes it by {order.source}"
+            effects, causes = causal.edges_between_nodes()
+        for at in np.flatnonzero(times.before(effects, causes))[:1]:
+            effect, cause = columns.event(effects[at]), columns.event(causes[at])
+            reason = f"{placed(effect)} happens after {placed(cause)}, but precedes it by the recorded times"
             return Fault(EFFECT_FIRST, reason, (witness(effect, "effect"), witness(cause, "cause")))
     return hybrid_time_fault(trace) if assumed and trace.header.drift_ppm is None else None
 
@@ -203,8 +205,8 @@ def _clock_fault(
     vectors = int(marks_of(trace.events, "vector").sum())
     if vectors:
         counts["vector clocks"] = vectors
-        result = check_vector_clocks(trace, matching)
-        counts["learned entries"] = result.matrix.learned
+        result, matrix = check_vector_clocks(trace, matching), check_recorded_vectors(trace)
+        counts["learned entries"] = matrix.learned
         counts["receipts with known sending"] = result.deliveries
         if result.fault is not None:
             return result.fault
@@ -213,12 +215,10 @@ def _clock_fault(
                 f"{counted(result.unexplained, 'clock')} may have merged a message whose send is not known"
             )
             data["unexplained"] = result.unexplained
-        if result.matrix.missing_count:
+        if matrix.missing_count:
             lacking = "that the trace does not have" if trace.header.gaps else "without a clock"
-            unchecked.append(
-                f"{counted(result.matrix.missing_count, 'reference')} to events {lacking} cannot be checked"
-            )
-            data["missing"] = [{"node": columns.nodes[at], "event": number} for at, number in result.matrix.missing]
+            unchecked.append(f"{counted(matrix.missing_count, 'reference')} to events {lacking} cannot be checked")
+            data["missing"] = [{"node": columns.nodes[at], "event": number} for at, number in matrix.missing]
     versions = _versions_of_any_copy(trace)
     for name, (fault, count) in (
         ("Lamport clocks", lamport_fault(trace, matching)),

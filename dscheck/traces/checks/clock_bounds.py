@@ -102,8 +102,8 @@ def _check_bounds(trace: Trace) -> TraceFinding:
         steps = steps_of(system, solved.bounds, cycle=True)
         if header.gaps and (late := late_release(trace, system, steps)) is not None:
             return late.finding(CHECK, "", counts=counts, data=data)
-        proof = {"bounds": [describe_step(system, step, header.unit) for step in steps[:100]]}
-        return rejected(CHECK, contradiction(system, steps, header.unit), counts, data | proof)
+        proof = {"bounds": [describe_step(system, step) for step in steps[:100]]}
+        return rejected(CHECK, contradiction(system, steps), counts, data | proof)
     if leases and (shared := find_lease_overlap(trace, system, solved, leases)):
         return shared.finding(CHECK, "", counts=counts, data=data)
     tested = f"{counted(timed, 'timestamp')}: {_describe_model(model, header.unit)}"

@@ -4,7 +4,6 @@ The possible real times are the solutions of difference constraints (`dscheck.tr
 The maximum time between two events is a shortest path, whose edges are the proof.
 """
 
-import re
 from dataclasses import replace
 from functools import partial
 from typing import Any
@@ -25,19 +24,10 @@ from dscheck.traces.causality.time_intervals import has_declared_error
 from dscheck.traces.causality.unknown_senders import confirmed_for_some_senders, unless_a_copy_is_unrecorded
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.event_descriptions import described, placed
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import recorded_id
 from dscheck.traces.events.packed_events import marks_of
-from dscheck.traces.finding import (
-    Evidence,
-    Fault,
-    TraceFinding,
-    TraceOutcome,
-    Witness,
-    accepted,
-    rejected,
-    unknown,
-)
+from dscheck.traces.finding import Evidence, Fault, TraceFinding, TraceOutcome, Witness, accepted, rejected, unknown
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.real_time.bounds_on_time import RealTime, clock_model, time_system
 from dscheck.traces.real_time.difference_constraints import NegativeCycle
@@ -58,18 +48,17 @@ def check(trace: Trace, first: str, second: str) -> TraceFinding:
 
 
 def _check(trace: Trace, first: str, second: str) -> TraceFinding:
-    named = [event_named(trace, reference) for reference in (first, second)]
-    wrong = [reference for reference in named if isinstance(reference, str)]
-    one, two = (0, 0) if wrong else (reference for reference in named if isinstance(reference, int))
-    if wrong or one == two:
-        problem = "; ".join(wrong) or f"`{first}` and `{second}` are the same event"
+    one, two = event_named(trace, first), event_named(trace, second)
+    if isinstance(one, str) or isinstance(two, str) or one == two:
+        problem = "; ".join(at for at in (one, two) if isinstance(at, str))
+        problem = problem or f"`{first}` and `{second}` are the same event"
         remedy = "Name each event as :LINE, FILE:LINE, NODE#NUMBER or by its action."
         return unknown(CHECK, "which event", Doubt(Cause.SETUP, f"{problem}.", remedy))
     system = time_system(trace, clock_model(trace))
     solved = system.solved()
     if isinstance(solved, NegativeCycle):
         doubt = Doubt(Cause.SETUP, "The timestamps contradict the bounds.", "Run the clock-bounds check for details.")
-        core = witnesses(system, steps_of(system, solved.bounds, cycle=True), trace.header.unit)
+        core = witnesses(system, steps_of(system, solved.bounds, cycle=True))
         return unknown(CHECK, "contradiction", doubt, events=core, core=core)
     real = RealTime(system, solved)
     unit = trace.header.unit
@@ -101,8 +90,8 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
         verdict += "; it can have been after it too, " + back if least != 0 else ""
     steps = steps_of(system, real.why_most_between(*way))
     if steps:
-        verdict += f". By the bounds:{describe_steps(system, steps, unit)}"
-    core = _core(trace, one, two, witnesses(system, steps, unit))
+        verdict += f". By the bounds:{describe_steps(system, steps)}"
+    core = _core(trace, one, two, witnesses(system, steps))
     refuted = f"{placed(earlier)} cannot have been before {placed(later)}"
     if kind == POSSIBLE and not is_cause and _is_impossible_if_clocks_agree(trace, one, two):
         doubt = Doubt(Cause.ORDER, f"{refuted} {IF_CLOCKS_AGREE}.", DECLARE_SKEW)
@@ -115,7 +104,7 @@ def _check(trace: Trace, first: str, second: str) -> TraceFinding:
         "second": {"file": later.place.file, "line": later.place.line},
         "most_before": None if most is None else float(most),
         "least_before": None if least is None else float(-least),
-        "bounds": [describe_step(system, step, unit) for step in steps[:100]],
+        "bounds": [describe_step(system, step) for step in steps[:100]],
         "by_timestamps": bool(has_declared_error(trace).any()),
     }
     counts = {"events": len(trace.events), "bounds": len(system.why)}
@@ -157,30 +146,22 @@ def event_named(trace: Trace, name: str) -> int | str:
         name: `:LINE`, `FILE:LINE`, `NODE#NUMBER`, an operation id, an action, or a description from a report,
             such as `n1 sends m3 to n2`.
     """
-    line = re.fullmatch(r"(?P<file>.*):(?P<line>\d{1,15})", name)
-    numbered = re.fullmatch(r"(?P<node>.+)#(?P<number>\d{1,15})", name)
-    matches: list[int] = []
-    if line is not None:
-        matches = [
-            at
-            for at, event in enumerate(trace.events)
-            if event.place.line == int(line["line"]) and line["file"] in {"", event.place.file}
-        ]
-    if not matches and numbered is not None:
-        wanted = (numbered["node"], int(numbered["number"]))
-        matches = [at for at, event in enumerate(trace.events) if (event.node, event.seq) == wanted]
-    if not matches:
-        matches = [
-            at for at, event in enumerate(trace.events) if name in (event.action, recorded_id(event), described(event))
-        ]
+    found = ([at for at, event in enumerate(trace.events) if name in of(event)] for of in (_locations, _descriptions))
+    matches: list[int] = next(filter(None, found), [])
     if len(matches) == 1:
         return matches[0]
     if not matches:
-        places = [trace.events[at].place.line for at in (0, -1)] if len(trace.events) else []
-        where = f"; its events are on lines {min(places)} to {max(places)}" if places else ""
-        return f"no event of the trace is called `{name}`{where}"
+        return f"no event of the trace is called `{name}`"
     shown = (f"{event.place} ({event.node}#{event.seq})" for event in map(trace.events.__getitem__, matches))
     return f"{len(matches):,} events are called `{name}`: {listed(shown, _MAX_SHOWN)}"
+
+
+def _locations(event: Event) -> tuple[str | None, ...]:
+    return f":{event.place.line}", f"{event.place.file}:{event.place.line}", f"{event.node}#{event.seq}"
+
+
+def _descriptions(event: Event) -> tuple[str | None, ...]:
+    return event.action, recorded_id(event), described(event)
 
 
 def _run(trace: Trace, options: VerifyOptions) -> TraceFinding:

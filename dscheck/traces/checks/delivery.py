@@ -38,6 +38,7 @@ from dscheck.traces.causality.known_order import (
 )
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, addressed_to_all, incomplete_broadcasts
 from dscheck.traces.causality.possible_sends import has_partial_vectors, possible_sends
+from dscheck.traces.causality.time_intervals import Intervals
 from dscheck.traces.causality.unknown_senders import (
     confirmed_for_some_senders,
     has_relative_bounds,
@@ -163,14 +164,15 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
     unsent = () if trace.header.gaps or not is_send.any() else matching.unsent
     multicast = _second_consumer(trace, matching)
     lost = (matching.unreceived or (_surplus_sends(trace) if once else ())) if lossless else ()
-    too_early = _early_by_timestamps(trace, matching, assumed=False)
+    certainly_lost = () if trace.header.gaps else _without_partner(trace, lost, messages.anonymous_deliveries)
+    too_early = _early_by_timestamps(trace, assumed=False)
     fault = (
-        _early(trace, matching)
+        _early(trace)
         or too_early
         or _unsent(trace, _without_partner(trace, unsent, messages.anonymous_sends))
         or (_repeated(trace, matching) if once else None)
         or (multicast if single_consumer else None)
-        or _lost(trace, () if trace.header.gaps else _without_partner(trace, lost, messages.anonymous_deliveries))
+        or _one_end(trace, LOST, certainly_lost, "receives it", "never received")
         or (orders.fifo if fifo else None)
         or (orders.causal if causal else None)
     )
@@ -190,7 +192,7 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
         omissions.insert(0, Omission("no sends", reason, remedy, place=trace.events[int(is_delivery.argmax())].place))
     if single_consumer and (messages.without_sender or len(messages.anonymous_deliveries)):
         omissions += unordered
-    if not ordinary_skew(trace) and (early := _early_by_timestamps(trace, matching, assumed=True)):
+    if not ordinary_skew(trace) and (early := _early_by_timestamps(trace, assumed=True)):
         omissions.append(_unless_clocks_differ(early))
     if (fifo or causal) and matching.candidates:
         assumed = _orders(trace, once=once, assumed=True)
@@ -410,10 +412,6 @@ def _unsent(trace: Trace, deliveries: Sequence[int]) -> Fault | None:
     return Fault(MISDELIVERED, reason, (witness(got, "not this message"), witness(sent, "the send with that id")))
 
 
-def _lost(trace: Trace, sends: Sequence[int]) -> Fault | None:
-    return _one_end(trace, LOST, sends, "receives it", "never received")
-
-
 def _one_end(trace: Trace, kind: str, indices: Sequence[int], missing: str, role: str) -> Fault | None:
     """Report messages that lack either their send or their delivery."""
     if not indices:
@@ -451,37 +449,36 @@ def _second_consumer(trace: Trace, matching: Matching) -> Fault | None:
     return None
 
 
-def _early(trace: Trace, matching: Matching) -> Fault | None:
+def _early(trace: Trace) -> Fault | None:
     """Find a delivery that precedes its send by the file or by happens-before."""
-    order = happens_before(trace)
-    if declares_causes_first(trace) and (fault := _early_by(trace, matching, "the order of the file", np.less)):
+    columns, order = columns_of(trace), happens_before(trace)
+    by_lines = Intervals(columns.index, columns.index)
+    if declares_causes_first(trace) and (fault := _early_by(trace, "the order of the file", by_lines.before)):
         return fault
     if isinstance(order, HappensBefore):
-        return _early_by(trace, matching, "happens-before", order.before_all)
-    cyclic = order if order.cycle else message_cycle(columns_of(trace), matching.edges())
+        return _early_by(trace, "happens-before", order.rows_before)
+    cyclic = order if order.cycle else message_cycle(columns, matching_of(trace).edges())
     return None if cyclic is None else cyclic.fault(trace, EARLY)
 
 
-def _early_by_timestamps(trace: Trace, matching: Matching, *, assumed: bool) -> Fault | None:
+def _early_by_timestamps(trace: Trace, *, assumed: bool) -> Fault | None:
     orders = timestamp_orders(trace, assumed=assumed)
-    return next(filter(None, (_early_by(trace, matching, order.source, order.before_all) for order in orders)), None)
+    return next(filter(None, (_early_by(trace, "the recorded times", times.before) for times in orders)), None)
 
 
-def _early_by(
-    trace: Trace, matching: Matching, source: str, is_before: Callable[[Numbers, Numbers], Marks]
-) -> Fault | None:
-    """Find a delivery that precedes its send. With several possible senders, it must precede the send of each."""
+def _early_by(trace: Trace, source: str, is_before: Callable[[Numbers, Numbers], Marks]) -> Fault | None:
+    """Find a delivery that precedes its send in an order of the rows. With several senders, it must precede each."""
+    row, matching = columns_of(trace).row, matching_of(trace)
     edges = matching.edges()
-    early = edges.selected(np.flatnonzero(is_before(edges.deliveries, edges.sends))[:1])
-    for delivery, earliest in () if early else matching.ambiguous.items():
-        sends = np.array(matching.candidates[delivery] if earliest is None else ())
-        if len(sends) and is_before(np.full(len(sends), delivery), sends).all():
-            early = SendOf.of({delivery: int(sends[0])})
-            break
-    for delivery, send in early.items():
+    early = edges.selected(np.flatnonzero(is_before(row[edges.deliveries], row[edges.sends]))[:1])
+    of_several = (
+        (got, sends[0])
+        for got, sends in matching.candidates.items()
+        if matching.ambiguous[got] is None and is_before(row[got], row[list(sends)]).all()
+    )
+    for delivery, send in chain(early.items(), of_several):
         got, sent = trace.events[delivery], trace.events[send]
-        is_local = got.node == sent.node and source == "happens-before"
-        reason = f"{placed(got)} before {placed(sent)}, by {'program order' if is_local else source}"
+        reason = f"{placed(got)} before {placed(sent)}, by {source}"
         return Fault(EARLY, reason, (witness(got, "too early"), witness(sent, "its send")))
     return None
 

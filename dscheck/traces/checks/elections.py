@@ -279,9 +279,7 @@ class _Node:
         self._terms: dict[str | None, Status] = {}
         self._leaderships: dict[str | None, Leadership] = {}
         self._shared_terms: dict[str | None, Status | None] = {}  # the last one with which it led each group
-        self._heard: dict[
-            str | None, Status
-        ] = {}  # the highest term of a message in each group since the node's own term
+        self._heard: dict[str | None, Status] = {}  # the highest term of a message since the node's own, by group
 
     def record(self, status: Status, election: Election) -> None:
         """Add the node's next event to the election that it belongs to."""

@@ -143,12 +143,6 @@ class _Checker:
         self._leaders_without_term = {leadership.node for leadership in self._leaderships if leadership.term is None}
 
     @cached_property
-    def _last_events(self) -> dict[str, int]:
-        columns = columns_of(self._trace)
-        rows = zip(columns.nodes, pairwise(columns.starts.tolist()), strict=True)
-        return {node: int(columns.index[end - 1]) for node, (start, end) in rows if start < end}
-
-    @cached_property
     def _has_state(self) -> Marks:
         return marks_of(self._trace.events, "before") | marks_of(self._trace.events, "variables")
 
@@ -322,14 +316,15 @@ class _Checker:
     @cached_property
     def _times(self) -> Intervals:
         trace = self._trace
-        return recorded_intervals(trace, columns_of(trace), marks_of(trace.events, "time"), trace.header.skew or 0)
+        return recorded_intervals(trace, marks_of(trace.events, "time"))
 
     def _section(self, leadership: Leadership, group: str | None) -> Section:
         """Return the period in which a node is known to lead."""
-        end = leadership.end
-        if self._crashes and not leadership.resigns:
-            # The next role may be that of a restarted process. Without one, the node leads as long as it logs.
-            end = self._last_events[leadership.node] if end is None else self._last_sign(leadership, end, group)
+        end, columns = leadership.end, columns_of(self._trace)
+        if self._crashes and end is None:  # The node leads as long as it logs.
+            end = int(columns.index[columns.starts[columns.node[columns.row[leadership.start]] + 1] - 1])
+        elif self._crashes and end is not None and not leadership.resigns:  # The process may have restarted.
+            end = self._last_sign(leadership, end, group)
         return Section(leadership.node, leadership.start, end)
 
     def _last_sign(self, leadership: Leadership, end: int, group: str | None) -> int:

@@ -38,6 +38,7 @@ from dscheck.traces.exclusion.sections import (
     Section,
     crossing,
     describe_start,
+    is_of_a_lock,
     overlap_in_file,
     overlap_witnesses,
     overlaps_by_causes,
@@ -93,6 +94,9 @@ class Exclusion:
         return doubted(finding, self.kind, as_doubt(self.reason)) if self.outcome is TraceOutcome.UNKNOWN else finding
 
 
+_NO_OVERLAP = Exclusion(TraceOutcome.ACCEPTED, EXCLUDED)
+
+
 def undecided(kind: str, seen: str, doubt: Doubt, core: tuple[Witness, ...] = ()) -> Exclusion:
     """Build an unknown result from what the trace shows, if anything, and the reason to doubt it."""
     problem = f"{seen} {doubt.problem}".strip()
@@ -113,7 +117,7 @@ def worst_of(results: Sequence[tuple[str, Exclusion]]) -> Exclusion:
 def exclusion(trace: Trace, sections: Sequence[Section]) -> Exclusion:
     """Check the sections of all nodes for one lock or role. Those of one node must not overlap."""
     if len({section.node for section in sections}) < 2:
-        return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED)
+        return _NO_OVERLAP
     ended = [section for section in sections if section.end is not None]
     if trace.header.gaps and len(ended) < len(sections):
         # An unfinished section may only lack its release event. It must not hide an overlap between the others.
@@ -127,9 +131,7 @@ def exclusion(trace: Trace, sections: Sequence[Section]) -> Exclusion:
         return checker
     if checker.relates_nodes:
         return checker.by_causes(trace, sections)
-    if is_declared_total(trace):
-        return _excluded(trace, "the order of the file")
-    return checker.by_time(trace, sections)
+    return _NO_OVERLAP if is_declared_total(trace) else checker.by_time(trace, sections)
 
 
 def unusable_order(trace: Trace, order: KnownOrder | NoOrder) -> Exclusion | None:
@@ -161,7 +163,7 @@ class _Checker:
         self.relates_nodes = order.causal.relates_nodes()
         unbounded = np.full(len(self._row), FOREVER)
         self._times = order.times or Intervals(-unbounded, unbounded)
-        self._is_unclear = unclear_at_ties(trace, order.columns)
+        self._is_unclear = unclear_at_ties(trace)
 
     @cached_property
     def _heights(self) -> Numbers:
@@ -195,7 +197,7 @@ class _Checker:
             for overlap in overlaps_by_causes(sections, causal, self._heights)
         ]
         if not overlaps:
-            return self._against_timestamps(trace, sections, basis) or _excluded(trace, basis)
+            return self._against_timestamps(trace, sections, basis) or _NO_OVERLAP
         overlap, doubt = min(overlaps, key=lambda pair: (bool(pair[1]), pair[0].kind != "overlap seen"))
         certain = certain_order(trace) if doubt else None
         if isinstance(certain, KnownOrder) and certain.times and (seen := self._seen(sections, certain.times)):
@@ -222,9 +224,9 @@ class _Checker:
         periods = [self._widest(section) for section in sections]
         pair = crossing(periods) or self._unclear_touch(trace, periods)
         if pair is None:
-            return _excluded(trace, "recorded times")
+            return _excluded_by_time(trace)
         if self._are_handed_over(trace, periods):
-            return _excluded(trace, "recorded times", BY_LINES)
+            return _excluded_by_time(trace, BY_LINES)
         overlap = Overlap("overlap possible", *pair)
         if _lacks_timestamp(trace, overlap):
             doubt = Doubt(Cause.ORDER, "Nothing orders the events of different nodes.", DECLARE_ORDER)
@@ -236,7 +238,7 @@ class _Checker:
                 problem = f"The timestamps of {unsteady} run backwards, so they do not determine which came first."
                 doubt = Doubt(Cause.ORDER, problem, "Record `ts` from a monotonic clock.")
             return _describe_overlap(trace, overlap, "recorded times", doubt)
-        return undecided(NOT_ORDERED, "", doubt, overlap_witnesses(trace, overlap))
+        return undecided(NOT_ORDERED, "", doubt, overlap_witnesses(trace, *pair))
 
     def _are_handed_over(self, trace: Trace, periods: Sequence[Period]) -> bool:
         """Whether the sections form a chain, in which the lines order the neighbours that the timestamps do not."""
@@ -355,26 +357,23 @@ def _why_incomplete(trace: Trace, overlap: Overlap) -> Doubt | None:
     return None
 
 
-def _excluded(trace: Trace, basis: Basis, *assumptions: Assumption) -> Exclusion:
-    by_timestamps = basis == "recorded times"
-    clocks = (CLOCKS_AGREE,) if by_timestamps and trace.header.skew is None else ()
-    return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, by_timestamps=by_timestamps, assumptions=(*clocks, *assumptions))
+def _excluded_by_time(trace: Trace, *assumptions: Assumption) -> Exclusion:
+    clocks = (CLOCKS_AGREE,) if trace.header.skew is None else ()
+    return Exclusion(TraceOutcome.ACCEPTED, EXCLUDED, by_timestamps=True, assumptions=(*clocks, *assumptions))
 
 
 def _describe_overlap(trace: Trace, overlap: Overlap, basis: Basis, doubt: Doubt | None = None) -> Exclusion:
     """Describe an overlap as a rejection, or as unknown if there is a reason to doubt it."""
     first, second = overlap.first, overlap.second
     held, other = describe_start(trace, first), describe_start(trace, second)
-    core = overlap_witnesses(trace, overlap)
-    lock = next((trace.events[at].lock for at in (first.start, first.end) if at is not None), None) is not None
-    if first.end is None and trace.header.gaps:
-        return undecided(
-            UNFINISHED, f"{held} and no {'release' if lock else 'end'} is recorded; {other}.", HAS_GAPS, core
-        )
+    core = overlap_witnesses(trace, first, second)
+    lock = is_of_a_lock(trace, first)
     if first.end is not None:
         ended = f"{'releases it only at' if lock else 'keeps the role until'} {trace.events[first.end].place}"
     else:
         ended = "never releases it in the trace" if lock else "keeps the role to the end of the trace"
+    if first.end is None and trace.header.gaps:
+        return undecided(UNFINISHED, f"{held} and {ended}; {other}.", HAS_GAPS, core)
     if doubt:
         return undecided("overlap possible", f"{held} and {ended}; {other}.", doubt, core)
     if overlap.kind == "overlap seen":

@@ -99,20 +99,18 @@ def crossing(periods: Sequence[Period]) -> tuple[Section, Section] | None:
     return None
 
 
-def overlap_witnesses(trace: Trace, overlap: Overlap) -> tuple[Witness, ...]:
+def overlap_witnesses(trace: Trace, first: Section, second: Section) -> tuple[Witness, ...]:
     """Return the events at which two sections begin and end."""
-    first = overlap.first.end if overlap.first.start is None else overlap.first.start
-    of_a_lock = first is not None and trace.events[first].lock is not None
-    words = ("while the other holds it", "earlier acquire", "not released before")
-    if not of_a_lock:
-        words = ("while the other leads", "earlier leader", "not ended before")
-    shown = [
-        (overlap.second.start, words[0]),
-        (overlap.first.start, words[1]),
-        (overlap.first.end, words[2]),
-        (overlap.second.end, ""),
-    ]
+    words = ("while the other holds it", "earlier acquire", "not released before", "")
+    if not is_of_a_lock(trace, first):
+        words = ("while the other leads", "earlier leader", "not ended before", "")
+    shown = zip((second.start, first.start, first.end, second.end), words, strict=True)
     return tuple(witness(trace.events[index], role) for index, role in shown if index is not None)
+
+
+def is_of_a_lock(trace: Trace, section: Section) -> bool:
+    """Return whether a section is that of a lock, and not that of a role."""
+    return section.start is None or trace.events[section.start].lock is not None
 
 
 def describe_start(trace: Trace, section: Section) -> str:

@@ -83,6 +83,7 @@ class TimeSystem:
         bounds: the constraints, in units of 1/`scale`.
         why: the kind of each constraint.
         scale: the factor that makes all constraints integers.
+        unit: the unit of the trace.
         origin: the timestamp that counts as 0.
         start: the solver's initial values: each timestamp, or just over its latest real time if its error is
             bounded.
@@ -95,6 +96,7 @@ class TimeSystem:
     bounds: Bounds
     why: tuple[BoundKind, ...]
     scale: int
+    unit: str
     origin: int
     start: tuple[int, ...]
     omissions: tuple[Omission, ...] = ()
@@ -128,7 +130,7 @@ def time_system(
     drift = Fraction(model.drift_ppm or 0, 1_000_000)
     faster, slower = 1 / (1 + drift), 1 / (1 - drift)  # real time per clock tick
     scale = lcm(faster.denominator, slower.denominator)
-    truncated = np.zeros(len(columns.row), np.int64) if exact else truncations(trace, columns)[columns.row]
+    truncated = np.zeros(len(columns.row), np.int64) if exact else truncations(trace)[columns.row]
     with_ticks = model.drift_ppm is not None and bool(truncated.any())
     if with_ticks:  # A simple cycle has at most one strict bound from each tick, and one from the time origin.
         scale *= int(np.count_nonzero(truncated)) + 1
@@ -156,7 +158,7 @@ def time_system(
     upper_bounds = (BoundKind.NOT_LATER, BoundKind.PERIOD_END)
     strict = frozenset(at for at, kind in enumerate(kinds) if kind in upper_bounds and clocks.truncated[targets[at]])
     bounds = Bounds(len(start), sources, targets, limits)
-    return TimeSystem(columns, bounds, tuple(kinds), scale, clocks.origin, start, omissions, strict)
+    return TimeSystem(columns, bounds, tuple(kinds), scale, trace.header.unit, clocks.origin, start, omissions, strict)
 
 
 @record

@@ -29,18 +29,17 @@ from dscheck.traces.exclusion.checker import (
     undecided,
     unusable_order,
 )
-from dscheck.traces.exclusion.sections import Section, describe_start, section_assumptions
-from dscheck.traces.finding import TraceOutcome, Witness, limitations
+from dscheck.traces.exclusion.sections import Section, describe_start, overlap_witnesses, section_assumptions
+from dscheck.traces.finding import TraceOutcome, limitations
 from dscheck.traces.real_time.bounds_on_time import (
     BoundKind,
-    ClockModel,
     RealTime,
     TimeSystem,
     clock_model,
     time_system,
 )
 from dscheck.traces.real_time.difference_constraints import NegativeCycle, Times
-from dscheck.traces.real_time.proofs import ProofStep, clock_witness, contradiction, describe_steps, steps_of
+from dscheck.traces.real_time.proofs import ProofStep, contradiction, describe_steps, steps_of
 from dscheck.traces.time_formatting import format_duration, format_timeline
 
 OUTLASTS_LEASE = "held beyond its lease"
@@ -64,7 +63,7 @@ def late_release(trace: Trace, system: TimeSystem, cycle: Sequence[ProofStep]) -
     """Return the result for a contradictory cycle of bounds, if one of them is the duration of a lease."""
     if not any(step.why is BoundKind.LEASE for step in cycle):
         return None
-    fault = contradiction(system, cycle, trace.header.unit)
+    fault = contradiction(system, cycle)
     if trace.header.gaps:
         doubt = Doubt(Cause.INCOMPLETE, "The trace has gaps, so a renewal may be missing.", "Verify a complete one.")
         return undecided(UNFINISHED, f"{fault.reason}\n", doubt, fault.core)
@@ -125,9 +124,9 @@ def find_lease_overlap(
             kind, doubt = leases.doubt(first, second)
             if doubt and undecidable is not None:
                 continue
-            core = _witnesses(trace, first, second)
+            core = overlap_witnesses(trace, first, second)
             if not doubt:
-                reason = f"lock {lock}: {_describe_overlap(trace, leases.model, leases.real, first, second)}"
+                reason = f"lock {lock}: {_describe_overlap(trace, leases.model.lease or 0, leases.real, first, second)}"
                 return Exclusion(TraceOutcome.REJECTED, "two could hold", reason, core, by_timestamps=True)
             seen = f"lock {lock}: the sections of {first.node} and {second.node} may overlap."
             undecidable = undecided(kind, seen, doubt, core)
@@ -143,8 +142,8 @@ class _Leases:
         self._times = times
         self._locks = locks
         self._order = certain_order(trace)
-        self._recorded = recorded_intervals(trace, system.columns, has_declared_error(trace), trace.header.skew or 0)
-        self._is_truncated = unclear_at_ties(trace, system.columns)
+        self._recorded = recorded_intervals(trace, has_declared_error(trace))
+        self._is_truncated = unclear_at_ties(trace)
         self.model = clock_model(trace)
 
     @cached_property
@@ -297,51 +296,30 @@ class _Leases:
         return "", None
 
 
-def _witnesses(trace: Trace, first: Section, second: Section) -> tuple[Witness, ...]:
-    """Return the events at which two sections begin and end, with their timestamps."""
-    shown = (
-        (second.start, "may begin before"),
-        (first.end, "this end"),
-        (first.start, "earlier acquire"),
-        (second.end, ""),
-    )
-    return tuple(clock_witness(trace.events[at], trace.header.unit, role) for at, role in shown if at is not None)
-
-
-def _describe_overlap(trace: Trace, model: ClockModel, real: RealTime, first: Section, second: Section) -> str:
+def _describe_overlap(trace: Trace, lease: int, real: RealTime, first: Section, second: Section) -> str:
     """Describe two sections, their largest possible overlap, and the constraints that limit it."""
     unit = trace.header.unit
-    lease = format_duration(model.lease or 0, unit)
     held, other = describe_start(trace, first), describe_start(trace, second)
     timed_out = first.end is None or bool(trace.events[first.end].holds)  # Without a release, only expiry ends it.
-    if first.end is None:
-        held += f" and does not release it, so it may hold it for {lease}"
-    elif timed_out:
-        held += f" and again at {trace.events[first.end].place}, so it may hold it until then, for at most {lease}"
-    elif first.end != first.start:
+    if timed_out:
+        held += f" and may hold it for up to {format_duration(lease, unit)}"
+    elif first.end is not None and first.end != first.start:
         held += f" and releases it at {trace.events[first.end].place}"
     end = first.start if timed_out else first.end
-    if second.start is None or end is None:
-        return f"{held}; {other}: both could hold it simultaneously"
-    most = real.most_between(second.start, end)
-    if most is None:
-        return f"{held}; nothing bounds how early {other}: both could hold it simultaneously"
+    if second.start is None or end is None or (most := real.most_between(second.start, end)) is None:
+        return f"{held}; {other}, and no bound separates them: both could hold it simultaneously"
     if most == 0 and not timed_out:
         return f"{held}; {other} at the same time, but before that release: both held it simultaneously"
-    ahead = (
-        f"up to {format_duration(most, unit)} before"
-        if most > 0
-        else f"as little as {format_duration(-most, unit)} after"
-    )
+    side = f"up to {format_duration(most, unit)} before" if most > 0 else f"only {format_duration(-most, unit)} after"
     # The latest possible times relative to one event are a solution of all constraints together.
     times = [(Fraction(0), f"{second.node} acquires it ({trace.events[second.start].place})")]
     for at, verb in ((first.start, "acquires"), (None if timed_out else first.end, "releases")):
         if at is not None and (after := real.most_between(second.start, at)) is not None:
             times.append((after, f"{first.node} {verb} it ({trace.events[at].place})"))
             if timed_out and first.end is None:
-                times.append((after + (model.lease or 0), f"the lease of {first.node} ends"))
-    proof = describe_steps(real.system, steps_of(real.system, real.why_most_between(second.start, end)), unit)
+                times.append((after + lease, f"the lease of {first.node} ends"))
+    proof = describe_steps(real.system, steps_of(real.system, real.why_most_between(second.start, end)))
     return (
-        f"{held}; {other}, which can have been {ahead} {trace.events[end].place}: both could hold "
+        f"{held}; {other}, which can have been {side} {trace.events[end].place}: both could hold "
         f"it simultaneously. One possible timeline:{format_timeline(times, unit)}\nBy the bounds:{proof}"
     )

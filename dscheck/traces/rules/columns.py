@@ -248,9 +248,9 @@ class Log:
         origin = int(times[timed[self.index]].min()) if timed.any() else 0
         own = np.where(timed[self.index], times - origin, 0).astype(float)
         if kind == "resolution":
-            own = np.maximum(truncations(self.trace, columns)[self._rows] - 1, 0).astype(float)
+            own = np.maximum(truncations(self.trace)[self._rows] - 1, 0).astype(float)
         elif kind in ("earliest", "latest"):
-            bound = getattr(recorded_intervals(self.trace, columns, timed, self.trace.header.skew or 0), kind)
+            bound = getattr(recorded_intervals(self.trace, timed), kind)
             bound = bound[self._rows]
             own = np.where(abs(bound) == np.iinfo(np.int64).max, bound.astype(float), (bound - origin).astype(float))
         unit = NANOSECONDS[self.trace.header.unit]

@@ -6,7 +6,7 @@ Headers come from several readers, from mapping files and from programs. All of 
 from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
-from dscheck.base.wording import closest
+from dscheck.base.wording import closest, hint
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import NAMES
 from dscheck.traces.checks.definition import WrongQuestion
@@ -102,8 +102,7 @@ def _is_model(name: str) -> bool:
 
 
 def _suggestion(word: object, choices: Collection[str]) -> str:
-    near = closest(str(word).casefold(), choices)
-    return f"did you mean `{near}`?" if near else f"choose from {', '.join(choices)}"
+    return hint(str(word).casefold(), choices, f"choose from {', '.join(choices)}")
 
 
 def misspelled_key_findings(trace: Trace, file: str) -> tuple[TraceFinding, ...]:

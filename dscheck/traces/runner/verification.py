@@ -13,7 +13,7 @@ from dscheck.base.diagnostics import SpecError
 from dscheck.base.internal_errors import describe_internal_error
 from dscheck.base.limits import LimitReached
 from dscheck.base.progress import Observer, Progress, quiet
-from dscheck.base.wording import closest
+from dscheck.base.wording import similar_path
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.history_order import in_real_time_order, with_known_facts
 from dscheck.traces.causality.known_order import in_causal_order
@@ -125,7 +125,10 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
 def unreadable(error: TraceError) -> Unreadable:
     """Convert an error to a report entry. For a missing file, suggest one with a similar name."""
     place = error.place
-    help_text = error.help or (_suggest_file(Path(place.file)) if not place.line else "")
+    help_text = error.help
+    with suppress(OSError):
+        if not (help_text or place.line or place.file == STANDARD_INPUT or Path(place.file).exists()):
+            help_text = f"did you mean {near}?" if (near := similar_path(Path(place.file))) else ""
     return Unreadable(place.file, place.line, error.message, help_text, error.chosen)
 
 
@@ -551,14 +554,3 @@ def _is_on_disk(name: str) -> bool:
 def _progress(file: str, check: str) -> Progress:
     """Build a progress notification. Trace checks have no state counts to report."""
     return Progress(states=0, transitions=0, queue=0, depth=0, seconds=0.0, memory_bytes=0, file=file, check=check)
-
-
-def _suggest_file(path: Path) -> str:
-    try:
-        if str(path) == STANDARD_INPUT or path.exists():
-            return ""
-        names = [other.name for other in path.parent.iterdir()]
-    except (OSError, ValueError):
-        return ""
-    near = closest(path.name, names, 0.5)
-    return f"did you mean {path.with_name(near)}?" if near else ""

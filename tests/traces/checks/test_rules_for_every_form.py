@@ -215,12 +215,12 @@ ASSUMPTIONS = {
     "another name of a node": ("mutual-exclusion", {}, UNTIMED, {}),
     "lack of `ts`": ("mutual-exclusion", SKEW | {"lease": 10}, UNTIMED, {}),
     "order between keys": ("session-guarantees", {}, WRITE_AND_READ, {}),
-    "--delivery: not checked": ("causality", {"delivery": ["fifo"]}, SWAPPED[:4], {}),
+    "--delivery: not used": ("causality", {"delivery": ["fifo"]}, SWAPPED[:4], {}),
     "clocks of the nodes agree": ("mutual-exclusion", {}, [lock("a", True, 0, "A"), *TURNS], {}),
     "unrecorded copy": ("single-leader", COPIES | {"gaps": True}, HANDOVER, {}),
     "write no version": ("causality", {}, writes({}, {"f": "patch"}), {}),
     "after sorting": ("mutual-exclusion", {"sort": "time"}, TURNS[::-1], {"order": "total"}),
-    "--delay-max: not checked": ("delivery", SKEW, [send("1", ts=0), recv("1", ts=9)], {"delay_max": 5}),
+    "--delay-max: not used": ("delivery", SKEW, [send("1", ts=0), recv("1", ts=9)], {"delay_max": 5}),
 }
 
 

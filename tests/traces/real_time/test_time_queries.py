@@ -163,7 +163,7 @@ def test_section_without_duration_overlaps_a_lease_and_hides_no_other_overlap() 
     around = uses(("a", True, 50), *moment, ("c", True, 60), ("a", False, 100), ("c", False, 110))
     found = check_trace(around, skew=0, lease=200)
     assert found.kind == "two could hold"
-    assert [event.place.line for event in found.core] == [4, 5, 1, 6]
+    assert [event.place.line for event in found.core] == [4, 1, 5, 6]
 
 
 def test_the_sections_of_a_lease() -> None:

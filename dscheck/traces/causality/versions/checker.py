@@ -51,8 +51,6 @@ def check_versions(
         gaps: writes and merges may be missing, so a version may include an unrecorded write.
     """
     trace = VersionedEvents(columns, send_of, invocations)
-    if not trace.events:
-        return VersionResult(None, 0)
     writes = Writes(trace, gaps=gaps)
     write_rules = WriteRules(trace, writes)
     included = IncludedWrites(trace, writes, before, gaps=gaps)

@@ -33,31 +33,21 @@ class Store:
         seen: the maximal versions that the node has stored, written, read or received.
         contexts: the maximal contexts that it has read.
         merges: the merges of siblings that it has read, by their entries. It may store them, but need not.
+        greatest: the greatest number of each replica that it has said it holds, with the last such version.
     """
-
-    __slots__ = ("_greatest", "_reported", "contexts", "merges", "seen")
 
     def __init__(self) -> None:
         self.seen: list[tuple[Version, Event]] = []
         self.contexts: list[tuple[Version, Event]] = []
         self.merges: dict[frozenset[tuple[str, int]], HeldVersions] = {}
-        self._greatest: dict[str, tuple[int, Version, Event]] = {}
-        self._reported: list[tuple[Sequence[Version], Event]] = []  # not yet merged into `_greatest`
+        self.greatest: dict[str, tuple[int, Version, Event]] = {}
 
     def report(self, versions: Sequence[Version], event: Event) -> None:
         """Note that an event of the node says that it holds some versions."""
-        self._reported.append((versions, event))
-
-    def greatest_reported(self) -> Mapping[str, tuple[int, Version, Event]]:
-        """Return the greatest number of each replica that the node has reported, with its last version and event."""
-        greatest = self._greatest
-        for versions, event in self._reported:
-            for version in versions:
-                for node, number in (*version.vector.items(), *filter(None, [version.dot])):
-                    if node not in greatest or number >= greatest[node][0]:
-                        greatest[node] = number, version, event
-        self._reported.clear()
-        return greatest
+        for version in versions:
+            for node, number in (*version.vector.items(), *filter(None, [version.dot])):
+                if node not in self.greatest or number >= self.greatest[node][0]:
+                    self.greatest[node] = number, version, event
 
 
 class Stores:
@@ -188,7 +178,7 @@ class Stores:
         # A client may read a stale version, and so may an event with a context.
         is_held = event.node in self._writes.replicas and not self._trace.has_context[index]
         if is_held and event.dot is None and index not in self._writes.indices:
-            for node, (number, entry, cause) in store.greatest_reported().items():
+            for node, (number, entry, cause) in store.greatest.items():
                 if number > version.vector.get(node, 0):
                     return not_above(BACKWARDS, event, version, cause, entry)
         as_written = partial(self._writes.as_written, key)
