@@ -7,9 +7,9 @@ from random import Random
 
 import pytest
 
-from dscheck.traces.checks import MODELS
 from dscheck.traces.checks.evidence import require_evidence
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.histories.models.catalogue import MODELS
 from tests.support.fixtures.history_traces import check, sequential_trace
 
 JUNK = (99, -1, 2.5, "error", [99], {"x": 1})
