@@ -19,9 +19,9 @@ from dscheck.explorer.position import Position
 from dscheck.explorer.server import ExplorerServer
 from dscheck.explorer.terminal import Terminal
 from dscheck.language.analysis import read_spec
+from dscheck.model.run_settings import override_notes
 from dscheck.results.links import RunLink, parse_link
 from dscheck.results.verdict import EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET
-from dscheck.traces.runner.specs import override_notes
 
 
 @click.command()

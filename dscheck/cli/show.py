@@ -59,7 +59,7 @@ def show(file: str, stage: str, constants: Mapping[str, str], name: str | None) 
 
 
 def _print_override_notes(file: str, check: str | None, constants: Mapping[str, str]) -> None:
-    from dscheck.traces.runner.specs import override_notes
+    from dscheck.model.run_settings import override_notes
 
     for note in override_notes(read_spec(SourceFile.read(Path(file))), check, constants):
         write_stderr(f"note: {note}")

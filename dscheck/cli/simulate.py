@@ -25,8 +25,8 @@ from dscheck.cli.output_file import open_output, write_output
 from dscheck.host.files import path_relative_to
 from dscheck.language.analysis import read_spec
 from dscheck.model.durations import refuse_physical_clocks
+from dscheck.model.run_settings import run_notes, system_of
 from dscheck.results.verdict import EXIT_MET
-from dscheck.traces.runner.specs import run_notes, system_of
 from dscheck.traces.simulation import as_json_lines
 from dscheck.traces.simulation import simulate as walks
 

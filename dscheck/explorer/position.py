@@ -22,6 +22,7 @@ from dscheck.language.analysis import read_spec
 from dscheck.model.domains import Value
 from dscheck.model.layout import State, layout_of
 from dscheck.model.lower import lower
+from dscheck.model.run_settings import plan_of
 from dscheck.model.system import Instance, Monitor, Property, Refinement, System, TimeLimit
 from dscheck.report.text.counterexample_as_text import effects_text
 from dscheck.results.counterexample import Counterexample, Reason, Step
@@ -34,7 +35,6 @@ from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states, rule_transitions
 from dscheck.timing.runs.history import extended, timed_run
 from dscheck.timing.runs.times import last_gap
-from dscheck.traces.runner.specs import plan_of
 from dscheck.verdicts.counterexamples import explain_bound
 from dscheck.verdicts.link_formats import LinkFormats
 from dscheck.verdicts.scenarios.replay import runs_before

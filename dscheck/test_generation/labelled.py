@@ -18,6 +18,7 @@ from dscheck.model.domains import Domain, Record, Value
 from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.layout import State, layout_of
 from dscheck.model.plans import plans_of
+from dscheck.model.run_settings import run_notes, system_as_declared, system_of
 from dscheck.model.system import RuleKind, System
 from dscheck.model.values import as_json
 from dscheck.results.counterexample import Counterexample
@@ -29,7 +30,6 @@ from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor, Steps, process_set
 from dscheck.traces.events.event import NETWORK
 from dscheck.traces.events.recorded_values import plain
-from dscheck.traces.runner.specs import run_notes, system_as_declared, system_of
 from dscheck.verdicts.scenarios.replay import steps_before
 
 _HIDDEN_FIELDS = ("@", "·")

@@ -156,9 +156,10 @@ def assert_explored(
         timeout=timeout,
     )
     if crash and spec is not None:
-        from dscheck.traces.runner.specs import crash_settings
+        from dscheck.model.run_settings import crash_settings
 
-        options = replace(options, constants={**crash_settings(options, crash), **options.constants})
+        budgets = crash_settings(Path(options.spec or ""), options.spec_check, options.constants, crash)
+        options = replace(options, constants={**budgets, **options.constants})
     checks_of_runs = TraceChecks(options)
     ignored_modules = module_names(ignore_assertions_in)
     runner = Runner(scenario, limits, checks_of_runs, ignored_modules, Watchdog(), thread_calls=set())

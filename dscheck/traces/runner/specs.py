@@ -5,7 +5,6 @@ An initial value in the header overrides a constant of the same name.
 """
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -18,10 +17,8 @@ from dscheck.base.wording import listed
 from dscheck.engines.registry import engine_named, stepper_of
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
-from dscheck.language.inputs import overrides_of
-from dscheck.model.lower import lower
-from dscheck.model.plans import Plan, overridden_keys, plans_of
-from dscheck.model.settings import Configuration
+from dscheck.model.plans import plans_of
+from dscheck.model.run_settings import instance_notes, overridden_settings, plan_or_declared, search_notes, time_notes
 from dscheck.model.system import System
 from dscheck.model.untimed import lower_without_time
 from dscheck.search.stepper import StepperFactory
@@ -43,140 +40,6 @@ from dscheck.traces.verdict import Unreadable
 
 _MAX_LISTED = 6
 STEPPER: StepperFactory = partial(stepper_of, engine_named("auto"))
-
-
-def system_of(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> tuple[str, System]:
-    """Return the name and the transition system of one check of a spec.
-
-    Args:
-        checked: the type-checked spec.
-        check: the name of a check or scenario; None for the first.
-        constants: overrides in command-line syntax.
-
-    Raises:
-        SpecError: there is no such check, or a setting is invalid.
-    """
-    chosen = plan_of(checked, check, constants)
-    return chosen.name, lower(checked, chosen.configuration)
-
-
-def plan_of(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> Plan:
-    """Return the plan of one check of a spec. The arguments and errors are those of `system_of`."""
-    plans = plans_of(
-        checked,
-        overrides_of(constants),
-        lambda name: check in {None, name, name.partition("[")[0]},
-        scenarios=check is not None,
-    )
-    chosen = next(iter(plans), None)
-    if chosen is None:
-        names = ", ".join(plan.name for plan in plans_of(checked, {}))
-        message = f"there is no check named {check}" if names else "the spec has no process"
-        raise SpecError(checked.source, (Diagnostic("", message, help=f"the checks are {names}" if names else ""),))
-    return chosen
-
-
-def _plan_or_declared(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> Plan:
-    return plan_of(replace(checked, checks=()) if check is None else checked, check, constants)
-
-
-def crash_settings(options: VerifyOptions, crashes: int) -> dict[str, str]:
-    """Return the settings that let the spec of `options` crash and recover that often, unless these options set them.
-
-    Raises:
-        SpecError: the spec or a setting is invalid.
-        OSError: the spec cannot be read.
-    """
-    checked = read_spec(SourceFile.read(Path(options.spec or "")))
-    declared = _plan_or_declared(checked, None, {}).configuration
-    chosen = _plan_or_declared(checked, options.spec_check, options.constants).configuration
-    settings = {}
-    for fault in ("crash", "recover"):
-        budgets = getattr(chosen, fault)
-        is_set = budgets != getattr(declared, fault) or any(
-            key.startswith(f"faults.{fault}") for key in options.constants
-        )
-        if not is_set and all(budget is not None and budget < crashes for budget in budgets.values()):
-            settings[f"faults.{fault}"] = str(crashes)
-    return settings
-
-
-def _time_notes(configuration: Configuration, *, keeps_order: bool) -> Iterator[str]:
-    """Say what a trace or a test does not check about real time. A test `keeps_order` that the durations impose."""
-    durations = configuration.durations
-    if durations.restricts_runs and keeps_order:
-        drift = " With drift, a few of them may be impossible." if durations.drift else ""
-        yield f"Steps are taken in the orders that the durations allow, but no real time is measured.{drift}"
-    elif durations.restricts_runs:
-        yield "Durations, drift and delays are ignored: a timeout or a delivery is accepted at any time."
-    if names := [f"`{name}`" for name in durations.within if configuration.only is None or name in configuration.only]:
-        yield f"Properties with a deadline are not checked: {listed(names, _MAX_LISTED)}."
-
-
-def _search_notes(plan: Plan) -> Iterator[str]:
-    """Say that a trace or a test ignores the constraints and scenarios that steer the search of a check."""
-    if plan.configuration.constraints:
-        yield f"The `constraint` of {plan.name} is ignored."
-    if scenario := plan.scenario or next(reversed(plan.prefix), None):
-        yield f"Runs start in an initial state and need not follow the scenario `{scenario.name.name}`."
-
-
-def instance_notes(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> tuple[str, ...]:
-    """Say what a run leaves out: other members of a sweep, other sizes for `every`, and properties outside `only`.
-
-    The arguments and errors are those of `system_of`, but None stands for the declared settings.
-    """
-    plan = _plan_or_declared(checked, check, constants)
-    notes = [
-        f"`{name} = every` applies only to proofs. Only {name} = {plan.configuration.constants[name]} is used."
-        for name in plan.every
-    ]
-    only = plan.configuration.only
-    if only is not None and (omitted := [f"`{name}`" for name in checked.properties if name not in only]):
-        notes.append(f"The setting `only` leaves these properties unchecked: {listed(omitted, _MAX_LISTED)}.")
-    if check not in (None, plan.name):
-        notes.append(
-            f"The check {check} is a sweep. Only its first member, {plan.name}, is used; name a member to select it."
-        )
-    return tuple(notes)
-
-
-def overridden_settings(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> Iterator[str]:
-    """Describe the `constants` to which the check gives other values. The arguments are those of `system_of`."""
-    if not constants:
-        return
-    plan = plan_of(checked, check, constants)
-    actual = plan.configuration.shown()
-    for name in overridden_keys(checked, constants, [plan]):
-        if constants[name] != actual.get(name) and not (constants[name] == "every" and name in plan.every):
-            yield f"the setting {name} = {constants[name]}, which the check `{check or plan.name}` overrides"
-
-
-def override_notes(checked: CheckedSpec, check: str | None, constants: Mapping[str, str]) -> list[str]:
-    """Return a sentence for each of the `overridden_settings`."""
-    return [f"Not applied: {text}." for text in overridden_settings(checked, check, constants)]
-
-
-def run_notes(
-    checked: CheckedSpec, check: str | None, constants: Mapping[str, str], *, is_checked: bool = False
-) -> tuple[str, ...]:
-    """Say where runs have other settings than `check` and `constants` ask for. None stands for the declared ones.
-
-    Unless the model checker judges the runs, which `is_checked` says, also say what else of the check they ignore.
-    """
-    plan = _plan_or_declared(checked, check, constants)
-    ignored = () if is_checked else (*_time_notes(plan.configuration, keeps_order=True), *_search_notes(plan))
-    overridden = override_notes(checked, check, constants) if check else ()
-    return (*instance_notes(checked, check, constants), *ignored, *overridden)
-
-
-def system_as_declared(checked: CheckedSpec, constants: Mapping[str, str]) -> System:
-    """Return the transition system of a spec, ignoring its checks, whose constants could conflict with a trace's.
-
-    Raises:
-        SpecError: a setting is invalid.
-    """
-    return system_of(replace(checked, checks=()), None, constants)[1]
 
 
 class TraceSpecs:
@@ -298,10 +161,10 @@ class TraceSpecs:
         """Say which settings and properties a trace is not checked with. The check reports the errors of the spec."""
         try:
             settings = self._settings(path, trace, file, as_model=as_model)
-            plan = _plan_or_declared(*settings)
-            of_time = _time_notes(plan.configuration, keeps_order=False)
+            plan = plan_or_declared(*settings)
+            of_time = time_notes(plan.configuration, keeps_order=False)
             of_model = self._model_notes(path, trace, file) if as_model else ()
-            return (*of_model, *instance_notes(*settings), *of_time, *_search_notes(plan))
+            return (*of_model, *instance_notes(*settings), *of_time, *search_notes(plan))
         except (OSError, SpecError):
             return ()
 
@@ -394,7 +257,7 @@ class TraceSpecs:
     def _lowered(
         checked: CheckedSpec, name: str | None, constants: Mapping[str, str], *, keeps_pauses: bool = False
     ) -> System:
-        configuration = _plan_or_declared(checked, name, constants).configuration
+        configuration = plan_or_declared(checked, name, constants).configuration
         return lower_without_time(checked, configuration, keeps_pauses=keeps_pauses)
 
 

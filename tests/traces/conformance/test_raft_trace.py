@@ -16,6 +16,7 @@ import pytest
 
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
+from dscheck.model.run_settings import system_as_declared
 from dscheck.model.system import System
 from dscheck.traces.conformance.checker import conforms
 from dscheck.traces.conformance.steps import Steps
@@ -23,7 +24,6 @@ from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.finding import TraceFinding, TraceOutcome
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.runner.specs import system_as_declared
 from dscheck.traces.simulation import simulate
 from tests.support.fixtures.conformance_inputs import CORPUS, SPECS, needs_corpus
 

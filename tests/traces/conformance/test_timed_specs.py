@@ -5,7 +5,7 @@ import pytest
 import dscheck
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
-from dscheck.traces.runner.specs import system_of
+from dscheck.model.run_settings import system_of
 from dscheck.traces.simulation import as_json_lines, simulate
 from tests.support.fixtures.native import ROOT
 

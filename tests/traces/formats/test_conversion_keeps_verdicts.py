@@ -10,11 +10,11 @@ import dscheck
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
 from dscheck.model.plans import plans_of
+from dscheck.model.run_settings import system_of
 from dscheck.traces.events.event import Trace
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.writers import WRITERS
-from dscheck.traces.runner.specs import system_of
 from dscheck.traces.simulation import simulate
 from tests.support.fixtures.conformance_inputs import TRACEABLE
 

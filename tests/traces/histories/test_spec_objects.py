@@ -15,6 +15,7 @@ import dscheck
 from dscheck import verify
 from dscheck.base.source import SourceFile
 from dscheck.language.analysis import read_spec
+from dscheck.model.run_settings import system_as_declared
 from dscheck.traces.checks import sequential
 from dscheck.traces.checks.linearizability import by_search
 from dscheck.traces.events.event import Trace
@@ -26,7 +27,7 @@ from dscheck.traces.histories.models.object_type import Assumptions, ObjectType,
 from dscheck.traces.histories.models.spec_actions import NotAnObject
 from dscheck.traces.histories.models.spec_object import SpecObjects
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.runner.specs import STEPPER, system_as_declared
+from dscheck.traces.runner.specs import STEPPER
 from tests.support.fixtures.history_traces import check, history_trace, sequential_trace
 from tests.support.oracles.operation_pairing import checked_history
 from tests.traces.histories.test_linearizability_properties import CALLS, has_order, traces
