@@ -226,9 +226,7 @@ def prepare(
     try:
         if chosen is QUEUE and functions & DRAIN:
             stored = len(QUEUE.initial(assumed))
-            if any(
-                one.outcome == "info" and one.function.lower() in DRAIN for one in operations.distinct.representatives
-            ):
+            if any(name.lower() in DRAIN for name in history.select(history.outcomes == INDETERMINATE).functions()):
                 sentences.append("An indeterminate drain may explain any loss.")
             history = with_expanded_drains(history, words, stored, in_real_time=in_real_time)
             history = history.changed(lambda operation: without_result(operation, ignored))

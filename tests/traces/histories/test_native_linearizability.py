@@ -11,7 +11,7 @@ import pytest
 from dscheck.traces.events.history import NEVER
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats import bulk_reading
-from dscheck.traces.histories.linearizability import checker, expectations, native_search, zones
+from dscheck.traces.histories.linearizability import checker, native_search, shrinking, zones
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
 from dscheck.traces.histories.linearizability.native_search import search_natively
 from dscheck.traces.histories.linearizability.partitioning import partition
@@ -149,7 +149,7 @@ def hard_history():
     return history_trace(*lines, ("r", "invoke", "read", None), ("r", "ok", "read", 501))
 
 
-@pytest.mark.parametrize("limit", [{"nodes": 5_000}, {"seconds": 0.0}])
+@pytest.mark.parametrize("limit", [{"nodes": 5_000}, {"timeout": 0.0}])
 def test_a_native_search_that_reaches_a_limit_is_unknown(limit):
     finding = check(hard_history(), **limit)
     assert (finding.outcome, finding.kind) == (TraceOutcome.UNKNOWN, "budget")
@@ -222,6 +222,6 @@ def test_the_fast_path_gives_the_result_of_the_general_path(model, seeds, tmp_pa
             fast.setattr(bulk_reading, "BULK_FROM", 1)
             fast.setattr(bulk_reading, "MIN_RUN", 2)
             fast.setattr(bulk_reading, "LEADING_LINES", 1)
-            for module in (native_search, checker, expectations):
+            for module in (checker, shrinking):
                 fast.setattr(module, "NATIVE_FROM", 0)
             assert summary(verification.verify([str(path)], options)) == expected, seed

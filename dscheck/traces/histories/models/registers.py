@@ -164,22 +164,22 @@ class Cell(ObjectType):
 
     def is_legal(self, initial: State, calls: Iterable[Call]) -> bool:
         state = initial
-        previous = ""
-        rest: list[Any] = []  # After the first append of a run, the others are applied with one copy.
+        extends = None  # the function that only adds to the end of the state
+        rest: list[Any] = []  # Consecutive calls of it are applied with one copy.
         for call in calls:
             function, argument, result = call
-            if function == previous and function in ("append", "concat"):
+            if function == extends:
                 rest.append(argument)
                 continue
             if rest:
-                state = state + tuple(rest) if isinstance(state, tuple) else appended(state, previous, "".join(rest))
+                state += "".join(rest) if extends == "concat" else tuple(rest)
                 rest.clear()
-            previous = function
             if function == "read" and state == result:  # the most frequent case, which `step` makes twice as slow
                 continue
             if not (after := self.step(state, call)):
                 return False
             [state] = after
+            extends = "concat" if isinstance(state, str) else "append" if isinstance(state, tuple) else None
         return True
 
     def call(self, operation: Operation, assumed: Assumptions) -> Call | None:
