@@ -82,7 +82,6 @@ class Source:
         unterminated_line: the number of the last line if it has no terminator, once it has been reached.
         last_text: that line.
         doubts: the lines that have a second reading, each with the predicate of a sentence about it.
-        undecodable_line: the first line whose bytes are not UTF-8 but were read, or 0.
     """
 
     def __init__(self, name: str, blocks: Iterable[bytes]) -> None:
@@ -90,7 +89,6 @@ class Source:
         self.unterminated_line: int | None = None
         self.last_text = ""
         self.doubts: list[tuple[int, str, Cause]] = []
-        self.undecodable_line = 0
         rest = _as_utf_8(name, _decompressed(name, (block for block in blocks if block)))
         first: list[bytes] = []
         held = 0
@@ -191,12 +189,9 @@ class Source:
 
     def _decoded(self, block: bytes, lines_before: int, errors: str = "strict") -> str:
         try:
-            return block.decode()
+            return block.decode("utf-8", errors)
         except UnicodeDecodeError as error:
             line = lines_before + block.count(b"\n", 0, error.start) + 1
-            if errors != "strict":
-                self.undecodable_line = self.undecodable_line or line
-                return block.decode("utf-8", errors)
             column = error.start - block.rfind(b"\n", 0, error.start)
             raise TraceError(
                 Place(self.name, line),

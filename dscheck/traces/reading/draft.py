@@ -68,16 +68,11 @@ class RecordSample:
     def add(self, record: Mapping[str, Any]) -> None:
         """Offer a record to the sample."""
         if len(self.records) < _MAX_RECORDS:
-            shape = (*record, *_relevant_words(message_text(record)[:_MAX_TEXT]))
+            shape = (*record, *RELEVANT_WORDS.findall(message_text(record)[:_MAX_TEXT].lower()))
             count = self._shapes.get(shape, 0)
             if count < _MAX_PER_SHAPE or len(self.records) < _ALWAYS_SAMPLED:
                 self._shapes[shape] = count + 1
                 self.records.append(record)
-
-
-@lru_cache(maxsize=256)
-def _relevant_words(message: str) -> list[str]:
-    return RELEVANT_WORDS.findall(message.lower())
 
 
 def mapping_advice(sample: RecordSample, *, among_others: bool) -> str:

@@ -11,10 +11,7 @@ from itertools import compress, islice
 from string import ascii_letters, digits
 
 from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE
-from dscheck.traces.formats.service_logs.log_lines import (
-    CONTAINER,
-    split_prefix,
-)
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, split_prefix
 from dscheck.traces.formats.sources import LineBlock
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import resembles_time

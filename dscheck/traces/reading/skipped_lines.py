@@ -107,11 +107,6 @@ def with_doubts_of_source(traces: Sequence[Trace], source: Source, *, permitted:
     for line, problem, cause in source.doubts:
         skipped.doubt(line, problem, cause)
     *earlier, last = map(skipped.attach_to, traces)
-    if source.undecodable_line:
-        text = (
-            rf"{Place(source.name, source.undecodable_line)} has bytes that are not UTF-8, read as escapes like \xff."
-        )
-        last = replace(last, notes=(*last.notes, Assumption(AssumptionKind.READING, text)))
     if source.unterminated_line and last.edges.ending != "part":
         last = replace(last, edges=replace(last.edges, last_line=source.last_text, ending="open"))
     first, *later = (*earlier, last)

@@ -6,7 +6,7 @@ Cox, "Regular Expression Matching with a Trigram Index" (2012). A query may sele
 
 import re
 from collections.abc import Iterable, Sequence
-from functools import cached_property
+from functools import cache, cached_property
 from itertools import filterfalse
 from re import _compiler, _parser  # type: ignore[attr-defined]  # The standard library has no public syntax tree.
 from string import ascii_letters
@@ -158,7 +158,8 @@ class WordIndex:
         self._block = block
         self._tokens = block.translate(_AS_TOKENS)
         distinct = b" ".join(set(self._tokens.split()))
-        self._distinct_words = b" ".join((b"", *set(distinct.translate(_AS_WORDS).split()), b"")).decode()
+        words = b" ".join((b"", *set(distinct.translate(_AS_WORDS).split()), b"")).decode()
+        self._occurs = cache(words.__contains__)  # The signals share many words.
         self._distinct_keys = set(distinct.translate(None, _JOINERS).split())
 
     def selected(self, query: Query, indices: Sequence[int]) -> Sequence[int]:
@@ -177,7 +178,7 @@ class WordIndex:
         if isinstance(query, Word):
             if query.is_key:
                 return query if query.text.strip().encode() in self._distinct_keys else NO_LINE
-            return query if query.text in self._distinct_words else NO_LINE
+            return query if self._occurs(query.text) else NO_LINE
         return _combined(map(self._pruned, query.parts), needs_all=query.needs_all)
 
     def _among(self, query: Query, indices: Sequence[int]) -> Sequence[int]:

@@ -70,7 +70,6 @@ from dscheck.traces.reading.summary import ReadingSummary, source_name
 Records = Iterable[tuple[int, dict[str, Any]]]
 DefaultFields = Callable[[Mapping[str, Any]], dict[str, Any]]
 
-_PAIRED_IN_ORDER = Assumption(AssumptionKind.IDENTITY, "Identical messages are paired in order, as the mapping says.")
 _VALUE_IS_RESULT = Assumption(
     AssumptionKind.READING,
     "No operation has a `result`, so its `value` is also read as its result.",
@@ -167,8 +166,6 @@ class MappedReader:
         for problem in mapping_doubts(self.mapping):
             self.skipped.doubt(0, problem, Cause.SETUP)
         claims = self._guards.settle_claims(self._node_key)
-        if self.mapping.messages:
-            self.skipped.assume(_PAIRED_IN_ORDER)
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
         for place in self._carried_among_several if format_name not in (JOURNAL, CLOUDWATCH) else ():  # They sort.

@@ -45,6 +45,9 @@ _RUNTIME_TIME = lazy_pattern(
     r"(\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{7,9}|[.\d]*+(?=\S++ std(?:out|err) [FP] ))(?:Z|[+-]\d\d:\d\d))"
     r" (?:std(?:out|err) [FP] )?"
 )
+_ANY_PREFIX = lazy_pattern(
+    "|".join(one.pattern for one in (_COMPOSE_PREFIX, _KUBECTL_PREFIX, _AWS_TAIL_PREFIX, _RUNTIME_TIME))
+)
 _LEVELS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|crit|panic"
 LEVEL = lazy_pattern(rf"(?:\[ *(?:{_LEVELS}) *\]:?|(?:{_LEVELS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _FIRST_KEY = lazy_pattern(r"[a-z_]++=")
@@ -239,7 +242,7 @@ def split_prefix(line: str) -> tuple[dict[str, Any], str]:
         envelope = object_or_none(line)
         if envelope is not None and isinstance(envelope["log"], str) and "stream" in envelope:
             return {**fields_beside_line(envelope), TIME: envelope.get("time")}, envelope["log"].rstrip("\r\n")
-    if line.startswith("{"):
+    if line.startswith("{") or not _ANY_PREFIX.match(line):
         return fields, line
     if tail := _AWS_TAIL_PREFIX.match(line):
         return {CONTAINER: tail[2], TIME: tail[1].replace("000+", "+")}, line[tail.end() :]

@@ -58,8 +58,8 @@ ZONE_KEYS = frozenset({"tz", "timezone"})
 _MAX_TERM = 10**9  # a larger `epoch` is a Unix time
 _WHOLE_NUMBER = lazy_pattern(r"\s*(\d{1,18})(?:\.0)?\s*", re.ASCII)
 # These fields repeat their values. Only scalars are valid in them, so records can share the result of a conversion.
-_RECURRING = frozenset({"node", "role", "term", "lock", "hold", "kind", "f"})
-_typed_once = lru_cache(maxsize=1024, typed=True)(typed)
+RECURRING = frozenset({"node", "role", "term", "lock", "hold", "kind", "f"})
+typed_once = lru_cache(maxsize=1024, typed=True)(typed)
 _SHORT_WORDS = frozenset({"role", "term", "hold", "lc", "vc", "dot", "siblings", "vars"})
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
@@ -398,7 +398,7 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             fields = native if key == "group" else other
             fields[key] = _untyped_value(written) if untyped else written
             continue
-        convert = _typed_once if key in _RECURRING else typed
+        convert = typed_once if key in RECURRING else typed
         value = convert(key, written, written_as_text=untyped) if isinstance(written, str) else written
         if (key in _COMMON_WORDS and not is_valid(key, value)) or (
             key in _SHORT_WORDS and _is_foreign(key, value, renamed)
@@ -462,7 +462,7 @@ def conversion_of(
         return key == "group", _untyped_value if is_untyped else str
     if key == "timestamp":
         return True, str
-    return True, partial(_typed_once if key in _RECURRING else typed, key, written_as_text=is_untyped)
+    return True, partial(typed_once if key in RECURRING else typed, key, written_as_text=is_untyped)
 
 
 def has_fixed_aliases(record: Mapping[str, Any]) -> bool:

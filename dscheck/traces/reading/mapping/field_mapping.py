@@ -271,7 +271,8 @@ class FieldMapping:
         values: list[tuple[Rule, Any]] = []
         for rule in self.rules:
             if rule.kind is not None:
-                is_for_others = rule.kind not in kinds_of_record(native, is_whole)
+                own_kinds = ("invoke", native.get("kind", "ok")) if is_whole else (native.get("kind", "internal"),)
+                is_for_others = rule.kind not in own_kinds
                 if is_whole and rule.kind in ("ok", "info") and rule.name in _NEEDED and self._is_open(of, native):
                     is_given = rule.name != "value" and rule.name in native and kinds.get(rule.name) != "ok"
                     is_for_others = rule.kind == "ok" and is_given
@@ -382,11 +383,6 @@ def _first_text(rules: Iterable[Rule], of: Mapping[str, Any]) -> str:
 def _has_null(rule: Rule, value: Any) -> bool:
     """Return whether a value would be null or absent in JSON, so that it must not replace that of an earlier rule."""
     return value.__class__ is NullText or (value.__class__ is JoinedWithNull and not rule.table)
-
-
-def kinds_of_record(native: Mapping[str, Any], is_whole: bool) -> tuple[Any, ...]:
-    """Return the kinds of event in a record. A whole operation has an invocation and a completion, by default `ok`."""
-    return ("invoke", native.get("kind", "ok")) if is_whole else (native.get("kind", "internal"),)
 
 
 class _Objects:

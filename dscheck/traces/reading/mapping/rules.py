@@ -12,6 +12,7 @@ from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.tagged_values import decoded_if_valid
 from dscheck.traces.formats.timestamps import Seconds
+from dscheck.traces.reading.detection.log_fields import RECURRING, typed_once
 from dscheck.traces.reading.mapping.expressions import (
     ABSENT,
     LITERAL_SPELLINGS,
@@ -226,6 +227,8 @@ class Rule:
 
     def typed(self, value: Any) -> Any:
         """Convert a value to the type of the field. Remember a text that may change in doing so."""
+        if value.__class__ is str and self.name in RECURRING:
+            return typed_once(self.name, value, written_as_text=not self.holds_strings)
         if value.__class__ is dict and self.name in ("vars", "vars_before", "args"):
             return {name: decoded_if_valid(entry) for name, entry in value.items()}
         if value.__class__ is not str and not isinstance(value, Text):
