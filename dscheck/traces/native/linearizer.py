@@ -43,6 +43,7 @@ class ObjectHistories:
     kinds: Numbers
     called: Numbers
     returned: Numbers
+    repeatable: bool = False
 
 
 _ARRAYS = ("starts", "initial_states", "transitions", "kinds", "called", "returned", "results", "order")
@@ -72,7 +73,7 @@ class Linearizer:
         MemoryError: the system refused memory.
     """
 
-    def __init__(self, library: ctypes.CDLL, histories: ObjectHistories, workers: int, *, repeatable: bool) -> None:
+    def __init__(self, library: ctypes.CDLL, histories: ObjectHistories, workers: int) -> None:
         library.linearizer_new.restype = ctypes.c_void_p
         library.linearizer_run.restype = ctypes.c_uint64
         library.linearizer_begin_turn.restype = library.linearizer_free.restype = None
@@ -88,7 +89,7 @@ class Linearizer:
             *(np.ascontiguousarray(array, np.int32) for array in narrow),
         ]
         addresses = map(_address, (*self._inputs, self.results, self.order))
-        struct = _Histories(objects, repeatable, *addresses)
+        struct = _Histories(objects, histories.repeatable, *addresses)
         self._handle = ctypes.c_void_p(library.linearizer_new(ctypes.byref(struct)))
         if not self._handle:
             raise MemoryError("no memory is left for the search")

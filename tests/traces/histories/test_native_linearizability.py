@@ -8,16 +8,16 @@ from functools import cache
 
 import pytest
 
-from dscheck.traces.events.history import NEVER
+from dscheck.base.limits import WorkBudget
 from dscheck.traces.finding import TraceOutcome
 from dscheck.traces.formats import bulk_reading
-from dscheck.traces.histories.linearizability import checker, native_search, shrinking, zones
+from dscheck.traces.histories.linearizability import checker, native_search, zones
 from dscheck.traces.histories.linearizability.checker import MAX_NODES, decide
-from dscheck.traces.histories.linearizability.native_search import search_natively
+from dscheck.traces.histories.linearizability.native_search import NativeTrials, search_natively
 from dscheck.traces.histories.linearizability.partitioning import partition
 from dscheck.traces.histories.linearizability.result import is_linearization
 from dscheck.traces.histories.models.catalogue import object_named
-from dscheck.traces.histories.models.object_type import Assumptions
+from dscheck.traces.histories.models.object_type import Assumptions, Item
 from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.runner import verification
@@ -84,17 +84,19 @@ def test_the_native_search_agrees_with_brute_force(model, seeds):
 
 @seeds(30, 600)
 @pytest.mark.parametrize("model", ["cas-register", "lock"])
-def test_relaxed_histories_agree_with_brute_force(model, seeds):
+def test_native_trials_agree_with_brute_force(model, seeds, monkeypatch):
+    monkeypatch.setattr(native_search, "NATIVE_FROM", 0)
     for seed in seeds:
         rng = random.Random(seed)
         for part in parts_of(simulated_trace(model, rng, 6, 2, corruptions=2), model):
             required = [index for index, item in enumerate(part.items) if item.returned and rng.random() < 0.6]
             relaxed = [index for index in range(len(part.items)) if index not in required]
             for repeatable in (False, True) if required else ():
-                trial = replace(part, ends=part.ends.copy())
-                trial.ends[relaxed] = NEVER
-                [result] = search_natively([trial], 10**6, repeatable=repeatable)
-                assert result.linearizable == has_order(part, list(trial.items), repeatable=repeatable), seed
+                optional = [Item(part.items[at].call, part.items[at].called, None) for at in relaxed]
+                refuted = NativeTrials.of(part).refute(required, relaxed, 10**6, WorkBudget(), repeatable=repeatable)
+                assert refuted != has_order(
+                    part, [*(part.items[index] for index in required), *optional], repeatable=repeatable
+                ), seed
 
 
 @seeds(4, 150)
@@ -222,6 +224,6 @@ def test_the_fast_path_gives_the_result_of_the_general_path(model, seeds, tmp_pa
             fast.setattr(bulk_reading, "BULK_FROM", 1)
             fast.setattr(bulk_reading, "MIN_RUN", 2)
             fast.setattr(bulk_reading, "LEADING_LINES", 1)
-            for module in (checker, shrinking):
+            for module in (native_search, checker):
                 fast.setattr(module, "NATIVE_FROM", 0)
             assert summary(verification.verify([str(path)], options)) == expected, seed

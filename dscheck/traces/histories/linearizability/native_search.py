@@ -4,10 +4,12 @@ import time
 from collections.abc import Hashable, Sequence
 from contextlib import closing
 from math import inf
+from typing import TYPE_CHECKING
 
 from dscheck.base.limits import WorkBudget
 from dscheck.host.cores import usable_cores
 from dscheck.traces.events.arrays import Numbers, dense_codes, np
+from dscheck.traces.events.history import NEVER
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.result import PartitionResult
 from dscheck.traces.histories.models.object_type import Call, State, Transition
@@ -15,6 +17,9 @@ from dscheck.traces.long_runs import report_progress
 from dscheck.traces.native import linearizer
 from dscheck.traces.native.library import native_library
 from dscheck.traces.native.linearizer import Decision, Linearizer, ObjectHistories, Result
+
+if TYPE_CHECKING:
+    import ctypes
 
 METHOD = "native search"
 NATIVE_FROM = 32  # operations. For fewer, the Python search is usually done before the runtime is loaded.
@@ -40,7 +45,6 @@ def search_natively(
     deadline: float = inf,
     budget: WorkBudget | None = None,
     first_turn_only: bool = False,
-    repeatable: bool = False,
 ) -> list[PartitionResult] | None:
     """Search the partitions in turns with growing limits, until all are decided or a turn refutes one.
 
@@ -50,7 +54,6 @@ def search_natively(
         deadline: the `time.monotonic` at which to stop.
         budget: is charged for the work.
         first_turn_only: stop after a turn whose cost is linear in the size of each partition.
-        repeatable: an operation that never returns may take effect many times. No order is then reported.
 
     Returns:
         None if the runtime is missing, or cannot express a call.
@@ -62,12 +65,56 @@ def search_natively(
     if (histories := _encode(parts)) is None or (library := native_library()) is None:
         return None
     is_large = len(parts) > 1 and (not first_turn_only or len(histories.kinds) >= _THREADS_FROM)
-    with closing(Linearizer(library, histories, usable_cores() if is_large else 1, repeatable=repeatable)) as search:
+    with closing(Linearizer(library, histories, usable_cores() if is_large else 1)) as search:
         sizes = np.diff(histories.starts)
         nodes_per_operation = _NODES_PER_OPERATION
         while _run_turn(search, nodes_per_operation, max_nodes, sizes, deadline, budget) and not first_turn_only:
             nodes_per_operation = min(nodes_per_operation * _GROWTH_PER_TURN, max_nodes)
         return _results(parts, search, histories.starts)
+
+
+class NativeTrials:
+    """Tests many relaxations of one object's history, whose calls are translated only once."""
+
+    def __init__(self, library: "ctypes.CDLL", histories: ObjectHistories) -> None:
+        self._library = library
+        self._histories = histories
+
+    @staticmethod
+    def of(part: Partition) -> "NativeTrials | None":
+        """Return None if the history is very short, or if the native search does not apply."""
+        if len(part) < NATIVE_FROM or (histories := _encode([part])) is None or (library := native_library()) is None:
+            return None
+        return NativeTrials(library, histories)
+
+    def refute(
+        self, required: Sequence[int], relaxed: Sequence[int], max_nodes: int, budget: WorkBudget, *, repeatable: bool
+    ) -> bool:
+        """Return whether some operations are shown to have no linearization, whichever relaxed ones take effect.
+
+        Raises:
+            BudgetExhausted: the work budget ran out.
+        """
+        whole = self._histories
+        indices = np.array([*required, *relaxed])
+        returned = whole.returned[indices]
+        returned[len(required) :] = NEVER
+        order = indices.argsort()
+        indices = indices[order]
+        histories = ObjectHistories(
+            np.array([0, len(indices)]),
+            whole.initial_states,
+            whole.transitions,
+            whole.kinds[indices],
+            whole.called[indices],
+            returned[order],
+            repeatable,
+        )
+        with closing(Linearizer(self._library, histories, 1)) as search:
+            search.begin_turn(max_nodes, max_nodes)
+            while steps := search.run(_QUANTUM):
+                budget.spend(steps // _STEPS_PER_WORK_UNIT)
+            return search.results.item(Result.DECISION) == Decision.NOT_LINEARIZABLE
 
 
 def _run_turn(

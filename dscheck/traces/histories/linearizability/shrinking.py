@@ -16,7 +16,7 @@ from dscheck.base.limits import BudgetExhausted, WorkBudget
 from dscheck.base.record import record
 from dscheck.traces.events.arrays import grouped_order, np
 from dscheck.traces.events.history import NEVER
-from dscheck.traces.histories.linearizability.native_search import NATIVE_FROM, search_natively
+from dscheck.traces.histories.linearizability.native_search import NativeTrials
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.linearizability.problem import EncodedHistory
 from dscheck.traces.histories.linearizability.result import PartitionResult
@@ -70,9 +70,11 @@ def shrink(part: Partition, candidates: Sequence[int], budget: WorkBudget | None
     budget = budget or WorkBudget()
     indices = np.asarray(candidates, np.int64)
     by_return = indices[np.argsort(part.ends[indices], kind="stable")].data
-    may_repeat = part.object.finite and part.object.is_native and len(part) >= NATIVE_FROM
-    contradiction = may_repeat and _Shrinking(part, budget, repeatable=True).shrink(by_return)
-    return contradiction or _Shrinking(part, budget, repeatable=False).shrink(by_return)
+    native = NativeTrials.of(part)
+    contradiction = (
+        native and part.object.finite and _Shrinking(part, budget, native, repeatable=True).shrink(by_return)
+    )
+    return contradiction or _Shrinking(part, budget, native, repeatable=False).shrink(by_return)
 
 
 def minimize(kept: list[_Element], suffice: Callable[[list[_Element]], bool]) -> list[_Element]:
@@ -92,11 +94,12 @@ def minimize(kept: list[_Element], suffice: Callable[[list[_Element]], bool]) ->
 
 
 class _Shrinking:
-    def __init__(self, part: Partition, budget: WorkBudget, *, repeatable: bool) -> None:
+    def __init__(self, part: Partition, budget: WorkBudget, native: NativeTrials | None, *, repeatable: bool) -> None:
         self._part = part
         self._budget = budget
         self._repeatable = repeatable
         self._smallest: list[int] = []
+        self._native = native
         calls, kinds = part.distinct_calls
         ends = np.bincount(kinds).cumsum().tolist()
         by_kind = grouped_order(kinds, len(calls)).data
@@ -119,29 +122,27 @@ class _Shrinking:
         count = 1
         while True:
             latest = list(candidates[-count:])
-            if self._is_impossible(latest, NODES_PER_TRIAL if count < len(candidates) else NODES_FOR_FULL_HISTORY):
+            if self._is_impossible(latest, last_chance=count >= len(candidates)):
                 return latest
             if count >= len(candidates):
                 return None
             count *= 2
 
-    def _is_impossible(self, required: Sequence[int], nodes: int = NODES_PER_TRIAL) -> bool:
-        relaxed = self._relaxed(required)
-        indices = np.sort([*required, *relaxed])
-        trial = self._part.select(indices)
-        trial.ends[indices.searchsorted(relaxed)] = NEVER
-        is_refuted = self._refutes(trial, nodes)
+    def _is_impossible(self, required: Sequence[int], *, last_chance: bool = False) -> bool:
+        nodes = NODES_FOR_FULL_HISTORY if last_chance else NODES_PER_TRIAL
+        helpers = self._relaxed(required)
+        if self._native is None:
+            indices = np.sort([*required, *helpers])
+            trial = self._part.select(indices)
+            trial.ends[indices.searchsorted(helpers)] = NEVER
+            is_refuted = LinearizationSearch(EncodedHistory(trial, self._budget)).run(nodes) is False
+        else:
+            self._budget.spend(_WORK_PER_NATIVE_TRIAL + len(required))
+            nodes *= _NATIVE_NODE_FACTOR
+            is_refuted = self._native.refute(required, helpers, nodes, self._budget, repeatable=self._repeatable)
         if is_refuted:
             self._smallest = list(required)
         return is_refuted
-
-    def _refutes(self, trial: Partition, nodes: int) -> bool:
-        if len(self._part) >= NATIVE_FROM:
-            limit = nodes * _NATIVE_NODE_FACTOR
-            if searched := search_natively([trial], limit, budget=self._budget, repeatable=self._repeatable):
-                self._budget.spend(_WORK_PER_NATIVE_TRIAL + len(trial))
-                return searched[0].linearizable is False
-        return not self._repeatable and LinearizationSearch(EncodedHistory(trial, self._budget)).run(nodes) is False
 
     def _relaxed(self, required: Sequence[int]) -> list[int]:
         """Return the other updates that may take effect before the last required operation returns."""
