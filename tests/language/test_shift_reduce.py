@@ -146,7 +146,7 @@ def test_a_corrupt_or_stale_file_is_regenerated(
     content: bytes | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
-    monkeypatch.setattr("dscheck.language.grammar.table_file._IN_PACKAGE", tmp_path / "none")
+    monkeypatch.setattr("dscheck.language.grammar.table_file._IN_PACKAGE", tmp_path / "none" / "grammar.tables")
     file = tmp_path / "dscheck" / "grammar.tables"
     if content is not None:
         file.parent.mkdir()
@@ -156,7 +156,7 @@ def test_a_corrupt_or_stale_file_is_regenerated(
     saved = file.read_bytes()
     tables.cache_clear()
     assert tables() == made
-    assert file.read_bytes() == saved
+    assert file.read_bytes() == saved != content
     assert [name.name for name in file.parent.glob("grammar*")] == ["grammar.tables"]
 
 
