@@ -16,6 +16,7 @@ from tests.support.fixtures.sample_reports import SAMPLES
 
 SPECS = Path(__file__).parents[2] / "specs"
 LANE_NAMES = ".lane-names g:not(.omitted) text.head"
+FONT_PIXELS = "(text) => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a"
 
 
 @pytest.fixture
@@ -71,7 +72,7 @@ def test_the_violating_step_and_the_lane_names_are_in_the_viewport(show, spec, c
         assert len(texts(tab, LANE_NAMES)) == lanes
         assert in_view(tab, LANE_NAMES)
         assert in_view(tab, ".event.here.guilty")
-        assert tab.locator(LANE_NAMES).first.bounding_box()["height"] >= 10
+        assert tab.locator(LANE_NAMES).first.evaluate(FONT_PIXELS) >= 7
 
     for _ in range(3):
         tab.keyboard.press("+")
