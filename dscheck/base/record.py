@@ -10,17 +10,15 @@ for all classes of the same shape; each class gets a copy with its own field nam
 """
 
 import dataclasses
-from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import KW_ONLY, MISSING, Field, FrozenInstanceError, field, fields
-from functools import cache, cached_property
+from functools import cache, cached_property, partial
 from operator import attrgetter
 from types import CodeType, FunctionType, SimpleNamespace
 from typing import Any, NoReturn, TypeVar, dataclass_transform
 
 _Class = TypeVar("_Class")
 _FEW_INSTANCES = 8  # Most classes have no more, and compiling their `__init__` would take a thirtieth of a small check.
-_instances = Counter[type]()
 
 
 @dataclass_transform(frozen_default=True, field_specifiers=(field,))
@@ -53,7 +51,7 @@ def _build_class(declared: type[_Class], **methods: object) -> type[_Class]:
     namespace["__dataclass_params__"] = SimpleNamespace(repr=True, frozen="__setattr__" in methods)
     namespace["__match_args__"] = tuple(definition.name for definition in all_fields.values() if not definition.kw_only)
     namespace["__qualname__"] = declared.__qualname__
-    namespace["__init__"] = _initialise_in_loop
+    namespace["__init__"] = _LazyInit()
     namespace.setdefault("__repr__", _repr)
     metaclass: Any = type(declared)
     return metaclass(declared.__name__, declared.__bases__, namespace | methods)  # type: ignore[no-any-return]
@@ -78,27 +76,42 @@ def _declared_fields(declared: type, namespace: dict[str, Any]) -> Iterator[Any]
 # --- Methods created on demand ---
 
 
-def _initialise_in_loop(self: object, *arguments: object, **named: object) -> None:
-    """Initialise one of the first instances of a class, and install the methods that the class needs by now."""
-    cls: Any = type(self)
+class _LazyInit:
+    """The `__init__` of a class until it has several instances, or until its signature is inspected.
+
+    It also installs `__eq__` and `__hash__`. It changes only its own class, so a subclass keeps its methods.
+    """
+
+    def __set_name__(self, owner: Any, _: str) -> None:
+        self._class = owner
+        self._uses = 0
+
+    def __get__(self, instance: object, owner: type) -> Any:
+        cls = self._class
+        if not self._uses:
+            cls.__eq__, hashed = _make_eq_and_hash([one.name for one in fields(cls) if one.compare])
+            if cls.__hash__ is not None:
+                cls.__hash__ = hashed
+        self._uses += 1
+        if self._uses <= _FEW_INSTANCES and isinstance(instance, cls):
+            return partial(_initialise_in_loop, cls, instance)
+        cls.__init__ = _make_init(cls)
+        return cls.__init__.__get__(instance, owner)
+
+
+def _initialise_in_loop(cls: Any, self: Any, /, *arguments: object, **named: object) -> None:
     definitions = cls.__dataclass_fields__
-    if cls not in _instances:
-        cls.__eq__, hashed = _make_eq_and_hash([name for name in definitions if definitions[name].compare])
-        if cls.__hash__ is not None:
-            cls.__hash__ = hashed
-    _instances[cls] += 1
     values = dict(zip(cls.__match_args__, arguments, strict=False), **named)
     has_surplus = len(values) < len(arguments) + len(named)
     for name, definition in definitions.items():
         if name not in values and (definition.default is not MISSING or _has_factory(definition)):
             values[name] = definition.default_factory() if definition.default is MISSING else definition.default
-    if _instances[cls] > _FEW_INSTANCES or has_surplus or values.keys() != definitions.keys():
-        cls.__init__ = _make_init(cls)  # It also reports wrong arguments.
-        cls.__init__(self, *arguments, **named)
+    if has_surplus or values.keys() != definitions.keys():
+        cls.__init__(self, *arguments, **named)  # The compiled method reports the wrong arguments.
         return
     for name, value in values.items():
         object.__setattr__(self, name, value)
-    if hasattr(self, "__post_init__"):
+    if hasattr(cls, "__post_init__"):
         self.__post_init__()
 
 

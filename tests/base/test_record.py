@@ -5,6 +5,7 @@ import pickle
 from collections.abc import Callable
 from dataclasses import KW_ONLY, FrozenInstanceError, astuple, dataclass, field, fields, is_dataclass, replace
 from functools import cached_property
+from inspect import signature
 from pprint import pformat
 from typing import Any
 
@@ -191,3 +192,23 @@ def test_record_inherits_fields() -> None:
     assert [field.name for field in fields(above(right=3))] == ["left", "right"]
     assert (above(5).left, above().right) == (5, 2)
     assert above() == above(1, 2) != above(1, 3)
+
+
+def test_subclass_keeps_its_own_methods() -> None:
+    class Diagonal(_copied(Point)):
+        def __init__(self, at):
+            super().__init__(at, at)
+
+        def __eq__(self, other):
+            return self.x == other
+
+        __hash__ = None
+
+    points = [Diagonal(at) for at in range(3 * _FEW_INSTANCES)]
+    assert points == [point.y for point in points] == list(range(3 * _FEW_INSTANCES))
+
+
+def test_signature_names_the_fields_before_the_first_instance() -> None:
+    point = _copied(Point)
+    assert list(signature(point).parameters) == list(signature(STANDARD["Point"]).parameters)
+    assert point(1) == point(1)
