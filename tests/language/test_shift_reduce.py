@@ -157,7 +157,7 @@ def test_a_corrupt_or_stale_file_is_regenerated(
     tables.cache_clear()
     assert tables() == made
     assert file.read_bytes() == saved != content
-    assert [name.name for name in file.parent.glob("grammar*")] == ["grammar.tables"]
+    assert [name.name for name in file.parent.glob("grammar.*")] == ["grammar.tables"]
 
 
 def test_an_unwritable_cache_is_tolerated(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
