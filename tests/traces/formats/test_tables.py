@@ -274,3 +274,11 @@ def test_a_unit_in_the_header_goes_with_whole_numbers() -> None:
 
 def test_start_and_end_in_different_units_are_doubted() -> None:
     assert "ms and us" in one("client,op,value,start (ms),end (us)\n1,write,1,10,20000\n").unit_doubt
+
+
+@pytest.mark.parametrize(("value", "exit_code"), [("1.23457E+15", 2), ("1.5E+03", 0), ("7", 0)])
+def test_an_id_that_a_spreadsheet_rounded_is_refused(tmp_path, value, exit_code):
+    (table := tmp_path / "calls.csv").write_text(
+        f"client,op,arg,result,start,end\n1,put,{value},,1,2\n2,get,,{value},3,4"
+    )
+    assert dscheck.verify(table).exit_code() == exit_code

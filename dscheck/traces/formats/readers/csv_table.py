@@ -182,6 +182,7 @@ _KIND_CELLS = frozenset(("kind", kind) for kind in ("send", "recv", "invoke", "o
 _ERRORS = frozenset(
     ("#N/A", "#NV", "#REF!", "#BEZUG!", "#VALUE!", "#WERT!", "#DIV/0!", "#NAME?", "#NULL!", "#NUM!", "#ZAHL!")
 )
+_ROUNDED = lazy_pattern(r"-?\d[.,]\d{1,5}E\+(?:1[1-9]|[2-9]\d)")  # Excel saves 12 digits or more like this.
 
 
 def looks_like(head: str, name: str) -> str | None:
@@ -323,7 +324,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: boo
                 skipped.add(start)
                 continue
             source.doubt(start, "names the columns again, in another way", Cause.AMBIGUOUS)
-        skipped.watch_for_loss(start, ", ".join(filter(None, cells)))
+        skipped.watch_for_loss(start, text := ", ".join(filter(None, cells)))
         if len(cells) < len(columns) or any(cells[len(columns) :]):
             raise TraceError(
                 Place(source.name, start),
@@ -334,7 +335,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: boo
         for at, name in namesakes:
             if _TRUTH.get(cells[at], cells[at]) != row.get(name, ""):
                 skipped.doubt(start, f"gives `{name}` two values", Cause.AMBIGUOUS)
-        if is_native and not _ERRORS.isdisjoint(cells):
+        if is_native and ("E+" in text or not _ERRORS.isdisjoint(cells)):
             _refuse_errors(dict(zip(columns, cells, strict=False)), Place(source.name, start))
         yield start, TextRecord(row)
 
@@ -389,9 +390,12 @@ def _repeats(cells: Sequence[str], names: Sequence[str]) -> bool:
 
 
 def _refuse_errors(row: Mapping[str, str], place: Place) -> None:
-    """Refuse a spreadsheet error value, such as `#REF!`, in a column that a check reads."""
+    """Refuse what a spreadsheet has put in place of a value that a check reads: `#REF!`, or a rounded number."""
     for name, cell in row.items():
         field = name.partition(".")[0]
         if cell in _ERRORS and (field in FIELDS or field in FIELDS_OF_OPERATIONS):
             message = f"`{name}` holds {cell}, a spreadsheet error value"
             raise TraceError(place, message, "the cell was evaluated as a formula; import the column as text")
+        if field in ("key", "value", "result") and _ROUNDED.fullmatch(cell):
+            message = f"`{name}` holds {cell}, a number that a spreadsheet has rounded"
+            raise TraceError(place, message, "use the original file, or import the column as text")
