@@ -338,7 +338,7 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     spans = []
     before = ""
     for name, value, in_span, words in pairs_in(text, written):
-        is_former = name in record and before.lower().lstrip(",;( ") in _FORMER  # `term=2 previous term=1`
+        is_former = before.lower().lstrip(",;( ") in _FORMER and text.count(f"{name}=") > 1  # `term=2 previous term=1`
         key, before = f"previous_{name}" if is_former else name, words
         if in_span:
             spans.append((key, value))

@@ -60,7 +60,7 @@ _WHOLE_NUMBER = lazy_pattern(r"\s*(\d{1,18})(?:\.0)?\s*", re.ASCII)
 # These fields repeat their values. Only scalars are valid in them, so records can share the result of a conversion.
 RECURRING = frozenset({"node", "role", "term", "lock", "hold", "kind", "f"})
 typed_once = lru_cache(maxsize=1024, typed=True)(typed)
-_SHORT_WORDS = frozenset({"role", "term", "hold", "lc", "vc", "dot", "siblings", "vars"})
+_SHORT_WORDS = frozenset({"term", "hold", "lc", "vc", "dot", "siblings", "vars"})
 _COMMON_WORDS = frozenset({"src", "seq", "peer", "args", "op", "msg"})
 # Capitals in these two are left to the aliases, which look at the value: `TERM=xterm` is not a term.
 _ANY_CASE = frozenset({*FIELDS, *FIELDS_OF_OPERATIONS, *NESTED_FIELDS} - {"role", "term"})
@@ -70,7 +70,6 @@ _DATE_OR_UNIX_TIME = lazy_pattern(r"\d:\d\d|(?<![\d.])\d{10}|\de\+?\d")
 _PROSE = lazy_pattern(r"[^\d ]+ \D+")
 _STRUCTURED = lazy_pattern(r"[\[{]|-\d|\w+\((?:\d|true|false)|\w+:\d+,")  # an overflow, `Some(3)` or `a:2,b:1`
 _REFUSED_MESSAGE = lazy_pattern(r"(?i)\b(?:reject|ignor|drop|den[iy])[\w -]*(?:request|message|response|reply) from ")
-_SERVER_NAME = lazy_pattern(r"(?!s\d|k\ds|etcd|sqlite).*(?:\d|-[a-z]\Z)")  # pg-2 or db-a, unlike a kind of storage
 _YEAR_LAST = lazy_pattern(r" \d{4}\Z")  # ctime
 _DURATION = lazy_pattern(r"0?0:\d\d:[\d.]+")  # Python's timedelta and .NET's TimeSpan, or a time just after midnight
 
@@ -422,10 +421,8 @@ def _is_foreign(key: str, value: Any, record: Mapping[str, Any]) -> bool:
     """Return whether a key has the application's meaning, as in `term=shoes` for a search or `lc=en_US` for a locale.
 
     That is so if its value does not suit the field, and no other key makes an event of the record. The term of a
-    refused message is its sender's, and a proxy logs the role of its `backend`.
+    refused message is its sender's.
     """
-    if key == "role":
-        return "term" not in record and _SERVER_NAME.match(str(record.get("backend"))) is not None
     if key == "term" and "role" not in record and _REFUSED_MESSAGE.search(message_text(record)):
         return True
     if isinstance(value, dict | list) or is_valid(key, value) or _STRUCTURED.match(str(value)):
@@ -450,9 +447,7 @@ def conversion_of(
     other = native["other"]
     is_name = key in ("peer", "op", "msg") and isinstance(value, str | int)
     has_entries = any(start.removesuffix(".") in native for start in DOTTED_FIELDS)
-    if key in _SHORT_WORDS - {"role", "term"} and (
-        key in other or EVENT_FIELDS.intersection(native) <= {key, "seq", "action"}
-    ):
+    if key in _SHORT_WORDS - {"term"} and (key in other or EVENT_FIELDS.intersection(native) <= {key, "seq", "action"}):
         return None
     if key == "kind" or (key in _COMMON_WORDS and not is_name) or has_entries or "other" in other or key == "other":
         return None

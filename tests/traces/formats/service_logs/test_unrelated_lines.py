@@ -71,16 +71,13 @@ def test_action_without_a_node_prevents_acceptance_by_a_spec(tmp_path, line, out
         (["node=a role=leader term=2", "node=b role=follower term=2 (was role=leader)"], "unknown"),
         (["node=a role=leader term=1", "node=b role=leader term=2 after term=1"], "unknown"),
         (["node=a role=leader term=1", "node=b role=leader term=1", "node=c role=leader term=2 term=1"], "rejected"),
-        (["node=p1 role=primary backend=pg-1", "node=p2 role=primary backend=pg-1", "node=p1 role=replica"], "unknown"),
+        (["node=a role=leader term=5", "node=b role=leader old term=4 new term=5"], "rejected"),
+        (["node=a role=leader term=4", "node=b role=leader old term=4 new term=5"], "accepted"),
+        (["node=a role=leader", "node=a role=follower backend=redis:6379", "node=b role=leader"], "accepted"),
         (
-            ["node=a role=leader", "node=a role=replica backend=pg-2", "node=b role=leader", "node=a role=follower"],
+            ["node=a role=leader", "node=b role=leader backend=redis-0", "node=a role=follower"],
             "rejected",
         ),
-        (
-            ["node=a role=leader backend=s3", "node=b role=leader backend=s3", "node=a role=follower backend=s3"],
-            "rejected",
-        ),
-        (["node=a role=leader term=1 backend=pg-1", "node=b role=leader term=1 backend=pg-1"], "rejected"),
         (
             [
                 "node=a kind=invoke f=write value=1",
@@ -92,7 +89,7 @@ def test_action_without_a_node_prevents_acceptance_by_a_spec(tmp_path, line, out
         ),
     ],
 )
-def test_field_of_another_server_or_moment_is_not_the_nodes_own(tmp_path, lines, outcome):
+def test_other_fields_of_a_line_do_not_hide_its_role_or_term(tmp_path, lines, outcome):
     text = "".join(f"time=2026-03-14T10:00:0{at}.120Z level=info msg=noted {line}\n" for at, line in enumerate(lines))
     (log := tmp_path / "app.log").write_text(text)
     assert dscheck.verify(log).outcome == outcome
