@@ -56,7 +56,7 @@ class RecordedVariables:
             elif observations := self._by_process(short, value):
                 yield from observations
             else:
-                self._ignore(f"`{name}`, which is not a variable of {'the spec' if actor else 'one process'}")
+                self._ignore(f"`{name}`, which is not a variable of {actor[0] if actor else 'one process'}")
 
     def slot(self, actor: Actor, name: str) -> int | None:
         """Return the slot of a variable. The name may be qualified with a node or a process."""

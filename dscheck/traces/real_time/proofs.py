@@ -116,7 +116,7 @@ def contradiction(system: TimeSystem, steps: Sequence[ProofStep]) -> Fault:
         (step,) = demands
         if step.why is BoundKind.DELAY_MIN:
             blamed, since, took = events[step.source], events[step.target], -step.most - by
-            seen = f"at most {duration(took)} after" if took > 0 else f"at least {duration(-took)} before"
+            seen = f"at most {duration(took)} after" if took >= 0 else f"at least {duration(-took)} before"
             expected = f"at least {duration(-step.most)} after it" if step.most else "after it"
         else:
             blamed, since = events[step.target], events[step.source]
