@@ -274,6 +274,10 @@ def skipped_field_notes(trace: Trace) -> Iterator[Assumption]:
     if (kinds_of(events, ("ok",)) & ~_by_clients(events)).any():
         text = f"`{FAULT_INJECTOR}` is taken for a fault injector, so its operations are not checked."
         yield Assumption(AssumptionKind.SCOPE, text, [Subject.OPERATIONS])
+    if (with_arguments := kinds_of(events, OPERATION_KINDS) & marks_of(events, "arguments")).any():
+        place = events[int(with_arguments.argmax())].place
+        text = f"No check of a history reads `args` ({place}). Record the argument in `value`, and the object in `key`."
+        yield Assumption(AssumptionKind.READING, text, [Subject.OPERATIONS])
     if (with_token := events.with_other_fields(REVISION_FIELDS) & marks_of(events, "holds")).any():
         name = next(name for name in REVISION_FIELDS if name in events[int(with_token.argmax())].other)
         yield Assumption(AssumptionKind.SCOPE, f"Fencing is not checked: no check compares `{name}`.", [Subject.LOCKS])

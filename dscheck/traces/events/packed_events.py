@@ -35,6 +35,7 @@ from dscheck.traces.events.recorded_values import SCALAR_TYPES, fast_decode, fro
 MAX_RESTORABLE_EVENTS = 50_000  # Up to this length, unread fields are set aside instead of being dropped.
 # Variables that the checks read even without a spec, and the event attributes that they stand for.
 CHECKED_VARIABLES = {"lock": "lock", "hold": "holds", "role": "role", "term": "term"}
+ROLE_SYNONYMS = ("state", "is_leader")  # variables that may name a leader, but are only reported
 RESULT_FIELDS = ("result", "ret", "output", "response")  # where a log may put a result that belongs in `value`
 REVISION_FIELDS = ("revision", "mod_revision", "version", "token")  # fields in which a store numbers its updates
 FINAL = "final?"  # marks the reads that Jepsen makes after the system has had time to converge
@@ -51,7 +52,7 @@ CHECKED_OTHER_FIELDS = (
     "observes",
 )  # what checks without a spec read of `other`
 _CHECKED_ENTRIES = {
-    "variables": frozenset({*CHECKED_VARIABLES, REPORTED_LEADER, "group", *GROUP_SYNONYMS}),
+    "variables": frozenset({*CHECKED_VARIABLES, *ROLE_SYNONYMS, REPORTED_LEADER, "group", *GROUP_SYNONYMS}),
     "before": frozenset({*CHECKED_VARIABLES, REPORTED_LEADER}),
     "other": frozenset(CHECKED_OTHER_FIELDS),
 }

@@ -16,7 +16,7 @@ from dscheck.traces.causality.happens_before import has_unrecorded_causes
 from dscheck.traces.causality.known_order import DECLARE_SKEW, KnownOrder, certain_order, too_close
 from dscheck.traces.causality.time_intervals import has_declared_error, recorded_intervals, unclear_at_ties
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.packed_events import marks_of
+from dscheck.traces.events.packed_events import kinds_of, marks_of
 from dscheck.traces.exclusion.checker import (
     BY_LINES,
     HAS_GAPS,
@@ -94,6 +94,11 @@ def lease_assumptions(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> I
     released = released_sections(trace, locks)
     if untimed := sum(not all(at is None or timed[at] for at in (one.start, one.end)) for one in released):
         yield from limitations(f"The length of {counted(untimed, 'section')} is not checked in full, for lack of `ts`.")
+    starts = {one.start for one in sections}
+    renewals = [one.end for one in sections if one.end is not None and one.end != one.start and one.end in starts]
+    for kind in ("fail", "info"):
+        if kinds_of(trace.events, (kind,))[renewals].any():
+            yield Assumption(AssumptionKind.READING, f"An event with `kind: {kind}` and `hold: true` renews a lease.")
     if any(_has_handover(trace, of_lock) for of_lock in locks.values()):
         yield BY_LINES
     if trace.header.gaps:

@@ -4,14 +4,14 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.causality.time_intervals import truncated_clocks
 from dscheck.traces.checks.claims import field_value, with_unchecked_claims
-from dscheck.traces.checks.elections import group_of, has_falling_term
+from dscheck.traces.checks.elections import group_of, has_falling_term, may_lead
 from dscheck.traces.durations import NANOSECONDS, has_unit, in_unit
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import EVERYWHERE, GROUP_NAMES, REPORTED_LEADER, Event, Fact, Trace, is_observation
-from dscheck.traces.events.packed_events import CHECKED_VARIABLES, marks_of, nodes_in, packed
+from dscheck.traces.events.packed_events import CHECKED_VARIABLES, ROLE_SYNONYMS, marks_of, nodes_in, packed
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.header_fields import has_durations, header_value, header_with_field
@@ -109,6 +109,7 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
         return trace  # Only conformance can check such states.
     names: set[str] = set()
     unreadable: dict[str, Event] = {}  # the first event for each variable
+    notes: dict[str, Assumption] = {}
     for index in marks_of(trace.events, "variables").nonzero()[0].tolist():
         event = trace.events[index]
         for name, value in _checked_variables(event).items():
@@ -119,6 +120,11 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
         if _has_reported_leader(event):
             names.add(REPORTED_LEADER)
         names.update(_group_variables(event))
+        for name in _unread_leaderships(event, words):
+            text = f"No check reads the variable `{name}` ({event.place}). Record a leader in `role`."
+            notes.setdefault(name, Assumption(AssumptionKind.SCOPE, text, [Subject.ROLES]))
+    if notes:
+        trace = replace(trace, notes=(*trace.notes, *notes.values()))
     if names:
         promoted = _map_events(trace, _promoted)
         # Terms without roles would make the result unknown, so they are read only if they show a violation.
@@ -132,6 +138,14 @@ def with_promoted_variables(trace: Trace, words: Mapping[str, str]) -> Trace:
         else:
             trace = replace(trace, notes=(*trace.notes, text))
     return with_unchecked_claims(trace, words, reads_variables=True)
+
+
+def _unread_leaderships(event: Event, words: Mapping[str, str]) -> list[str]:
+    """Return the variables that say that an event's node leads, although it has no `role`."""
+    if event.role is not None or "role" in event.variables:
+        return []
+    values = ((name, plain(event.variables[name])) for name in ROLE_SYNONYMS if name in event.variables)
+    return [name for name, value in values if (may_lead(str(value), words) if name == "state" else value)]
 
 
 def _checked_variables(event: Event) -> dict[str, str | int | None]:

@@ -177,10 +177,13 @@ class Stores:
         is_read = names_a_read(event.function)
         # A client may read a stale version, and so may an event with a context.
         is_held = event.node in self._writes.replicas and not self._trace.has_context[index]
-        if is_held and event.dot is None and index not in self._writes.indices:
+        if event.dot is None and index not in self._writes.indices:
             for node, (number, entry, cause) in store.greatest.items():
                 if number > version.vector.get(node, 0):
-                    return not_above(BACKWARDS, event, version, cause, entry)
+                    if is_held:
+                        return not_above(BACKWARDS, event, version, cause, entry)
+                    if not is_read:  # It may be a replica that never writes.
+                        self._trace.unconfirmed.append(event)
         as_written = partial(self._writes.as_written, key)
         if is_read and self._writes.summarises(key, version, [as_written(entry) for entry, _ in store.seen]):
             store.merges[nonzero(version.vector)] = HeldVersions(event, (version,))

@@ -208,7 +208,9 @@ def _spelling(key: Hashable) -> str:
 
 
 def transaction_caveats(transactions: OperationTable, assumed: Assumptions) -> Iterator[str]:
-    """Yield a sentence on keys that are spelled alike, and one on an initial value that may have missed its key."""
+    """Yield a sentence on each way in which the keys of transactions may have been misread."""
+    if len(transactions.grouped_by("key").representatives) > 1:
+        yield "The transactions differ in `key`, but are assumed to use one database."
     recorded = (result if isinstance(result, list | tuple) else argument for argument, result in transactions.values())
     steps = (step for value in recorded if isinstance(value, list | tuple) for step in value)
     keys = dict.fromkeys(frozen(step[1]) for step in steps if isinstance(step, list | tuple) and len(step) == 3)
