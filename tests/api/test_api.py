@@ -21,6 +21,7 @@ def recorded_calls(monkeypatch, samples):
     return calls
 
 
+@pytest.mark.second_tier
 def test_printed_report_matches_the_command_line(recorded_calls, golden):
     report = dscheck.check("specs/mutex.dsc")
     golden("broken.txt", f"{report}\n")

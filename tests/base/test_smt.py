@@ -51,6 +51,7 @@ def test_a_resource_limit_makes_z3_give_up():
         smt.check(hard_solver(lambda context: smt.new_core_solver(context, rlimit=1000)))
 
 
+@pytest.mark.second_tier
 def test_the_default_limit_of_a_timing_query_counts_cpu_time():
     constraints = pigeonhole()
     solver = Solver([], QueryDeadline(0.3, "the query", counts_cpu_time=True))

@@ -86,6 +86,7 @@ def test_the_header_names_the_spec_and_check(folder, dscheck):
     assert dscheck("verify", "runs/a.jsonl")[0] == 0
 
 
+@pytest.mark.second_tier
 def test_duplicates_are_allowed_where_the_network_makes_them(folder, dscheck):
     spec = SPECS / "centralized_lock.dsc"
     command = ("simulate", spec, "--set", "network.duplicate=1", "--check", "unfair", "-o", "a.jsonl", "--steps", 9)

@@ -151,6 +151,7 @@ def at_a_terminal(body):
     return process.communicate(timeout=600)[0], seen, process.returncode
 
 
+@pytest.mark.second_tier
 @pytest.mark.skipif(sys.platform == "win32", reason="pseudo-terminals")
 def test_live_progress_line_is_erased():
     out, seen, code = at_a_terminal(SEARCHES)

@@ -26,6 +26,7 @@ for system in (ricart_agrawala(3), *ZOO.values()):
 """
 
 
+@pytest.mark.second_tier
 def test_the_source_is_the_same_in_every_process() -> None:
     texts = set()
     for seed in ("1", "2", "3"):

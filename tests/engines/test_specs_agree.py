@@ -25,6 +25,7 @@ def checks() -> list[Any]:
     return one_in(16, found, (f"{path.stem}-{name}" for path, name in found))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("entry", OTHERS, ids=lambda entry: entry.name)
 @pytest.mark.parametrize(("path", "name"), checks())
 def test_engines_agree_on_specs(entry: EngineEntry, path: Path, name: str) -> None:

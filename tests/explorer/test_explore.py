@@ -135,6 +135,7 @@ def test_truncated_search_is_unknown(server):
     assert server.execute({"run": "set=N=4&set=network.duplicate=3", "nearest": "false"})["error"].startswith("unknown")
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("path", one_in(8, [(spec,) for spec in SPECS], [spec.stem for spec in SPECS]))
 def test_no_action_is_both_offered_and_refused(path):
     source, random, address = SourceFile.read(path), Random(1), RunLink()

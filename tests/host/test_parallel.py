@@ -78,6 +78,7 @@ def deaf(number):
     works_for_long(number)
 
 
+@pytest.mark.second_tier
 def test_the_kernel_kills_a_task_that_ignores_the_alarm(monkeypatch):
     """The limit is a few seconds of CPU time, independent of this process's time budget."""
     monkeypatch.setattr(module, "_WORKER_CPU_SECONDS", 0.1)

@@ -16,6 +16,7 @@ from tests.support.fixtures.parsing import parse_text
 from tests.support.generators.syntax_trees import expressions, remarks, specs
 
 
+@pytest.mark.second_tier
 @settings(max_examples=40, deadline=None)
 @given(specs)
 def test_formatting_preserves_the_spec_tree(spec: syntax.Spec) -> None:
@@ -51,6 +52,7 @@ def nested() -> Iterator[str]:
                 yield first + "".join(part + after for part, after in zip(parts, rest, strict=True))
 
 
+@pytest.mark.second_tier
 def test_nested_expressions_keep_necessary_parentheses() -> None:
     spec = parse_text("protocol P\n" + "".join(f"final: {expression}\n" for expression in nested()))
     assert parse_text(format_syntax(spec)) == spec
@@ -59,6 +61,7 @@ def test_nested_expressions_keep_necessary_parentheses() -> None:
 REMARKS = ["# a", "   # b", "\n# c\n", "\n        # d\n\n", "\n\n\n    # e\n    # f\n", "  ", "\n\n"]
 
 
+@pytest.mark.second_tier
 @settings(max_examples=60, deadline=None)
 @given(specs, st.data())
 def test_comments_anywhere_survive(spec: syntax.Spec, data: st.DataObject) -> None:

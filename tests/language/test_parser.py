@@ -155,6 +155,7 @@ def nodes(node: object) -> Iterator[object]:
             yield from nodes(getattr(node, field.name))
 
 
+@pytest.mark.second_tier
 def test_the_grammar_has_no_conflict() -> None:
     Lark(
         GRAMMAR.read_text(encoding="utf-8"),

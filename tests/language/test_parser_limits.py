@@ -89,6 +89,7 @@ def test_no_text_makes_the_parser_fail(text: str) -> None:
     parse_or_refuse(text)
 
 
+@pytest.mark.second_tier
 @settings(max_examples=100, deadline=None)
 @given(st.integers(0, len(SPEC)), st.integers(0, 12), st.sampled_from(["", *WORDS, *SIGNS, *LAYOUT]))
 def test_no_edit_of_a_spec_makes_the_parser_fail(start: int, length: int, new: str) -> None:

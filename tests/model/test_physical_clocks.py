@@ -53,6 +53,7 @@ def agrees_with_brute_force(seed, max_states):
     return found is not None
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("first_seed", "max_states", "wanted"),
     [(0, 2_000, 2), *(pytest.param(seed, 15_000, 200, marks=pytest.mark.slow) for seed in range(0, 2000, 400))],

@@ -84,6 +84,7 @@ def test_verdicts_agree_with_the_translation(seeds):
     assert_verdicts_of_the_translation(seeds, MAX_ORACLE_STATES)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [pytest.param((70,), id="distinguishing"), *seed_blocks(fast=1, slow=75)])
 def test_a_restart_with_another_fault_agrees_with_the_translation(seeds):
     assert_verdicts_of_the_translation(seeds, 4 * MAX_ORACLE_STATES, restarts=True)

@@ -120,6 +120,7 @@ def test_every_expression_and_statement_is_generated():
     assert never_generated(wanted, chain([random_clients(0, "register")[0]], temporal, timed, texts)) == set()
 
 
+@pytest.mark.second_tier
 def test_every_declaration_is_generated():
     node_types = set(get_args(syntax.Declaration)) - NEVER_LOWERED
     wanted = [variant for node_type in node_types for variant in variants_of(node_type)]

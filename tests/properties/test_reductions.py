@@ -40,6 +40,7 @@ def truths(system: System, state: State) -> list[object]:
     return found
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=12, slow=100))
 def test_normalisation_changes_no_step_and_no_property(seeds) -> None:
     clocked = [system for system in systems(seeds, Features(stamps=True, depth=1)) if layout_of(system).clocked]
@@ -71,6 +72,7 @@ def assert_commutes_with_normalisation(system: System) -> None:
         }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(fast=12, slow=300))
 def test_permutations_map_steps_to_steps(seeds) -> None:
     # No failures: which of several failures a quantifier reports may depend on the order of the processes.

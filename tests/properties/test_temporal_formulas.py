@@ -45,6 +45,7 @@ def assert_agreement(texts):
     assert seen[False]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(2, 30, size=15))
 def test_verdicts_on_cyclic_protocols_match_the_oracle(seeds):
     assert_agreement(random_cyclic_spec(seed, 6) for seed in seeds)

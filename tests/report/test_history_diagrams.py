@@ -106,6 +106,7 @@ def assert_consistent(timeline):
                 assert bars.rights[first] < bars.lefts[second]
 
 
+@pytest.mark.second_tier
 def test_timelines_of_random_histories_agree_with_brute_force():
     alternatives = 0
     for seed in range(60):

@@ -183,6 +183,7 @@ def test_the_short_form_says_that_an_expected_run_may_not_be_the_shortest():
     assert re.findall(r"(?m)^MET +(\w+).*may not be the shortest", text) == ["d"]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", ["peterson", "centralized_lock"])
 def test_brief_counterexamples_give_the_same_short_report(name):
     path = examples_folder() / f"{name}.dsc"

@@ -89,6 +89,7 @@ def test_every_event_and_every_message_is_reported(diagram, width):
         assert max(map(display_width, text.splitlines())) <= max(width, display_width(text.splitlines()[0]))
 
 
+@pytest.mark.second_tier
 @given(diagrams())
 def test_diagram_has_a_dot_per_event_and_an_arrowhead_per_message(diagram):
     text = diagram_as_text(diagram, width=1000)
@@ -98,6 +99,7 @@ def test_diagram_has_a_dot_per_event_and_an_arrowhead_per_message(diagram):
     assert text.count("✗") + text.count("…") == len(diagram.arrows) - len(received)
 
 
+@pytest.mark.second_tier
 @given(diagrams())
 def test_the_row_of_an_arrow_is_that_of_its_receiver_or_just_above(diagram):
     rows = diagram_as_text(diagram, width=1000).splitlines()

@@ -5,6 +5,7 @@ import re
 from dataclasses import replace
 from xml.etree.ElementTree import fromstring
 
+import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
@@ -102,6 +103,7 @@ def assert_outputs_agree(report, fails, is_incomplete):
         assert differences_as_text(trace_samples.report(trace_samples.trace(trace_samples.RIGHT_CLOCKS)), report)[1]
 
 
+@pytest.mark.second_tier
 @settings(max_examples=150)
 @given(check_reports() | trace_reports())
 @example((trace_samples.report(trace_samples.trace(trace_samples.RIGHT_CLOCKS), interrupted=True), False, True))

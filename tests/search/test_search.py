@@ -182,6 +182,7 @@ def test_an_interrupt_ends_the_search_without_losing_what_was_found() -> None:
     assert exploration.statistics.states == 101
 
 
+@pytest.mark.second_tier
 def test_the_observer_is_notified_at_most_five_times_a_second() -> None:
     updates: list[Progress] = []
 

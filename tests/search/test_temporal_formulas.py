@@ -142,6 +142,7 @@ def test_a_scenario_says_that_it_does_not_check_a_formula():
     assert check.notes == ("not checked: f; a scenario checks only safety properties",)
 
 
+@pytest.mark.second_tier
 @engines
 def test_a_large_automaton_stops_at_the_timeout(engine):
     system = COUNTER.replace("0..3 = 0", "0..40 = 0")

@@ -108,6 +108,7 @@ def test_check_is_met_with_the_recorded_counts(name: str, check: str, request: p
     assert report_from_json(report_as_json(report), "saved.json") == report
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", dict(BLOCKS))
 def test_block_results_round_trip(name: str) -> None:
     report = dscheck.check(SPECS / f"{name}.dsc", checks=[block for owner, block in BLOCKS if owner == name])
@@ -124,6 +125,7 @@ def test_recorded_counts_have_no_stale_row() -> None:
 SMALL_CHECKS = [check for check in CHECKS if states_on_record(*check) <= SMALL and not check[1].startswith("all")]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "check"), one_in(3, SMALL_CHECKS, map("-".join, SMALL_CHECKS)))
 def test_the_reference_semantics_gives_the_same_counts(name: str, check: str) -> None:
     if any(note.startswith(("convex hull", "zone inclusion")) for note in run_check(name, check).notes):

@@ -7,6 +7,8 @@ import weakref
 from datetime import datetime
 from itertools import count
 
+import pytest
+
 from dscheck.host.interpreter import gc_unfrozen
 from dscheck.testing import patching
 
@@ -44,6 +46,7 @@ def test_an_interrupt_at_any_call_leaves_nothing_patched():
     assert state() == before
 
 
+@pytest.mark.second_tier
 def test_a_search_of_the_heap_does_not_find_frozen_garbage():
     """Each simulation would otherwise divert the functions that all earlier ones have left behind."""
 

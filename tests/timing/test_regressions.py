@@ -154,6 +154,7 @@ def test_repeated_subconditions_do_not_blow_up() -> None:
     assert values(solve_block("\n".join(lines))) == {"w": "possible", "v": "not always"}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("count", [10, pytest.param(30, marks=pytest.mark.slow)])
 def test_the_extremes_of_a_sum_of_many_cases_are_found(count: int) -> None:
     lines = ["at s", *(f"at e{number} after s by [{number % 3}, {5 + number}]" for number in range(count))]

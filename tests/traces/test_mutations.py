@@ -63,6 +63,7 @@ def numbers_are_whole(events: Sequence[Event]) -> bool:
     )
 
 
+@pytest.mark.second_tier
 @settings(deadline=None, max_examples=120)
 @given(disturbed(), st.sampled_from(ORDERS), st.booleans())
 def test_sequence_and_order_mutations_are_detected_exactly(events: list[Event], order: OrderKind, gaps: bool) -> None:
@@ -95,6 +96,7 @@ def _certain_causes(events: Sequence[Event]) -> nx.DiGraph:
     return graph
 
 
+@pytest.mark.second_tier
 @settings(deadline=None, max_examples=120)
 @given(disturbed(), st.sampled_from(ORDERS), st.booleans(), st.booleans(), st.booleans())
 def test_message_mutations_are_detected_exactly(

@@ -27,6 +27,7 @@ def test_every_recorded_run_has_its_row() -> None:
     assert sorted(name for name, _ in ROWS) == sorted(path.name for path in (ROOT / "traces").glob("*.json"))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("name", "command"), ROWS, ids=[name for name, _ in ROWS])
 def test_recorded_run_is_reproducible(name: str, command: str) -> None:
     run = subprocess.run(

@@ -129,6 +129,7 @@ def test_assumption_does_not_hide_violations(case: Case, engine: str) -> None:
     assert check.assuming == ("lease",)
 
 
+@pytest.mark.second_tier
 def test_engines_agree_on_counts() -> None:
     for case in CASES.values():
         text = spec(case.condition, ALL.format(case.settings), kind=case.kind)

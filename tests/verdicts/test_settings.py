@@ -83,6 +83,7 @@ def test_a_sweep_without_members_is_an_error():
     assert "the sweep 3..LIMIT is empty" in [diagnostic.message for diagnostic in file.diagnostics]
 
 
+@pytest.mark.second_tier
 def test_a_proof_shows_the_faults_that_only_larger_instances_have():
     (result,) = dscheck.check_text(
         f"{BROADCAST}check c: N = every, faults.down = (N - 1) / 3 expect holds\n", engine="definition"

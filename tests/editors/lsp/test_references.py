@@ -29,6 +29,7 @@ invariant n: A.n == 0 or B.mode == idle
 """
 
 
+@pytest.mark.second_tier
 def test_references_and_rename_follow_one_binding(client):
     client.open(TEXT)
     found = client.at("references", TEXT, "A.^n", context={"includeDeclaration": False})

@@ -51,6 +51,7 @@ def text_of(span, text):
     return line[2 * span["start"]["character"] : 2 * span["end"]["character"]].decode("utf-16-le")
 
 
+@pytest.mark.second_tier
 def test_a_valid_spec_has_no_problems(client):
     assert client.open(SPEC) == []
 

@@ -145,6 +145,7 @@ def test_an_unknown_result_suggests_resume(tmp_path: Path, capsys: pytest.Captur
     assert f"next      dscheck resume '{folder}'" in capsys.readouterr().out
 
 
+@pytest.mark.second_tier
 def test_each_check_has_its_own_folder(tmp_path: Path) -> None:
     spec = tmp_path / "two.dsc"
     spec.write_text(
@@ -201,6 +202,7 @@ def test_resume_without_a_checkpoint_is_an_error(tmp_path: Path, error_of: Calla
     assert "holds no checkpoints" in error_of("resume", tmp_path / "nowhere")
 
 
+@pytest.mark.second_tier
 def test_a_folder_is_not_used_twice(saved: Path, error_of: Callable[..., str]) -> None:
     assert f"continue with `dscheck resume {saved}`" in error_of(*CHECK, saved)
     with (saved / "lock").open() as file:

@@ -158,6 +158,7 @@ def lengths(result):
     return {name: violation.length for name, violation in result.violations.items()}
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("setup", one_in(3, [(setup,) for setup in SETUPS], map(str, SETUPS)))
 def test_states_are_widened_during_the_search(setup, tmp_path):
     system = system_of(WIDENING)

@@ -69,6 +69,7 @@ def test_hundreds_of_generated_protocols(name):
     assert generated((random_spec(seed, FEATURE_SETS[name]) for seed in seeds), 3_000) > 50
 
 
+@pytest.mark.second_tier
 def test_records_with_collections_inside():
     assert generated(map(nested_protocol, range(8)), 2_000) >= 4
 
@@ -204,6 +205,7 @@ process A:
 }
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("name", TOO_MUCH)
 def test_a_huge_step_ends_at_an_interpreter_limit_or_the_timeout(name):
     request = Request(

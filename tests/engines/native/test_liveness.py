@@ -119,6 +119,7 @@ def test_steps_that_change_nothing_are_counted_and_prevent_a_deadlock(fair: str)
         assert (summary(found), found.fired) == (summary(expected), expected.fired)
 
 
+@pytest.mark.second_tier
 def test_lassos_do_not_depend_on_the_number_of_workers() -> None:
     properties = (
         "eventually worked: exists c in Client: c.done == 3",
@@ -166,6 +167,7 @@ def test_a_run_may_stutter_at_the_depth_limit() -> None:
         assert found.outcomes["two"] is Outcome.VIOLATED
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("kind", ["timeout", "interrupt", "memory"])
 @pytest.mark.parametrize(
     ("workers", "call"), [(1, "lasso"), pytest.param(2, "rule_out_lassos", marks=pytest.mark.second_tier)]
@@ -216,6 +218,7 @@ sys.exit(run(sys.argv[1:]))
 """
 
 
+@pytest.mark.second_tier
 def test_a_real_interrupt_waits_for_c() -> None:
     command = [sys.executable, "-c", INTERRUPTED, "check", str(LOCK), "--engine", "native", "--set", "WORK=9"]
     command += ["--workers", "1"]

@@ -94,6 +94,7 @@ def test_a_bug_that_needs_many_processes_is_not_proved(bug, run_check, tmp_path,
     assert "spec.proofs.json no longer proves it; regenerate it with --certify" in result["notes"]
 
 
+@pytest.mark.second_tier
 def test_one_added_invariant_turns_unknown_into_proved(run_check, monkeypatch):
     monkeypatch.setattr(parameterized, "AFTER", parameterized.BEFORE)
     result = run_check(REFERENDUM)
@@ -104,6 +105,7 @@ def test_one_added_invariant_turns_unknown_into_proved(run_check, monkeypatch):
     )
 
 
+@pytest.mark.second_tier
 def test_an_unknown_result_names_only_the_invariant_that_fails(run_check, monkeypatch):
     disable_instance_search(monkeypatch, 1)
     result = run_check(protocol("readers_writers") + "invariant few: readers < 3\ninvariant last: readers >= 0\n")

@@ -31,6 +31,7 @@ def solved_specs(first_seed):
             yield text, check.properties
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("first_seed", "specs"), [(0, 2), pytest.param(1_000, 50, marks=pytest.mark.slow)], ids=["few", "many"]
 )

@@ -109,6 +109,7 @@ def by_enumeration(actions):
     return (min(probabilities), most_likely), (min(costs), inf if is_unbounded else max(costs))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 200), marks=pytest.mark.slow)], ids=["few", "many"])
 def test_fractions_are_exact_and_bounds_enclose_them(seeds):
     finite = 0

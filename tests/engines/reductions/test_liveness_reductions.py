@@ -93,6 +93,7 @@ def compare(seeds):
     return seen
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", seed_blocks(10, 1000, 100))
 def test_reduced_and_unreduced_searches_agree_on_generated_protocols(seeds):
     seen = compare(seeds)

@@ -114,6 +114,7 @@ def test_a_checkpoint_of_merged_zones_resumes_with_the_same_counts(reduce, tmp_p
     assert (part.met, resumed.met, counts(resumed)) == (None, True, counts(whole))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "seeds",
     [range(3), *(pytest.param(range(n, n + 100), marks=pytest.mark.slow) for n in range(100_000, 100_500, 100))],

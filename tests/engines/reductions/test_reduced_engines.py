@@ -55,6 +55,7 @@ def test_symmetry_reduction(text):
     assert agree(systems(text)[0], "symmetry", WAYS)
 
 
+@pytest.mark.second_tier
 def test_partial_order_reduction():
     assert agree(ricart_agrawala(), "order", WAYS[:-1])
 

@@ -242,6 +242,7 @@ def test_an_inapplicable_reduction_gives_its_reason(options, reason):
         CheckOptions(**options)
 
 
+@pytest.mark.second_tier
 def test_generated_protocols_agree():
     assert agree("symmetry", range(30)) > 14
 

@@ -71,6 +71,7 @@ def test_breadth_first_search_misses_a_deep_bug():
     assert run("expect violates low", search="bfs", max_states=50_000).met is None
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("search", ["guided", "auto"])
 def test_the_search_for_a_shorter_run_is_cut_off(search):
     result = run("only = {low, sane} expect holds", search=search, timeout=120)

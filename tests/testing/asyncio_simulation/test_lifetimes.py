@@ -14,6 +14,7 @@ from dscheck import SimulationUnknown
 from tests.support.fixtures.asyncio_systems import explore_node
 
 
+@pytest.mark.second_tier
 def test_a_job_waits_for_the_lock_of_a_condition_that_predates_the_test():
     condition = threading.Condition()  # It stores the bound `acquire` of its lock.
 
@@ -107,6 +108,7 @@ def test_a_retrieved_exception_frees_the_variables_of_its_job():
     explore_node(lambda node: asyncio.wait_for(main(), 1), bound=0, samples=0)
 
 
+@pytest.mark.second_tier
 @pytest.mark.filterwarnings("ignore::DeprecationWarning")
 def test_the_policy_returns_the_loop_of_the_node():
     async def main(node):

@@ -41,6 +41,7 @@ def with_servers(client, count=1):
     return scenario
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("make", [uuid.uuid1, lambda: uuid.uuid1(clock_seq=1)])
 def test_uuid1_is_unique_and_follows_virtual_time(make):
     async def main(node):

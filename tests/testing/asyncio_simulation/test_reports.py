@@ -23,6 +23,7 @@ async def wait_forever():
     await asyncio.Event().wait()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("server", [False, True])
 def test_a_node_that_returns_in_no_run_is_named_with_its_line(server):
     async def sometimes(node):
@@ -135,6 +136,7 @@ def test_a_failure_shows_only_the_output_of_its_run(fails, capsys, caplog):
     assert caplog.text.count("logged") > 3
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("action", "phrase"),
     [

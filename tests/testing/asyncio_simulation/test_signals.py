@@ -27,6 +27,7 @@ def interrupt_from_outside(number):
         pass
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("in_job", [False, True])
 @pytest.mark.parametrize("error", [KeyboardInterrupt(), pytest.fail.Exception("time is up"), TimeoutError()])
 def test_the_exception_of_an_outer_handler_ends_the_simulation(error, in_job):

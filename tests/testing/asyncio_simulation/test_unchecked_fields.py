@@ -38,6 +38,7 @@ def notes_of(usual, skewed, **options):
     return "\n".join(line for line in result.notes if not line.startswith("not simulated"))
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("skewed", "name"),
     [

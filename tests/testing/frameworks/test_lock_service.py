@@ -56,11 +56,13 @@ def recorded_log(adapter):
     return adapter.log
 
 
+@pytest.mark.second_tier
 def test_service_conforms_to_its_spec(adapter, tmp_path):
     run_state_machine_as_test(machine(adapter, tmp_path / "x.jsonl"), settings=DRIVEN)
     assert not (tmp_path / "x.jsonl").exists()
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("bug", [BUGS[0], *(pytest.param(bug, marks=pytest.mark.slow) for bug in BUGS[1:])])
 def test_a_bug_is_found_by_driving(adapter, tmp_path, bug):
     saved = tmp_path / "failure.jsonl"

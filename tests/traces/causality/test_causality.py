@@ -26,6 +26,7 @@ from tests.support.generators.executions import (
 ACCEPTED, REJECTED, NOT_ASKED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED, TraceOutcome.NOT_ASKED
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(), st.randoms(use_true_random=False))
 def test_valid_clocks_are_accepted_in_any_line_order(events: list[Event], random) -> None:

@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 import networkx as nx
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -14,6 +15,7 @@ from tests.support.generators.executions import causes, executions, trace_of, wi
 ACCEPTED, REJECTED = TraceOutcome.ACCEPTED, TraceOutcome.REJECTED
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(executions(16))
 def test_delivery_order_agrees_with_pairwise_comparison(events: list[Event]) -> None:

@@ -78,6 +78,7 @@ def test_timestamps_refute_a_delivery_beyond_the_declared_skew(skew, outcome):
     assert dscheck.verify(lines, checks="delivery", skew=skew).outcome == outcome
 
 
+@pytest.mark.second_tier
 def test_fifo_with_retransmissions_agrees_with_brute_force():
     for seed in range(150):
         rng = random.Random(seed)

@@ -155,6 +155,7 @@ def mutated(draw: st.DrawFn) -> list[Event]:
     return renumbered(events)
 
 
+@pytest.mark.second_tier
 @settings(deadline=None, max_examples=150)
 @given(mutated())
 def test_store_trace_is_rejected_exactly_if_no_execution_produces_it(events: list[Event]) -> None:

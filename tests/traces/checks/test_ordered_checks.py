@@ -113,6 +113,7 @@ def test_causality_is_unknown_if_a_clock_grows_without_any_delivery():
     assert finding_of("causality", records, sends_only=True).outcome is ACCEPTED
 
 
+@pytest.mark.second_tier
 def test_causality_never_rejects_a_valid_run_with_missing_fields():
     for seed in range(300):
         rng = random.Random(seed)
@@ -243,6 +244,7 @@ def test_linearizability_uses_each_source_of_order(name):
     assert finding.outcome is outcome, finding.reason
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("ids", ["none", "reused", "generated"])
 def test_linearizability_never_rejects_a_valid_history_within_its_skew(ids):
     outcomes = set()

@@ -36,6 +36,7 @@ def test_events_that_constrain_the_spec_differently_are_in_different_classes(dif
     assert EventClasses([event, equal, replace(event, **different)]).class_of == [0, 0, 2]
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("spec", "check", "seeds"),
     [

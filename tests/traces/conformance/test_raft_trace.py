@@ -237,6 +237,7 @@ def changed(trace: Trace, at: int, event: Event) -> Trace:
 SEEDS = range(4)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in SEEDS[1:])])
 def test_a_simulated_run_is_a_behaviour(seed: int) -> None:
     found = conforms(simulated(seed), simulated_system(), steps=simulated_steps())

@@ -62,6 +62,7 @@ def built(records):
     return tuple(builder.event(record, Place("run.jsonl", line)) for line, record in enumerate(records, 1))
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(RECORDS)
 def test_columns_round_trip_events(records):
@@ -75,6 +76,7 @@ def test_columns_round_trip_events(records):
     assert matrix.tolist() == [[(event.vector or {}).get(name, 0) for name in "ca"] for event in events]
 
 
+@pytest.mark.second_tier
 @settings(deadline=None)
 @given(RECORDS, RECORDS, st.randoms())
 def test_reordering_and_joining_keep_clocks_and_unread_fields(first, second, rng):

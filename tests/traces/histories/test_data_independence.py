@@ -53,6 +53,7 @@ def interpretation(trace, options):
     return parts, prepared.evidence, prepared.counts, prepared.assumptions
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(200), pytest.param(range(200, 3000), marks=pytest.mark.slow)], ids=len)
 def test_shapes_preserve_calls_counts_and_omissions(seeds, monkeypatch):
     for seed in seeds:

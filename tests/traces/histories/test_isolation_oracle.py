@@ -244,12 +244,14 @@ def compare(seeds, history, **options):
     return strengths
 
 
+@pytest.mark.second_tier
 @sweep(120, 4_000)
 def test_unique_values_agree_with_brute_force(seeds):
     strengths = compare(seeds, small_history)
     assert len(strengths) >= (13 if len(seeds) > 1_000 else 9)
 
 
+@pytest.mark.second_tier
 @sweep(40, 2_000)
 def test_repeated_values_agree_with_brute_force(seeds):
     strengths = compare(
@@ -264,6 +266,7 @@ def always_pruned(monkeypatch):
     monkeypatch.setattr(levels, "_TRIAL_WORK_PER_EDGE", 0)
 
 
+@pytest.mark.second_tier
 @sweep(40, 2_000)
 @pytest.mark.usefixtures("always_pruned")
 def test_pruning_agrees_with_brute_force(seeds, monkeypatch):

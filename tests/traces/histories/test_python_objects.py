@@ -100,6 +100,7 @@ def test_a_parameter_called_key_joins_the_keys_into_one_object():
         dscheck.assert_linearizable(sequential_trace(*puts, ("b", "size", None, 1)), Store)
 
 
+@pytest.mark.second_tier
 def test_a_class_agrees_with_the_built_in_model():
     class Lock:
         holder = None

@@ -43,6 +43,7 @@ CALL = st.one_of(
 )
 
 
+@pytest.mark.second_tier
 @given(st.lists(CALL, min_size=1, max_size=8))
 @settings(max_examples=120, deadline=None)
 def test_check_agrees_with_brute_force(calls: Calls) -> None:
@@ -111,6 +112,7 @@ def orders(operations: tuple[Operation, ...]) -> bool:
     return goes_on(frozenset(), {})
 
 
+@pytest.mark.second_tier
 @given(st.lists(st.tuples(CALL, st.booleans()), min_size=1, max_size=6))
 @settings(max_examples=80, deadline=None)
 def test_an_operation_that_never_returned_may_take_effect_after_what_its_process_did_next(

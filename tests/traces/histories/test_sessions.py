@@ -47,6 +47,7 @@ def session_calls(draw: st.DrawFn) -> list[tuple[str, str, Any]]:
     return draw(st.permutations([*writes, *draw(st.lists(read, max_size=5))]))
 
 
+@pytest.mark.second_tier
 @given(session_calls())
 @settings(max_examples=150, deadline=None)
 def test_check_agrees_with_brute_force(calls: list[tuple[str, str, Any]]) -> None:

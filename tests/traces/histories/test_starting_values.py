@@ -106,6 +106,7 @@ def test_history_with_a_header_starts_empty(tmp_path):
     assert verify(tmp_path, in_sequence(*FILLED), header=[{"format": "dscheck-trace/1"}]).outcome == "rejected"
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(("last", "outcome"), [(1999, "accepted"), (-1, "rejected")])
 def test_long_history_has_an_initial_value_per_key(tmp_path, last, outcome):
     calls = [read(-1), read(-2, "y")]
@@ -155,6 +156,7 @@ def random_calls(rng):
     return calls
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("check", CHECKS[:2])
 @pytest.mark.parametrize("count", [60, pytest.param(1000, marks=pytest.mark.slow)])
 def test_verdict_agrees_with_brute_force(tmp_path, check, count):

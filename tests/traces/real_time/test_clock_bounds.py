@@ -71,6 +71,7 @@ def test_constraints_have_a_solution_or_a_negative_cycle(bounds: Bounds, data: s
         assert len(set(cycle)) == len(cycle)
 
 
+@pytest.mark.second_tier
 @settings(max_examples=60, deadline=None)
 @given(timed())
 def test_the_verdict_is_that_of_z3(given_: tuple[Trace, ClockModel]) -> None:

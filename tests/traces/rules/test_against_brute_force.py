@@ -152,6 +152,7 @@ def compare(seed: int, folder: Path) -> str:
     return finding.outcome.value
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 3060), marks=pytest.mark.slow)], ids=len)
 def test_verdicts_agree_with_all_interleavings(seeds: range, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     outcomes: Counter[str] = Counter()
