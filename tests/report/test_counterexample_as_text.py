@@ -30,7 +30,7 @@ def test_multicast_messages_share_a_line():
     assert [line for line in lines if "M(" in line] == [
         "1  N[0] go  sends M(1) to N[1], N[2]",
         "sends M(2) to N[1]",
-        "drops M(2) to N[2]",
+        "sends M(2) to N[2] (dropped)",
         "in flight: M(1) from N[0] to N[1], N[2] · M(2) from N[0] to N[1]",
     ]
 

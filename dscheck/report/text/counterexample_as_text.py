@@ -31,7 +31,7 @@ _DEFAULTS = frozenset({"0", "false", "none", "{}", "[]"})
 _MAX_INDENT_DEPTH = 12  # Deeper levels of an explanation are not indented further.
 _VERB = {
     "sent": ("sends", "to"),
-    "dropped": ("drops", "to"),
+    "dropped": ("sends", "to"),
     "received": ("receives", "from"),
     "lost": ("loses", "to"),
     "duplicated": ("duplicates", "to"),
@@ -373,7 +373,8 @@ def _messages(events: Iterable[MessageEvent]) -> Iterator[str]:
     for (message, kind), same in groupby(events, key=lambda event: (event.message, event.kind)):
         verb, preposition = _VERB.get(kind, (kind, "to"))
         others = [event.sender if preposition == "from" else event.receiver for event in same]
-        yield f"{verb} {message} {preposition} {_process_range(others)}"
+        fate = " (dropped)" if kind == "dropped" else ""
+        yield f"{verb} {message} {preposition} {_process_range(others)}{fate}"
 
 
 def _process_range(processes: list[str]) -> str:
