@@ -101,6 +101,8 @@ class HistoryWindow:
         if lines:
             notice += f" The explanation also uses earlier operations, at line{'s' * (len(lines) > 1)} "
             notice += f"{', '.join(lines)}."
+        if self._timeline.impossible is not None:
+            notice += " What is faded comes after the violation."
         return f"{notice} {AXIS_NOTE}"
 
     def _x(self, x: float) -> float:
