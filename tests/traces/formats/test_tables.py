@@ -276,9 +276,28 @@ def test_start_and_end_in_different_units_are_doubted() -> None:
     assert "ms and us" in one("client,op,value,start (ms),end (us)\n1,write,1,10,20000\n").unit_doubt
 
 
-@pytest.mark.parametrize(("value", "exit_code"), [("1.23457E+15", 2), ("1.5E+03", 0), ("7", 0)])
-def test_an_id_that_a_spreadsheet_rounded_is_refused(tmp_path, value, exit_code):
-    (table := tmp_path / "calls.csv").write_text(
-        f"client,op,arg,result,start,end\n1,put,{value},,1,2\n2,get,,{value},3,4"
-    )
-    assert dscheck.verify(table).exit_code() == exit_code
+CALLS = "client,op,arg,result,start,end\n1,put,{0},,1,2\n1,put,{1},,3,4\n2,get,,{1},5,6\n2,get,,{1},7,8"
+MESSAGES = "node,kind,msg,peer\na,send,{0},b\na,send,{1},b\nb,recv,{0},a\nb,recv,{1},a"
+ROLES = "node,role,term,value\na,leader,1,{0}\nb,leader,2,{1}"
+CALL_COLUMNS = "node = client\nf = op\nvalue = arg\nresult = result\ncall = start\nreturn = end"
+
+
+@pytest.mark.parametrize(
+    ("rows", "mapping", "first", "second", "exit_code"),
+    [
+        (CALLS, None, "1.23457E+15", "1.23457E+15", 2),
+        (CALLS, None, "1E+12", "1E+12", 2),
+        (CALLS, None, "1.79012345678901E+018", "1.79012345678901E+018", 2),
+        (CALLS, None, "1.7901234567890125e+18", "1.7901234567890125e+18", 2),  # pandas, in a column with blanks
+        (CALLS, CALL_COLUMNS, "1.23457E+15", "1.23457E+15", 2),
+        (MESSAGES, None, "1.23457E+15", "1.23457E+15", 2),
+        (CALLS, None, "1.5E+12", "2.5E+12", 0),
+        (CALLS, None, "1.5E+03", "1.5E+03", 0),
+        (MESSAGES, None, "1.5E+12", "2.5E+12", 0),
+        (ROLES, None, "1.5E+12", "1.5E+12", 0),
+    ],
+)
+def test_ids_that_rounding_made_equal_are_refused(tmp_path, rows, mapping, first, second, exit_code):
+    (table := tmp_path / "run.csv").write_text(rows.format(first, second))
+    (rules := tmp_path / "run.map").write_text(mapping or "")
+    assert dscheck.verify(table, mapping=rules if mapping else None).exit_code() == exit_code

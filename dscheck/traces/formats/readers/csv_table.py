@@ -182,7 +182,7 @@ _KIND_CELLS = frozenset(("kind", kind) for kind in ("send", "recv", "invoke", "o
 _ERRORS = frozenset(
     ("#N/A", "#NV", "#REF!", "#BEZUG!", "#VALUE!", "#WERT!", "#DIV/0!", "#NAME?", "#NULL!", "#NUM!", "#ZAHL!")
 )
-_ROUNDED = lazy_pattern(r"-?\d[.,]\d{1,5}E\+(?:1[1-9]|[2-9]\d)")  # Excel saves 12 digits or more like this.
+_ROUNDED = lazy_pattern(r"-?\d(?:[.,]\d+)?[Ee]\+0?(?:1[1-9]|[2-9]\d)")  # Excel rounds from 12 digits on.
 
 
 def looks_like(head: str, name: str) -> str | None:
@@ -217,6 +217,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     reader = MappedReader(source.name, options, table.native_record, point=point, columns=columns)
     _skip_title(source, table, reader.skipped)
     rows = _rows(source, table, reader.skipped, is_native=not reader.mapping.rules)
+    rows = _with_distinct_ids(rows, _read_columns(table, mapping), source.name)
     for name, field in columns if reader.mapping.is_partial else ():
         parts = (other for other in table.fields if other.startswith(f"{field}.") and other not in mapping.replaced)
         if field in ("vc", "vv") and field not in mapping.replaced and any(parts):
@@ -240,10 +241,15 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     return (trace,)
 
 
+def _read_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
+    """Return the name of each column that may be read, with the field that it supplies."""
+    by_default = zip(table.names, table.fields, strict=True) if mapping.is_partial else ()
+    return [(name, field) for name, field in by_default if field not in mapping.fields] + mapping.sources
+
+
 def _time_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
     """Return the name and the field of each column that supplies timestamps or their errors."""
-    by_default = zip(table.names, table.fields, strict=True) if mapping.is_partial else ()
-    columns = [(name, field) for name, field in by_default if field not in mapping.fields] + mapping.sources
+    columns = _read_columns(table, mapping)
     if all(field != "ts" for _, field in columns):
         columns = [(name, SYNONYMS.get(field, field)) for name, field in columns]
     present = {field for name, field in columns if name in table.names} | (mapping.names & {"f"})
@@ -272,6 +278,25 @@ def _with_shown_units(rows: _Rows, column: str, units: list[str]) -> _Rows:
         if number := _NUMBER.fullmatch(row.get(column, "")):
             unit = unix_unit(int(number[1])) or ("s" if (number[2] or "").strip("0") else units[0])
             units += [unit] if unit not in units else []
+        yield line, row
+
+
+def _with_distinct_ids(rows: _Rows, columns: Sequence[tuple[str, str]], file: str) -> _Rows:
+    """Yield the rows, but refuse two of one kind whose ids may be equal only because they were rounded.
+
+    Spreadsheets round long numbers, and so does pandas in a column with blanks. A stale read would then pass.
+    """
+    fields = ("msg", "key", "value") if any(field == "f" for _, field in columns) else ("msg",)
+    ids = sorted({name for name, field in columns if field in fields})
+    kinds = [name for name, field in columns if field in ("kind", "f")]
+    first: dict[tuple[str, ...], int] = {}
+    for line, row in rows:
+        for name in ids:
+            if "+" in (cell := row.get(name, "")) and _ROUNDED.fullmatch(cell):
+                earlier = first.setdefault((name, cell, *(row.get(kind, "") for kind in kinds)), line)
+                if earlier != line:
+                    message = f"`{name}` holds {cell}, as in line {earlier}: rounding may have made two ids equal"
+                    raise TraceError(Place(file, line), message, "use the original file, or import the column as text")
         yield line, row
 
 
@@ -324,7 +349,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: boo
                 skipped.add(start)
                 continue
             source.doubt(start, "names the columns again, in another way", Cause.AMBIGUOUS)
-        skipped.watch_for_loss(start, text := ", ".join(filter(None, cells)))
+        skipped.watch_for_loss(start, ", ".join(filter(None, cells)))
         if len(cells) < len(columns) or any(cells[len(columns) :]):
             raise TraceError(
                 Place(source.name, start),
@@ -335,7 +360,7 @@ def _rows(source: Source, table: Table, skipped: SkippedLines, *, is_native: boo
         for at, name in namesakes:
             if _TRUTH.get(cells[at], cells[at]) != row.get(name, ""):
                 skipped.doubt(start, f"gives `{name}` two values", Cause.AMBIGUOUS)
-        if is_native and ("E+" in text or not _ERRORS.isdisjoint(cells)):
+        if is_native and not _ERRORS.isdisjoint(cells):
             _refuse_errors(dict(zip(columns, cells, strict=False)), Place(source.name, start))
         yield start, TextRecord(row)
 
@@ -390,12 +415,9 @@ def _repeats(cells: Sequence[str], names: Sequence[str]) -> bool:
 
 
 def _refuse_errors(row: Mapping[str, str], place: Place) -> None:
-    """Refuse what a spreadsheet has put in place of a value that a check reads: `#REF!`, or a rounded number."""
+    """Refuse a spreadsheet error value, such as `#REF!`, in a column that a check reads."""
     for name, cell in row.items():
         field = name.partition(".")[0]
         if cell in _ERRORS and (field in FIELDS or field in FIELDS_OF_OPERATIONS):
             message = f"`{name}` holds {cell}, a spreadsheet error value"
             raise TraceError(place, message, "the cell was evaluated as a formula; import the column as text")
-        if field in ("key", "value", "result") and _ROUNDED.fullmatch(cell):
-            message = f"`{name}` holds {cell}, a number that a spreadsheet has rounded"
-            raise TraceError(place, message, "use the original file, or import the column as text")
