@@ -75,7 +75,7 @@ _STACK_LINE = lazy_pattern(
 )
 _NEVER_DATES = frozenset({"node", "lock", "key", "value", "result", "group"})
 _CASELESS_KEY = lazy_pattern(r"(?:new|raft)?[_.-]?(?:role|state)|kind|hold|f|action|level", re.IGNORECASE)
-_FORMER = ("previous", "prev", "old")
+_FORMER = lazy_pattern(r"(?i)(?<![\w-])(?:previous|prev|old)\Z")  # as in `term=2 previous term=1`
 _STREAMS = ("stdout", "stderr")
 _MAX_PYTHON_LITERAL = 100_000  # characters; Python's parser needs far more memory than its input
 
@@ -336,9 +336,9 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     record.written = written = dict[str, str]()
     record.repeated = repeated = set[str]()
     spans = []
-    before = ""
+    before = text.partition("=")[0].rpartition(" ")[0]  # the words before a key
     for name, value, in_span, words in pairs_in(text, written):
-        is_former = before.lower().lstrip(",;( ") in _FORMER and text.count(f"{name}=") > 1  # `term=2 previous term=1`
+        is_former = before and _FORMER.search(before) and text.count(f"{name}=") > 1
         key, before = f"previous_{name}" if is_former else name, words
         if in_span:
             spans.append((key, value))

@@ -73,6 +73,8 @@ def test_action_without_a_node_prevents_acceptance_by_a_spec(tmp_path, line, out
         (["node=a role=leader term=1", "node=b role=leader term=1", "node=c role=leader term=2 term=1"], "rejected"),
         (["node=a role=leader term=5", "node=b role=leader old term=4 new term=5"], "rejected"),
         (["node=a role=leader term=4", "node=b role=leader old term=4 new term=5"], "accepted"),
+        (["node=a role=leader term=5", "node=b role=leader won election (old term=4, new term=5)"], "rejected"),
+        (["node=a role=leader term=4", "node=b role=leader won election, old term=4, new term=5"], "accepted"),
         (["node=a role=leader", "node=a role=follower backend=redis:6379", "node=b role=leader"], "accepted"),
         (
             ["node=a role=leader", "node=b role=leader backend=redis-0", "node=a role=follower"],
@@ -92,4 +94,13 @@ def test_action_without_a_node_prevents_acceptance_by_a_spec(tmp_path, line, out
 def test_other_fields_of_a_line_do_not_hide_its_role_or_term(tmp_path, lines, outcome):
     text = "".join(f"time=2026-03-14T10:00:0{at}.120Z level=info msg=noted {line}\n" for at, line in enumerate(lines))
     (log := tmp_path / "app.log").write_text(text)
+    assert dscheck.verify(log).outcome == outcome
+
+
+@pytest.mark.parametrize(("term", "outcome"), [(4, "accepted"), (5, "rejected")])
+def test_a_line_may_begin_with_the_old_term(tmp_path, term, outcome):
+    (log := tmp_path / "app.log").write_text(
+        f"2026-03-14 10:00:00,120 INFO raft: elected node=a role=leader term={term}\n"
+        "2026-03-14 10:00:01,120 INFO raft: elected, old term=4 new term=5 node=b role=leader\n"
+    )
     assert dscheck.verify(log).outcome == outcome
