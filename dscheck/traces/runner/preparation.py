@@ -145,7 +145,11 @@ def _unread_leaderships(event: Event, words: Mapping[str, str]) -> list[str]:
     if event.role is not None or "role" in event.variables:
         return []
     values = ((name, plain(event.variables[name])) for name in ROLE_SYNONYMS if name in event.variables)
-    return [name for name, value in values if (may_lead(str(value), words) if name == "state" else value)]
+    return [
+        name
+        for name, value in values
+        if (isinstance(value, str) and may_lead(value, words) if name == "state" else value)
+    ]
 
 
 def _checked_variables(event: Event) -> dict[str, str | int | None]:

@@ -43,6 +43,12 @@ def renewed(kind):
         ({}, [LEADER, {"node": "b", "vars": {"state": "leader"}}], [LEADER | {"vars": {"state": "leader"}}], "`state`"),
         (
             {},
+            [LEADER, {"node": "b", "vars": {"state": "leader"}}],
+            [LEADER, {"node": "b", "vars": {"state": {"leader": "a", "commit": 3}}}],
+            "`state`",
+        ),
+        (
+            {},
             [LEADER, {"node": "b", "vars": {"is_leader": True}}],
             [LEADER, {"node": "b", "vars": {"is_leader": False, "state": "idle"}}],
             "`is_leader`",
