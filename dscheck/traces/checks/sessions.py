@@ -18,12 +18,12 @@ from dscheck.traces.causality.history_order import in_program_order
 from dscheck.traces.checks.definition import TraceCheck
 from dscheck.traces.checks.histories import finish_by_program_order, prepare, with_initial_values
 from dscheck.traces.events.event import Trace
-from dscheck.traces.events.history import Operation
+from dscheck.traces.events.history import READ, Operation
 from dscheck.traces.finding import Fault, TraceFinding, TraceOutcome, accepted, assuming, limitations, rejected, unknown
 from dscheck.traces.histories.linearizability.formatting import describe_with_location, key_label, key_prefix, witness
 from dscheck.traces.histories.linearizability.partitioning import Partition
 from dscheck.traces.histories.models.object_type import format_value
-from dscheck.traces.histories.models.registers import EMPTY, READ, WRITE
+from dscheck.traces.histories.models.registers import EMPTY, WRITE
 from dscheck.traces.histories.starting_values import UNSEEN
 from dscheck.traces.options import VerifyOptions
 

@@ -28,6 +28,7 @@ from dscheck.traces.events.recorded_values import Truth, frozen
 FAULT_INJECTOR = "nemesis"  # Jepsen's fault injection process. Its events are not operations.
 OPERATION_KINDS = ("invoke", "ok", "fail", "info")
 TRANSACTION = frozenset({"txn", "transaction"})
+READ = frozenset({"read", "get", "r", "load"})
 COMPARE = frozenset({"cas", "compare-and-set", "compare-and-swap", "compareandset", "compare_and_set"})
 
 ACKNOWLEDGEMENTS = (None, Truth.TRUE, "ok", "OK")  # results that only confirm success

@@ -278,6 +278,7 @@ def test_start_and_end_in_different_units_are_doubted() -> None:
 
 CALLS = "client,op,arg,result,start,end\n1,put,{0},,1,2\n1,put,{1},,3,4\n2,get,,{1},5,6\n2,get,,{1},7,8"
 MESSAGES = "node,kind,msg,peer\na,send,{0},b\na,send,{1},b\nb,recv,{0},a\nb,recv,{1},a"
+ONE_COLUMN = "client,op,value,start,end\n1,put,{0},1,2\n1,put,{1},3,4\n2,get,{1},5,6\n2,get,{1},7,8"
 ROLES = "node,role,term,value\na,leader,1,{0}\nb,leader,2,{1}"
 CALL_COLUMNS = "node = client\nf = op\nvalue = arg\nresult = result\ncall = start\nreturn = end"
 
@@ -292,6 +293,8 @@ CALL_COLUMNS = "node = client\nf = op\nvalue = arg\nresult = result\ncall = star
         (CALLS, CALL_COLUMNS, "1.23457E+15", "1.23457E+15", 2),
         (MESSAGES, None, "1.23457E+15", "1.23457E+15", 2),
         (CALLS, None, "1.5E+12", "2.5E+12", 0),
+        (ONE_COLUMN, None, "1.5e+16", "2.5e+16", 0),
+        (ONE_COLUMN, None, "1.5e+16", "1.5e+16", 2),
         (CALLS, None, "1.5E+03", "1.5E+03", 0),
         (MESSAGES, None, "1.5E+12", "2.5E+12", 0),
         (ROLES, None, "1.5E+12", "1.5E+12", 0),

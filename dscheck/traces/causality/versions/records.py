@@ -11,6 +11,7 @@ from itertools import compress
 from dscheck.traces.causality.versions.comparison import Version, at_most
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Dot, Event
+from dscheck.traces.events.history import READ
 from dscheck.traces.events.packed_events import column_of, kinds_of, marks_of
 from dscheck.traces.events.recorded_values import frozen
 
@@ -18,7 +19,6 @@ VERSION_FIELDS = ("version", "dot", "context", "siblings")
 WRITES = frozenset(
     {"write", "w", "put", "set", "store", "append", "add", "insert", "upsert", "cas", "update", "delete", "remove"}
 )
-_READS = frozenset({"read", "get", "r", "load"})
 
 
 def ends_disagree(call: Event, end: Event, joined: tuple[Event, Event]) -> bool:
@@ -136,7 +136,7 @@ def names_a_write(function: str | None) -> bool:
 @lru_cache
 def names_a_read(function: str | None) -> bool:
     """Return whether `f` denotes a read."""
-    return (function or "").lstrip(":").casefold() in _READS
+    return (function or "").lstrip(":").casefold() in READ
 
 
 def unknown_functions(events: Sequence[Event], invocations: Mapping[int, int]) -> list[str]:
@@ -146,4 +146,4 @@ def unknown_functions(events: Sequence[Event], invocations: Mapping[int, int]) -
     marked[calls] = marked[completions] = marked[calls] | marked[completions]
     recorded = set(compress(column_of(events, "function"), marked))
     names = {name.lstrip(":") or f'"{name}"' for name in recorded if name is not None}
-    return sorted(name for name in names if name.casefold() not in WRITES | _READS)
+    return sorted(name for name in names if name.casefold() not in WRITES | READ)

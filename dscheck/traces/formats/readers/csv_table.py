@@ -16,6 +16,7 @@ from dscheck.base.record import record
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.history import READ
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
@@ -282,7 +283,7 @@ def _with_shown_units(rows: _Rows, column: str, units: list[str]) -> _Rows:
 
 
 def _with_distinct_ids(rows: _Rows, columns: Sequence[tuple[str, str]], file: str) -> _Rows:
-    """Yield the rows, but refuse two of one kind whose ids may be equal only because they were rounded.
+    """Yield the rows, but refuse two of one kind, other than reads, whose ids may be equal only through rounding.
 
     Spreadsheets round long numbers, and so does pandas in a column with blanks. A stale read would then pass.
     """
@@ -293,8 +294,9 @@ def _with_distinct_ids(rows: _Rows, columns: Sequence[tuple[str, str]], file: st
     for line, row in rows:
         for name in ids:
             if "+" in (cell := row.get(name, "")) and _ROUNDED.fullmatch(cell):
-                earlier = first.setdefault((name, cell, *(row.get(kind, "") for kind in kinds)), line)
-                if earlier != line:
+                kind = [row.get(column, "").lstrip(":").lower() for column in kinds]
+                earlier = first.setdefault((name, cell, *kind), line)
+                if earlier != line and READ.isdisjoint(kind):
                     message = f"`{name}` holds {cell}, as in line {earlier}: rounding may have made two ids equal"
                     raise TraceError(Place(file, line), message, "use the original file, or import the column as text")
         yield line, row

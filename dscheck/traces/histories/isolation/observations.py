@@ -7,11 +7,11 @@ indeterminate transactions are not evidence, and are ignored.
 from collections.abc import Hashable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
-from dscheck.traces.events.history import FAILED, OK, TRANSACTION, Operation, OperationTable
+from dscheck.traces.events.history import FAILED, OK, READ, TRANSACTION, Operation, OperationTable
 from dscheck.traces.histories.isolation.anomalies import NO_STEP, InvalidRead
 from dscheck.traces.histories.linearizability.formatting import key_label
 from dscheck.traces.histories.models.object_type import Assumptions, format_value
-from dscheck.traces.histories.models.registers import EMPTY, READ, WRITE
+from dscheck.traces.histories.models.registers import EMPTY, WRITE
 from dscheck.traces.histories.models.transactions import (
     MULTI_REGISTER,
     MicroOperation,

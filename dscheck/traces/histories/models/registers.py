@@ -11,7 +11,7 @@ from dataclasses import replace
 from enum import Enum
 from typing import Any
 
-from dscheck.traces.events.history import COMPARE, Aspect, Operation
+from dscheck.traces.events.history import COMPARE, READ, Aspect, Operation
 from dscheck.traces.events.recorded_values import Truth, frozen
 from dscheck.traces.histories.models.object_type import (
     Access,
@@ -30,7 +30,6 @@ from dscheck.traces.histories.models.object_type import (
     with_own_numbers,
 )
 
-READ = frozenset({"read", "get", "r", "load"})
 WRITE = frozenset({"write", "put", "set", "w", "store"})
 APPEND = frozenset({"append"})
 DELETE = frozenset({"delete", "del"})

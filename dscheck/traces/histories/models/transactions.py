@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from dscheck.traces.events.event import Event, Place
-from dscheck.traces.events.history import FAULT_INJECTOR, TRANSACTION, Operation, OperationTable
+from dscheck.traces.events.history import FAULT_INJECTOR, READ, TRANSACTION, Operation, OperationTable
 from dscheck.traces.events.packed_events import kinds_of, packed
 from dscheck.traces.events.recorded_values import SCALAR_TYPES, frozen, text_of
 from dscheck.traces.histories.models.object_type import (
@@ -27,7 +27,6 @@ from dscheck.traces.histories.models.object_type import (
 from dscheck.traces.histories.models.registers import (
     APPEND,
     EMPTY,
-    READ,
     WRITE,
     append_function,
     appended,
