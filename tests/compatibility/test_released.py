@@ -96,3 +96,8 @@ def test_certificates_still_prove_their_check():
     process = run("check", "centralized_lock.dsc", "--check", "all", "-v")
     assert process.returncode == 0, process.stderr
     assert "--certify" not in process.stdout
+
+
+@pytest.mark.parametrize("keyword", ["tell", "describe"])
+def test_deviation_takes_both_of_its_released_keywords(keyword):
+    assert str(dscheck.Deviation(**{keyword: lambda: "x differs"})) == "x differs"

@@ -45,9 +45,10 @@ class Deviation(AssertionError):
     The message is computed lazily, because Hypothesis raises hundreds of these while shrinking and prints one.
     """
 
-    def __init__(self, describe: Callable[[], str]) -> None:
-        super().__init__(describe)
-        self._explain = describe
+    def __init__(self, describe: Callable[[], str] = str, *, tell: Callable[[], str] | None = None) -> None:
+        """Take the function that returns the message. `tell` is another name for it."""
+        self._explain = tell or describe
+        super().__init__(self._explain)
         self._message: str | None = None
 
     def __str__(self) -> str:
