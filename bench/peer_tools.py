@@ -116,13 +116,14 @@ def dscheck_report(cost: Cost, engine: str) -> dict[str, Any]:
     return dict(check)
 
 
-def dscheck() -> Tool:
-    """dscheck with one thread and an empty cache."""
+def dscheck(baseline: str | None = None) -> Tool:
+    """dscheck with one thread and an empty cache. `baseline` is the Python of another installation to run instead."""
 
     def prepare(row: Row, folder: Path) -> Ready:
         spec = folder / f"{row.model}.dsc"
         _copied(row.folder / f"{row.model}.dsc", row, "dscheck", spec)
         command = [*dscheck_command(spec, row.settings, "native", 1), *_selection(row)]
+        command[0] = baseline or command[0]
         environment = dscheck_environment(folder / "cache")
         return Ready(command, environment=environment)
 
@@ -130,7 +131,7 @@ def dscheck() -> Tool:
         check = dscheck_report(cost, "native")
         return Answer(check["states"], check["transitions"], check["outcome"] == "violated")
 
-    return Tool("dscheck", None, prepare, answer)
+    return Tool("baseline" if baseline else "dscheck", None, prepare, answer)
 
 
 # --- SPIN ----------------------------------------------------------------------------------------
