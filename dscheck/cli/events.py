@@ -30,7 +30,7 @@ from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.timestamps import LOCAL, NO_YEAR, SECOND, UTC, Timestamp
 from dscheck.traces.input_files import trace_files
 from dscheck.traces.rules.listing import listing
-from dscheck.traces.rules.needs import ENTRY, REPEAT
+from dscheck.traces.rules.needs import INTERNAL_FIELDS
 from dscheck.traces.rules.reading import RuleReader
 from dscheck.traces.runner.verification import unreadable
 
@@ -129,7 +129,7 @@ def _described(event: Event) -> str:
     pairs = (
         f"{name}={value if isinstance(value, str) and ' ' not in value else json.dumps(value, default=str)}"
         for name, value in fields.items()
-        if name not in (ENTRY, REPEAT)
+        if name not in INTERNAL_FIELDS
         and value not in (None, {})
         and (origin or (name, value) != ("action", event.action))
     )

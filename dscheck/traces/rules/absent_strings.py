@@ -8,6 +8,7 @@ from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Val
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.rules.columns import Log
+from dscheck.traces.rules.levels import LevelTest, level_named, level_test
 from dscheck.traces.rules.values import MISSING, used_codes
 
 _MAX_VALUES = 8
@@ -18,6 +19,8 @@ def absent_strings(log: Log, violation: Term, *, is_accepted: bool) -> Iterator[
     absent: defaultdict[Field, list[str]] = defaultdict(list)
     for term in _contributing(violation, is_negated=False) if is_accepted else subterms(violation):
         match term:
+            case Operation("==") if (test := level_test(term)) and _is_understood(log, test):
+                pass
             case Operation("==", (Field() as field, Value() as value) | (Value() as value, Field() as field)):
                 codes = log.field_codes(field)
                 is_string = value.text is not None and not value.is_number
@@ -28,6 +31,12 @@ def absent_strings(log: Log, violation: Term, *, is_accepted: bool) -> Iterator[
         found = listed((f'"{shortened(text)}"' for text in texts), _MAX_VALUES)
         note = f"`{field.name}` is never {' or '.join(dict.fromkeys(strings))}; its values are {found}."
         yield Assumption(AssumptionKind.SCOPE, note)
+
+
+def _is_understood(log: Log, test: LevelTest) -> bool:
+    """Return whether a level occurs, or the field has only the names of other levels."""
+    texts = (log.values.texts[code] for code in used_codes(log.field_codes(test.field)).tolist())
+    return log.column(test).any() or all(map(level_named, texts))
 
 
 def _contributing(term: Term, *, is_negated: bool) -> Iterator[Term]:

@@ -20,9 +20,20 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.timestamps import TimeDefaults
 from dscheck.traces.rules.bounds import Column
 from dscheck.traces.rules.dates import DateReader, Dates
-from dscheck.traces.rules.needs import ENTRY, OTHER_LINE, REPEAT
+from dscheck.traces.rules.levels import KEYS_OF_LOGGERS, LevelTest, Scale, level_named, possible_scales
+from dscheck.traces.rules.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT
 from dscheck.traces.rules.shared_outputs import OWN_NODE
-from dscheck.traces.rules.values import DOTTED_ID, Ranks, Values, as_text, at_path, containing, dotted_ids, paths_in
+from dscheck.traces.rules.values import (
+    DOTTED_ID,
+    Ranks,
+    Values,
+    as_text,
+    at_path,
+    containing,
+    dotted_ids,
+    paths_in,
+    used_codes,
+)
 
 _RECORDS = ("other", "arguments", "variables")  # the attributes of an event that hold fields, by precedence
 
@@ -85,7 +96,7 @@ class Containing(NamedTuple):
     text: str
 
 
-Key = Order | Time | OfField | Ranked | Containing
+Key = Order | Time | OfField | Ranked | Containing | LevelTest
 
 
 class Log:
@@ -139,6 +150,8 @@ class Log:
         self._dates = cache(self._read_dates)
         self._has_dates = cache(self._find_dates)
         self._containing = cache(self._find_substring)
+        self._at_level = cache(self._find_level)
+        self._scales = cache(self._find_scales)
         self._order_column = cache(self._compute_order_column)
         self._time_column = cache(self._compute_time_column)
         self.dotted: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
@@ -181,7 +194,7 @@ class Log:
         for attribute in _RECORDS:
             for fields in map(self._attribute(attribute).__getitem__, indices):
                 names.update(paths_in(fields))
-        return names - {"args", "vars", ENTRY, OWN_NODE, REPEAT}
+        return names - {"args", "vars", OWN_NODE, *INTERNAL_FIELDS}
 
     def _has(self, attribute: str, indices: list[int]) -> bool:
         return attribute not in ("seq", "kind", "place") and bool(self._events.marks(attribute)[indices].any())
@@ -199,6 +212,8 @@ class Log:
                 return ranks.by_code[self.field_codes(field)]
             case Containing(field, text):
                 return self._containing(field.variable.over, field.name, text)
+            case LevelTest(field, level):
+                return self._at_level(field.variable.over, level)
         raise KeyError(key)
 
     # --- Fields ---
@@ -208,6 +223,8 @@ class Log:
         indices = self.index[self.members(over)]
         head, _, rest = name.partition(".")
         sources = [(attribute, name) for attribute in self._records]
+        if over == ALL_LINES and name in OF_LINE:
+            sources.insert(0, ("other", OF_LINE[name]))
         if head in FIELDS:
             sources.append((FIELDS[head][0], rest))
         values = self._values_at(*sources[0], indices)
@@ -260,6 +277,37 @@ class Log:
     def _find_substring(self, over: str, name: str, text: str) -> Column:
         found = np.zeros(self.size)
         found[self.members(over)] = containing(text, self.logged_values(over, name))
+        return found
+
+    def _find_level(self, over: str, level: str) -> Column:
+        codes = self.codes(over, "level")
+        texts = self.values.texts
+        spellings = [code for code in used_codes(codes).tolist() if level_named(texts[code]) == level]
+        found = np.isin(codes, spellings).astype(float)
+        for positions, scales in self._scales(over):
+            for code in np.unique(codes[positions]).tolist():
+                meanings = {scale.get(texts[code]) for scale in scales}
+                if level in meanings:
+                    found[positions[codes[positions] == code]] = 1 if len(meanings) == 1 else np.nan
+        return found
+
+    def _find_scales(self, over: str) -> list[tuple[Numbers, list[Scale]]]:
+        """Return the events of each node whose level is a number, with the scales that they may be on."""
+        numbers, _ = self.numbers(over, "level", False)
+        numeric = np.flatnonzero(~np.isnan(numbers))
+        if not len(numeric):
+            return []
+        indices = self.index[numeric]
+        keys = defaultdict(set)  # by file, since only its first record with some keys is sure to keep them
+        for key in KEYS_OF_LOGGERS:
+            for place in self._events.places_at(indices[self._events.with_other_fields([key])[indices]]):
+                keys[place.file].add(key)
+        nodes = self.column(Order.NODE)[numeric]
+        found = []
+        for node in np.unique(nodes):
+            positions = numeric[nodes == node]
+            texts = {self.values.texts[code] for code in used_codes(self.codes(over, "level")[positions])}
+            found.append((positions, possible_scales(texts, keys[self.event(positions[0]).place.file])))
         return found
 
     @cached_property

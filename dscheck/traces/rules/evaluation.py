@@ -36,6 +36,7 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.rules.aggregates import Aggregate, Count, Distinct, Element, Exists, Maximum, Minimum, Sum
 from dscheck.traces.rules.bounds import UNBOUNDED, Bounds, Column, Truth, exactly
 from dscheck.traces.rules.columns import Containing, Log, OfField, Order, Ranked, Time, View
+from dscheck.traces.rules.levels import level_test
 from dscheck.traces.rules.neighbours import Candidates, Neighbourhood
 from dscheck.traces.rules.ordering import happened_before, time_since, unordered
 from dscheck.traces.rules.trees import Bindings, Blocks, Tree, paired, rows_of
@@ -204,8 +205,9 @@ class Evaluation:
             case Operation("||", (Variable() as one, Variable() as other)):
                 return unordered(self.log, bindings[one], bindings[other])
             case Operation("contains", (Field() as field, Value(str(text)))):
-                found = bindings[field.variable].span(Containing(field, text))
-                return Truth(sure=found.low == 1, possible=found.high != 0)
+                return _marked(bindings[field.variable].span(Containing(field, text)))
+            case Operation("==") if test := level_test(term):
+                return _marked(bindings[test.field.variable].span(test))
             case Operation("==", (one, other)):
                 return self._equal(one, other, bindings, size)
             case Operation("<", (Field() as one, Field() as other)) if self.log.are_dates(one, other):
@@ -486,6 +488,11 @@ class Evaluation:
         self.budget -= blocks
         if self.budget < 0:
             raise TooMuchWork(max(self._work, key=self._work.__getitem__))
+
+
+def _marked(marks: Bounds) -> Truth:
+    """Return the truth of a column that is 1 for true, 0 for false and NaN for unknown."""
+    return Truth(sure=marks.low == 1, possible=marks.high != 0)
 
 
 def _is_atom(term: Term) -> bool:

@@ -201,7 +201,7 @@ class Extraction:
         wanted = self.needs.fields
         fields = entry.fields()
         if "level" in wanted and not (entry.is_mapped and "level" in fields):
-            fields["level"] = self.needs.levels.spelled(entry.level(prefers_preamble=self.needs.names_level))
+            fields["level"] = entry.level(prefers_preamble=self.needs.names_level)
         if "message" in wanted and fields.get("message") is None:
             fields["message"] = entry.message()
         marks = {ENTRY: f"{self.event_count}.{copy}"} if entry.line == self._last_line else {}
@@ -315,7 +315,7 @@ class Extraction:
         elif not self._templates:
             self.prose_count += len(indices)
         if "level" in wanted and "level" not in columns:
-            columns["level"] = list(map(self.needs.levels.spelled, block.values(indices, "level", at_path)))
+            columns["level"] = block.values(indices, "level", at_path)
         columns |= {name: block.values(indices, name, at_path) for name in wanted if name not in columns}
         writers = block.writers(indices)
         if nodes := columns.pop("node", None):

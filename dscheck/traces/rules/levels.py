@@ -1,45 +1,65 @@
-"""Spells the level of an entry as the rules do, so that `e.level != "ERROR"` does not overlook `error` or `ERR`."""
+"""Says which level a word or a number stands for, so that `e.level != "ERROR"` does not overlook `ERR` or pino's 50."""
 
-from collections.abc import Iterable, Iterator
-from typing import Any
+from collections.abc import Mapping
+from typing import NamedTuple
 
 from dscheck.language.rules.terms import Field, Operation, Term, Value
 
-# The numbers are those of pino and Bunyan. Their 40 is left out, since it is an error in Python.
-_SYNONYMS = (
-    ("trace", "trac", "trc", "10"),
-    ("debug", "debu", "dbg", "20"),
-    ("info", "information", "inf", "30"),
+_SPELLINGS = (
+    ("trace", "trac", "trc"),
+    ("debug", "debu", "dbg"),
+    ("info", "information", "inf"),
     ("notice",),
     ("warning", "warn", "wrn"),
-    ("error", "erro", "err", "severe", "50"),
+    ("error", "erro", "err", "severe"),
     ("critical", "crit"),
-    ("fatal", "fata", "ftl", "60"),
+    ("fatal", "fata", "ftl"),
+    ("alert",),
+    ("emergency", "emerg"),
+    ("panic", "pani", "pnc"),
 )
+_BY_WORD = {word: words[0] for words in _SPELLINGS for word in words}
+
+Scale = Mapping[str, str]  # the level of each number
+_OF_SYSLOG = ("debug", "info", "notice", "warning", "error", "critical", "alert", "emergency")
+_PINO = {"10": "trace", "20": "debug", "30": "info", "40": "warning", "50": "error", "60": "fatal"}  # also Bunyan's
+_GELF = dict(zip("76543210", _OF_SYSLOG, strict=True))
+_MONOLOG = dict(zip(("100", "200", "250", "300", "400", "500", "550", "600"), _OF_SYSLOG, strict=True))
+_BY_KEYS = (({"short_message"}, _GELF), ({"level_name", "channel"}, _MONOLOG), ({"pid", "hostname"}, _PINO))
+_MESSAGE_KEYS = frozenset({"msg", "message", "err"})
+KEYS_OF_LOGGERS = _MESSAGE_KEYS.union(*(keys for keys, _ in _BY_KEYS))
+_ROUND_LEVELS = frozenset(map(str, range(5, 65, 5)))  # Custom levels lie between the standard ones.
 
 
-class LevelSpellings:
-    """The names with which some rules compare the field `level`."""
+class LevelTest(NamedTuple):
+    """The key of a column that is 1 where a field stands for a level, 0 where it does not, and NaN where it may."""
 
-    def __init__(self, terms: Iterable[Term]) -> None:
-        literals = list(_literals_beside_level(terms))
-        self._names = {literal.text for literal in literals if literal.text}
-        self._by_synonym: dict[str, str] = {}
-        for name in sorted(filter(str.isalpha, self._names)):
-            for synonyms in _SYNONYMS:
-                if name.lower() in synonyms:
-                    self._by_synonym |= dict.fromkeys(synonyms, name)
-        if any(literal.is_number for literal in literals):
-            self._by_synonym = {word: name for word, name in self._by_synonym.items() if word.isalpha()}
-
-    def spelled(self, level: Any) -> Any:
-        """Return the rules' name for a level, or else the level as it was logged."""
-        text = str(level)
-        return level if text in self._names else self._by_synonym.get(text.lower(), level)
+    field: Field
+    level: str
 
 
-def _literals_beside_level(terms: Iterable[Term]) -> Iterator[Value]:
-    for term in terms:
-        match term:
-            case Operation(_, (Field(_, "level"), Value() as literal) | (Value() as literal, Field(_, "level"))):
-                yield literal
+def level_named(text: str | None) -> str | None:
+    """Return the level that a word spells, if any."""
+    return _BY_WORD.get((text or "").lower())
+
+
+def level_test(term: Term) -> LevelTest | None:
+    """Return the test that a term is, if it equates the field `level` with the name of a level."""
+    match term:
+        case Operation("==", (Field(_, "level") as field, Value(text)) | (Value(text), Field(_, "level") as field)):
+            if level := level_named(text):
+                return LevelTest(field, level)
+    return None
+
+
+def possible_scales(numbers: set[str], keys: set[str]) -> list[Scale]:
+    """Return the scales that the numeric levels of one writer may be on, given the keys of its records.
+
+    There is none if they are data, such as the level of a battery.
+    """
+    for signature, scale in _BY_KEYS:
+        if signature <= keys and not numbers.isdisjoint(scale):
+            return [scale]
+    if keys.isdisjoint(_MESSAGE_KEYS) or not numbers <= _ROUND_LEVELS:
+        return []
+    return [_PINO, _PINO | {"40": "error"}]  # 40 is an error in Python.

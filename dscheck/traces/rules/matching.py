@@ -14,6 +14,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.reading.entries import KEY, PAIR, LogEntry
 from dscheck.traces.reading.entry_blocks import EntryBlock
+from dscheck.traces.rules.needs import OF_LINE, Needs
 
 
 class Matches(NamedTuple):
@@ -47,6 +48,7 @@ class TemplateMatcher:
     def __init__(self, rules: RuleFile) -> None:
         self.unmatched = set(rules.templates)
         self._has_fields = rules.has_fields
+        self._shadowed = Needs(rules).shadowed
         self._doubts: dict[str, Doubt] = {}
         self._in_fields: dict[Template, Doubt] = {}
         self._literals = [(max(one.words, key=len, default=""), one) for one in rules.templates]
@@ -77,9 +79,11 @@ class TemplateMatcher:
             if "=" in template.text and TEXT in entry.record and entry.text not in texts:
                 texts = [*texts, _own_pairs(entry.text, template)]
             if match := next(filter(None, map(template.exact.search, texts)), None):
-                captures = template.captures(match)
+                captures: dict[str, Any] = template.captures(match)
                 if self._has_fields:
                     captures = declared_captures(template, captures, entry.fields())
+                for part in self._shadowed:
+                    captures[OF_LINE[part]] = entry.level(prefers_preamble=True) if part == "level" else entry.message()
                 found.setdefault(template.event, captures)
                 matched.append(template)
                 if self.unmatched:
@@ -134,6 +138,8 @@ class TemplateMatcher:
                 or (match is None and template.loose.match(text))
             )
             found.append(Matches(template, list(compress(indices, matches)), list(filter(None, matches))))
+            if not self._shadowed.isdisjoint(template.exact.groupindex):
+                block.irregular.update(found[-1].indices)
             if template in self.unmatched:
                 # Without a match, it is searched for in the other fields.
                 lines = enumerate(block.lines)

@@ -16,12 +16,13 @@ from dscheck.language.rules.terms import (
     terms_of,
     uses,
 )
-from dscheck.traces.formats.service_logs.log_lines import LEVEL
-from dscheck.traces.rules.levels import LevelSpellings
+from dscheck.traces.rules.levels import level_named
 
 PARTS_OF_LINE = frozenset({"level", "message"})
 ENTRY = "@entry"  # a field that tells apart the entries of one line, such as the records of a batch
 REPEAT = "@repeat"  # a field of an event whose time is uncertain by its `time_error` even on its own clock
+OF_LINE = {part: f"@{part} of line" for part in PARTS_OF_LINE}  # the fields that keep a part which a capture shadows
+INTERNAL_FIELDS = frozenset({ENTRY, REPEAT, *OF_LINE.values()})
 OTHER_LINE = "(line)"  # the action of an entry that is only among `lines`
 
 
@@ -29,6 +30,7 @@ class Needs:
     """The needs of a rule file.
 
     Attributes:
+        shadowed: the parts of `lines` that a rule reads, and whose names a template gives to a capture.
         fields: those that a rule reads, except the node and the time.
         names_level: a rule has a string such as "ERROR".
         names_lines: a rule ranges over `lines`.
@@ -42,10 +44,12 @@ class Needs:
         names = {term.name for term in terms if isinstance(term, Field)}
         ranges = {term.over for term in terms if isinstance(term, Variable)}
         claims = [claim for own in rules.rules.values() for claim in own]
-        self.fields = frozenset(names - {"node", TIMESTAMP})
+        of_lines = {term.name for term in terms if isinstance(term, Field) and term.variable.over == ALL_LINES}
+        captures = {name for template in rules.templates for name in template.exact.groupindex}
+        self.shadowed = frozenset() if declares_lines(rules) else PARTS_OF_LINE & of_lines & captures
+        self.fields = frozenset(names - {"node", TIMESTAMP}) | {OF_LINE[part] for part in self.shadowed}
         self.node = "node" in names or rules.has_fields
-        self.names_level = any(isinstance(term, Value) and LEVEL.fullmatch(term.text or "") for term in terms)
-        self.levels = LevelSpellings(terms)
+        self.names_level = any(isinstance(term, Value) and level_named(term.text) for term in terms)
         self.ends = uses(terms, "elapsed", "remaining")
         self.order = uses(terms, "->", "||")
         self.is_about_seq = "seq" in names or any("seq={" in one.text for one in rules.templates)

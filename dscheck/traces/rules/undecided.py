@@ -10,6 +10,7 @@ from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.formats.time_bases import scale_name
 from dscheck.traces.formats.timestamps import parse_time
 from dscheck.traces.rules.columns import Containing, Log, OfField, View
+from dscheck.traces.rules.levels import level_test
 from dscheck.traces.rules.values import MISSING
 
 _A_DATE = "a date such as 2025-04-02 08:00:00"
@@ -79,6 +80,10 @@ def _invalid_operands(log: Log, term: Term) -> Iterator[Doubt]:
         case Operation("contains", (Field() as field, Value(str(text)))):
             remedy = "Rules do not look into lists; read a member of an object as in `e.request.user`."
             yield from _first_invalid(log, field, np.isnan(log.column(Containing(field, text))), "a string", remedy)
+        case Operation("==") if test := level_test(term):
+            remedy = "Compare it with a number, as in `e.level < 40`."
+            is_unclear = np.isnan(log.column(test))
+            yield from _first_invalid(log, test.field, is_unclear, "the same level for all loggers", remedy)
         case Operation("since date", operands):
             for field in _fields(operands):
                 is_invalid = np.isnan(log.column(OfField(View.DATE_SCALE, field)))

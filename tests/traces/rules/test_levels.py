@@ -1,0 +1,64 @@
+"""Verdicts of rules that compare a level with its name."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from tests.support.rule_logs import verdict, verified
+
+CLEAN = 'rule r: forall e in lines: e.level != "error"'
+HARMLESS = 'rule r: forall e in lines: e.level in {"INFO", "WARNING"}'
+BATTERY = 'event charge = "battery {level}"\n'
+
+
+def records(*levels: int, **fields: object) -> str:
+    return " ; ".join(json.dumps({"level": level, **fields}) for level in levels)
+
+
+CASES = {
+    "two spellings": (CLEAN + ' or (e.level == "ERROR" and e.message == "known")', "@1 ERROR lost", "rejected"),
+    "two spellings of one line": (CLEAN.replace("!=", "==") + ' and "ERR" == e.level', "@1 Error lost", "accepted"),
+    "tuple": ('rule r: not exists e in lines: (e.level, e.id) in {("ERR", 4)}', "@1 ERROR lost id=4", "rejected"),
+    "blocks": (
+        'rule r: forall a in lines: count(b in lines if b.level == "err" or b == a) <= 1',
+        "@1 INFO up ; " * 9 + "@2 ERROR lost",
+        "rejected",
+    ),
+    "substring as logged": (HARMLESS + ' and "wrn" in e.level', '{"level":"wrn","msg":"slow"}', "accepted"),
+    "captured level": ('event x = "as {level}"\n' + CLEAN.replace("lines", "x"), "ended as ERR", "rejected"),
+    "captured level of a line without one": ('event x = "as {level}"\n' + CLEAN, "it ended as ERR", "rejected"),
+    "capture in an error": (BATTERY + CLEAN, "@1 ERROR battery 9", "rejected"),
+    "capture in a late error": (BATTERY + CLEAN, "@1 INFO battery 9 ; " * 2100 + "@2 ERROR battery 9", "rejected"),
+    "capture with a meaning": (BATTERY.strip() + ' as "action=drain"\n' + CLEAN, "@1 ERROR battery 9", "rejected"),
+    "late node": (
+        CLEAN,
+        records(*[30] * 2100, node="a", msg="up") + " ; " + records(50, node="b", msg="x"),
+        "rejected",
+    ),
+    "captured data": (BATTERY + HARMLESS, "@1 INFO battery 50", "accepted"),
+    "captured message": (
+        'event x = "sent {message}"\nrule r: not exists e in lines: "late" in e.message',
+        "@1 INFO sent ping too late",
+        "rejected",
+    ),
+    "tank": (CLEAN, records(40, 50, tank="a"), "accepted"),
+    "battery in prose": (CLEAN, "@1 battery level=50", "accepted"),
+    "battery with a message": (CLEAN, records(51, 50, msg="battery"), "accepted"),
+    "tank beside a logger": (CLEAN, records(87, node="a") + " ; " + records(50, node="b", msg="lost"), "rejected"),
+    "custom level of pino": (CLEAN, records(32, 50, pid=1, hostname="a"), "rejected"),
+    "warning of pino": (HARMLESS, records(30, 40, pid=1, hostname="a", msg="slow"), "accepted"),
+    "name beside a number": (CLEAN + " and e.level > 10", records(50, msg="lost"), "rejected"),
+    "warning or error": (CLEAN, records(20, 40, message="lost"), "setup"),
+    "Monolog": (CLEAN, records(400, message="lost", level_name="ERROR", channel="app"), "rejected"),
+    "GELF": (CLEAN, records(6, 3, short_message="lost"), "rejected"),
+}
+
+
+@pytest.mark.parametrize(
+    "name", [pytest.param(name, marks=[pytest.mark.second_tier] * ("late" in name)) for name in CASES]
+)
+def test_verdict(tmp_path: Path, name: str) -> None:
+    rules, log, expected = CASES[name]
+    report = verified(tmp_path, rules, log)
+    assert verdict(report) == expected, str(report)
