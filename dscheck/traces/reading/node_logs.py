@@ -19,10 +19,20 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import NodeLog, Place, TimeBase, Trace, TraceHeader
 from dscheck.traces.events.packed_events import marks_of, packed, times_of
 from dscheck.traces.formats.header_fields import header_with_field
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, PID, SYSLOG_TAG, TEXT, TIME
+from dscheck.traces.formats.service_logs.log_lines import (
+    CONTAINER,
+    FILE,
+    PID,
+    SYSLOG_TAG,
+    TEXT,
+    TIME,
+    parse_prose,
+    split_prefix,
+)
+from dscheck.traces.formats.time_bases import has_plain_times
 from dscheck.traces.formats.timestamps import TimeDefaults, TimestampError, TimestampParser, parse_time, unix_unit
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.detection.log_fields import Entry, message_text, normalized, resembles_time
+from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS, Entry, message_text, normalized, resembles_time
 from dscheck.traces.reading.detection.node_keys import IDENTIFYING_KEYS, SHARED_KEYS
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.signals import START_UP
@@ -106,6 +116,7 @@ class NodeLogs:
         self._wordings: defaultdict[str, dict[str, frozenset[str]]] = defaultdict(dict)  # by node and role
         self._is_one_program = mapping.detect is not None
         self._file_writer = (FILE, "")
+        self._has_unmatched = False
 
     def add_line(self, place: Place, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
         """Take note of a record that is no event."""
@@ -119,6 +130,17 @@ class NodeLogs:
                 self._last_lines[writer] = (place, time)
             if is_start_up:
                 self._start_ups[writer].append(place)
+
+    def add_unmatched(self, place: Place, container: str, line: str) -> None:
+        """Take note of a line that a user's pattern does not match."""
+        self._has_unmatched = True
+        prefix, text = split_prefix(line)
+        self.add_line(place, {CONTAINER: container, **prefix, **parse_prose(text)}, {})
+
+    def add_match(self, place: Place, groups: Mapping[str, Any], native: Mapping[str, Any]) -> None:
+        """Take note of a line that a user's pattern matches. Unless it is an event, any group may be its message."""
+        if EVENT_FIELDS.isdisjoint(native):
+            self.add_line(place, {**groups, TEXT: ": ".join(map(str, groups.values()))}, native)
 
     def add_event(self, entry: Entry) -> None:
         """Take note of an event that has its node."""
@@ -161,24 +183,35 @@ class NodeLogs:
     def of_declared(
         self, trace: Trace, writers: Iterable[tuple[Mapping[str, str], str]], file_service: str
     ) -> dict[str, NodeLog]:
-        """Like `of`, for the matches of templates, given the keys of each writer and its node.
-
-        Output without timestamps or containers is that of a program, from its start. A node that only a template finds
-        may have written any line of its container or file.
-        """
+        """Like `of`, for the matches of templates, given the keys of each writer and its node."""
         keys: set[str] = set()
         for writer, node in writers:
             self.containers[writer.get(CONTAINER, "")].add(node)
             keys.update(key for key in _naming_keys(tuple(writer), ()) if writer[key] == node)
         logs = self.of(trace, min(keys, default=FILE), file_service)
+        return self._windows(logs, trace, lines_name_nodes=bool(keys))
+
+    def of_matched(self, trace: Trace, node_key: str, file_service: str) -> dict[str, NodeLog]:
+        """Like `of`, for the matches of a user's pattern. Plain numbers are the times of a simulation or a test."""
+        if has_plain_times(trace) and not any(self.containers):
+            return {}
+        return self._windows(self.of(trace, node_key, file_service), trace, lines_name_nodes=not self._has_unmatched)
+
+    def _windows(self, logs: dict[str, NodeLog], trace: Trace, *, lines_name_nodes: bool) -> dict[str, NodeLog]:
+        """Return those of the logs that may have been cut.
+
+        Output without timestamps or containers is that of a program, from its start. A node that only its events name
+        may have written any line of its container or file.
+        """
         if any(self.containers):
             return logs
         timed = {node: log for node, log in logs.items() if log.start is not None}
-        if keys or len(timed) < 2:
+        if lines_name_nodes or len(timed) < 2:
             return timed
         node, first = min(timed.items(), key=lambda item: _age(item[1]))
         lines = self._lines_of([self._file_writer], trace, trace.time_bases.get(node, TimeBase()), first.start)
-        return dict.fromkeys(timed, min((first, *lines), key=_age))
+        first = min((first, *lines), key=_age)
+        return {node: replace(log, first_line=first.first_line, start=first.start) for node, log in timed.items()}
 
     def _dated_lines_of_file(self) -> list[NodeLog]:
         lines = self._first_lines.get(self._file_writer, {}).values()

@@ -113,6 +113,7 @@ class SkippedLines:
         has_spec: the actions of the log may be compared with a spec, so that each one matters.
         translated: adds to a text the native fields that a mapping would find in it.
         is_event: whether the reader would make an event of a line, such as one that is joined from its parts.
+        on_text: is given the place, the container and the text of each line of `add_text`.
         facts: what the readers decided about the order of the lines.
         pending: the checks that wait for the outcome of a message.
     """
@@ -139,6 +140,7 @@ class SkippedLines:
         self.facts: list[Fact] = []
         self.translated: Callable[[str], str] = str
         self.is_event: Callable[[str], bool] = lambda _: False
+        self.on_text: Callable[[Place, str, str], None] | None = None
         self.pending: list[Callable[[], None]] = []
 
     def add(self, line: int, count: int = 1) -> None:
@@ -152,6 +154,8 @@ class SkippedLines:
 
     def add_text(self, line: int, text: str) -> None:
         """Count a line of unstructured text."""
+        if self.on_text:
+            self.on_text(Place(self._file, line), self._container, text)
         if resembles_event(text):
             self.add_possible_event(line, f"looks like an event but was not understood: {shortened(text)}")
         else:

@@ -282,3 +282,33 @@ def test_two_leaders_on_one_syslog_host_are_rejected(tmp_path):
     )
     (path := tmp_path / "syslog").write_text("".join(lines))
     assert dscheck.verify(path).outcome == "rejected"
+
+
+PREAMBLE = r"(?<node>\S+) +(?:\| )?(?<ts>\S+) INFO app: "
+FIELDS = (
+    r"(?:lock=(?<lock>\w+) hold=(?<hold>\w+)|kind=(?<kind>\w+) "
+    r"(?:msg_id=(?<msg>\d) peer=(?<peer>\w)|f=(?<f>\w+) key=x(?: value=(?<value>\d))?(?: pid=(?<pid>\d))?))"
+)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("skips", [True, False])
+@pytest.mark.parametrize("case", [*WINDOWS, "new process id", "same process id"])
+def test_pattern_has_the_same_windows(tmp_path, case, skips):
+    steps, options, outcome = CASES[case]
+    (path := tmp_path / "all.log").write_text(compose(steps))
+    pattern = PREAMBLE + (FIELDS if skips else f"(?:{FIELDS}|(?<rest>.*))")
+    report = dscheck.verify(path, pattern=pattern, skip_unmatched=skips, **options)
+    assert (report.outcome, report.errors) == (outcome, ()), str(report)
+
+
+@pytest.mark.parametrize(
+    ("first", "time", "outcome"), [([], stamp, "accepted"), ([("b", IDLE)], stamp, "rejected"), ([], str, "rejected")]
+)
+def test_shared_file_with_a_pattern_is_a_window_if_it_has_dates(tmp_path, first, time, outcome):
+    steps = enumerate([*first, *hold("a"), ("b", FREE)])
+    (path := tmp_path / "all.log").write_text(
+        "".join(f"{node} {time(at)} INFO app: {text}\n" for at, (node, text) in steps)
+    )
+    (mapping := tmp_path / "app.map").write_text(f"pattern = {PREAMBLE}{FIELDS}\nunmatched = skip\n")
+    assert dscheck.verify(path, mapping=mapping).outcome == outcome

@@ -139,6 +139,9 @@ class MappedReader:
             self.skipped.prose = {}
         self._file = file
         self._groups = tuple(groups)
+        self._has_own_pattern = bool(self._groups) and self.mapping.detect is None
+        if self._has_own_pattern:
+            self.skipped.on_text = self._node_logs.add_unmatched
         self._options = options
         self._default_fields = default_fields
         self._has_chatter = has_chatter
@@ -217,12 +220,13 @@ class MappedReader:
         )
         advice = "" if self.mapping.rules else mapping_advice(self._sample)
         trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
+        logs_of = self._node_logs.of_matched if self._has_own_pattern else self._node_logs.of
         trace = replace(
             trace,
             is_guessed=self._has_chatter and self.mapping.is_partial,
             spellings=self._spellings.first,
             claims=claims,
-            node_logs=self._node_logs.of(trace, self._node_key, service),
+            node_logs=logs_of(trace, self._node_key, service),
             quiet_sources=quiet,
             system=options.system or "",
             unread_time=self._guards.unread_times.first_fall(),
@@ -319,9 +323,13 @@ class MappedReader:
             if mapping.keep and not self._keeps(logged, place, str(native.get("node", ""))):
                 if self._has_chatter:
                     self._node_logs.add_line(place, logged, native)
+                elif self._has_own_pattern:
+                    self._node_logs.add_match(place, logged, {"ts": native.get("ts")})
                 continue
             if mapping.rules:
                 native = mapping.record(logged, place, native)
+            if self._has_own_pattern:
+                self._node_logs.add_match(place, logged, native)
             entry = Entry(place, logged, native)
             whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
             if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
@@ -441,8 +449,9 @@ class MappedReader:
             if entry.native.get("node") is not None:
                 if self._has_chatter:
                     self._reading.add(entry.logged, entry.native)
-                if self._has_chatter or self.mapping.detect is not None:
+                if self._has_chatter or self._groups:
                     self._node_logs.add_event(entry)
+                if self._has_chatter or self.mapping.detect is not None:
                     self._guards.check_node(entry, self._node_key)
                 yield entry
                 continue
