@@ -1,13 +1,13 @@
 """Turns the lines of a log into entries, each with a time, a writer, a level, a message and fields.
 
-An entry says nothing about events: rules and `dscheck events` start from here. The built-in checks take the same steps
-up to the record, and then look for native fields in it.
+An entry says nothing about events. The built-in checks look for native fields in its record, rules match templates with
+its message, and `dscheck events` lists it.
 """
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from typing import Any, NamedTuple
 
 from dscheck.traces.events.event import NOTHING, Place
@@ -16,7 +16,15 @@ from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.readers import EXPORTS, exported_lines
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
-from dscheck.traces.formats.service_logs.log_envelopes import WRAPPER, array_elements, unwrapped_lines
+from dscheck.traces.formats.service_logs.log_envelopes import (
+    NO_MESSAGE,
+    WRAPPER,
+    LineReader,
+    LoggedLine,
+    array_elements,
+    has_own_fields,
+    unwrapped_lines,
+)
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     FILE,
@@ -24,6 +32,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
     LOGGER,
     TEXT,
     TIME,
+    LinePart,
     LogRecord,
     StackTraces,
     TextRecord,
@@ -38,6 +47,7 @@ from dscheck.traces.reading.detection.log_fields import (
     LEVEL_KEYS,
     MESSAGE_KEYS,
     ZONE_KEYS,
+    add_known_spellings,
     is_time_key,
     lift_nested_fields,
     native_record,
@@ -63,9 +73,9 @@ _PRETTY_PRINTED = lazy_pattern(r"[ \t]|\{'.*,\Z")  # a line of an object that sp
 _REPEATED = lazy_pattern(r"(.*?: )message repeated (\d{1,6}) times: \[ ?(.*)\]\s*", re.ASCII)  # rsyslog
 _LEVEL_NAMES = (*map(normalized, LEVEL_KEYS), "severitytext", "@l")
 _NAMES_OF_WRITERS = frozenset({*NODE_KEYS, *HOST_KEYS, CONTAINER})
-_LOGURU = frozenset({"record"})
 
-Line = tuple[int, dict[str, Any], str, str]  # the number, the envelope, the text, and the first line of its entry
+# The number, the envelope, the text, the first line of its entry, and whether it announces or names an exception.
+Line = tuple[int, dict[str, Any], str, str, bool]
 Selection = Callable[[Iterable[LineBlock]], Iterator[tuple[int, str]]]
 
 
@@ -106,7 +116,8 @@ class LogEntry:
     Attributes:
         text: what the service wrote.
         texts: those in which templates are searched: the message of a record, or else the whole line.
-        heading: the line that has its level, and the timestamp in that line.
+        inner: the key of a message that has fields but holds no event, and those fields.
+        has_damaged_fields: it is prose with an open quote or brace, so the record has only its preamble and text.
         time: the timestamp as it was written, or None.
         time_key: where that comes from.
         writer: all that may name its node.
@@ -115,23 +126,40 @@ class LogEntry:
         repeats: the number of lines that it stands for if it is syslog's summary of them, and otherwise 0.
     """
 
+    texts: Sequence[str] = ()
     time: Any = None
     time_key = ""
     writer: Writer = ()
     native: Mapping[str, Any] = NOTHING
     wrapper: Mapping[str, Any] = NOTHING
+    inner: tuple[str, LogRecord] | None = None
     repeats = 0
+    has_damaged_fields = False
     has_message = True  # false for a row without one
     is_mapped = False
     is_kept = True  # by the `keep` rules of a mapping
 
-    def __init__(self, line: int, text: str, record: LogRecord, texts: list[str]) -> None:
+    def __init__(self, line: int, text: str, record: LogRecord) -> None:
         self.line = line
         self.text = text
         self.record = record
-        self.texts = texts
-        self.heading: tuple[str, str | None] = (text, record.get(TIME))
-        self.layout = layout_of_keys(tuple(record))
+        self.heading: tuple[str, str | None] = (text, record.get(TIME))  # the line with its level, and the time in it
+
+    @cached_property
+    def layout(self) -> Layout:
+        """Where the record has its parts."""
+        return layout_of_keys(tuple(self.record))
+
+    def add_envelope(self, envelope: Mapping[str, Any]) -> None:
+        """Add what a runtime or a collector has recorded. Its time has been corrected by that of the line."""
+        record = self.record
+        if TIME in envelope and record.get(TIME) is None:
+            record.is_dated_by_collector = True
+        for key, value in envelope.items():
+            if key == WRAPPER:
+                self.wrapper = {**value, **self.wrapper}
+            elif key.startswith("@") or record.get(key) is None:
+                record[key] = value
 
     @property
     def is_prose(self) -> bool:
@@ -179,14 +207,20 @@ def level_in(record: Mapping[str, Any]) -> Any:
     return nested.get("level") if isinstance(nested, dict) else None
 
 
-def _parsed(text: str, parse: Callable[[str], LogRecord] = parse_line) -> LogRecord:
-    """Parse a line. Prose may end anywhere, so only a line that is a record can be damaged."""
+def _parsed(number: int, text: str, plans: Plans | None = None, envelope: Mapping[str, Any] = NOTHING) -> LogEntry:
+    """Parse a line.
+
+    Raises:
+        DamagedLine: it is an incomplete record. Prose may end anywhere.
+    """
     try:
-        return parse(text)
+        return LogEntry(number, text, plans.parse(text, envelope) if plans else parse_line(text))
     except DamagedLine:
         if RECORD_START.match(text) and not _PRETTY_PRINTED.match(text):
             raise
-        return parse_prose(text)
+    entry = LogEntry(number, text, parse_prose(text))
+    entry.has_damaged_fields = True
+    return entry
 
 
 def _texts(text: str, record: LogRecord) -> list[str]:
@@ -202,13 +236,23 @@ def names_writer(key: str) -> bool:
 
 
 class EntryReader:
-    """Reads one log, in two steps so that a caller can pass over lines without parsing them."""
+    """Reads one log. `lines` finds its lines, so that a caller can pass over some, and `entry` takes the other steps.
+
+    The built-in checks call `parse`, `unwrap` and `add_envelope` one by one, and apply their guards in between.
+
+    Attributes:
+        is_export: the lines come from one of the `EXPORTS`.
+        is_array: they are the elements of a JSON array.
+    """
 
     def __init__(self, source: Source, form: str, options: ReadOptions, skipped: SkippedLines) -> None:
         self._source = source
         self._form = form
         self._options = options
         self._skipped = skipped
+        self.is_export = form in EXPORTS
+        self.is_array = not self.is_export and starts_array_of_objects(source.head)
+        self._damaged: tuple[int, str] | None = None  # the latest line, which a crash has cut off if it is the last
         self._stack_traces = StackTraces()
         self._plans = Plans()
         self._mapping = mapping_of(options)
@@ -222,65 +266,101 @@ class EntryReader:
         """Return whether any line may continue a traceback or a split line."""
         return self._stack_traces.is_open() or self._skipped.awaits_part()
 
-    def lines(self, select: Selection) -> Iterator[Line]:
-        """Yield the lines, except blank ones and the frames of stack traces. `select` chooses among a plain file's."""
-        source = self._source
-        if self._form in EXPORTS:
-            lines = exported_lines(self._form, self._options, keeps_wrappers=True)(source, self._skipped)
-        elif starts_array_of_objects(source.head):
-            lines = array_elements(source, self._skipped)
-        else:
-            lines = unwrapped_lines(select(source.line_blocks(errors="backslashreplace")), self._skipped)
+    def lines(self, select: Selection, exported: LineReader | None = None) -> Iterator[Line]:
+        """Yield the lines, except blank ones and the frames of stack traces.
+
+        Args:
+            select: chooses among the lines of a plain file.
+            exported: yields the messages of an export. By default, each keeps all other members of its record.
+        """
+        first_part = LinePart.FIRST
         heading = ""
         last_number = 0
-        last_container = None
-        for number, envelope, text in lines:
-            container = envelope.get(CONTAINER)
-            is_adjacent = 0 <= number - last_number <= 1 and container == last_container
+        last_container = ""
+        for number, envelope, text in self._logged_lines(select, exported):
+            container = envelope.get(CONTAINER, "")
+            if not 0 <= number - last_number <= 1 or container != last_container:
+                heading = ""
             last_number = number
             last_container = container
-            if text and not self._stack_traces.continues(text, container):
-                heading = text
-            elif not is_adjacent:
-                heading = ""
-            # A frame quotes source code, which may be the very statement that logs an event.
-            if self._stack_traces.is_frame(text, container):
-                self._skipped.add(number)
-            elif text and not text.isspace():
-                yield number, envelope, text, heading
+            if text and not text.isspace():
+                if self._damaged:
+                    self._report_damage(is_last=False)
+                part = self._stack_traces.part_of(text, container)
+                if part is first_part:
+                    heading = text
+                    yield number, envelope, text, heading, False
+                    continue
+                if part is not LinePart.FRAME:
+                    yield number, envelope, text, heading, part is LinePart.EXCEPTION
+                    continue
+                # A frame quotes source code, which may be the very statement that logs an event.
+                self.skip_stack_trace(number, text, container)
+            if has_own_fields(envelope):
+                self._report_damage(is_last=False)
+                yield number, envelope, NO_MESSAGE, NO_MESSAGE, False
+        self._report_damage(is_last=True)
 
-    def entry(self, number: int, envelope: dict[str, Any], text: str, heading: str) -> LogEntry | None:
-        """Parse a line. If it is damaged, report it and return None."""
-        is_continuation = heading is not text
-        repeated = _REPEATED.fullmatch(text) if "message repeated" in text else None
-        if repeated:
-            text = repeated[1] + repeated[3]
-        try:
-            record = _parsed(text, self._parse)
-        except DamagedLine:
-            is_cut_off = number == self._source.unterminated_line and is_truncated(text)
-            (self._skipped.add_truncated if is_cut_off else self._skipped.add_damaged)(number, text)
+    def _logged_lines(self, select: Selection, exported: LineReader | None) -> Iterator[LoggedLine]:
+        source = self._source
+        if self.is_export:
+            exported = exported or exported_lines(self._form, self._options, keeps_wrappers=True)
+            return exported(source, self._skipped)
+        if self.is_array:
+            return array_elements(source)
+        return unwrapped_lines(select(source.line_blocks(errors="backslashreplace")), self._skipped)
+
+    def skip_stack_trace(self, number: int, text: str, container: str) -> None:
+        """Count a line of a stack trace."""
+        self._skipped.watch_for_loss(number, text, container)
+        self._skipped.add_stack_trace(number, text)
+
+    def skip_damaged(self, number: int, text: str) -> None:
+        """Report the latest line as damaged, or as cut off if no other follows."""
+        self._damaged = (number, text)
+
+    def _report_damage(self, *, is_last: bool) -> None:
+        if self._damaged and is_last and is_truncated(self._damaged[1]):
+            self._skipped.add_truncated(*self._damaged)
+        elif self._damaged:
+            self._skipped.add_damaged(*self._damaged)
+        self._damaged = None
+
+    def entry(self, line: Line) -> LogEntry | None:
+        """Return the complete entry of a line, or None if it is damaged."""
+        number, envelope, text, heading, _ = line
+        entry = self.parse(number, envelope, text)
+        if entry is None:
             return None
-        entry = _unwrapped_entry(number, envelope, text, record)
-        if repeated:
-            entry.repeats = int(repeated[2])
-        if is_continuation and entry.record.get(TIME) is None:
+        self.unwrap(entry)
+        _read_message(entry, envelope)
+        if heading is not text and entry.record.get(TIME) is None:
             _continue_entry(entry, heading)
-        self.complete(entry, envelope)
+        if envelope:
+            entry.add_envelope(envelope)
+        self.complete(entry)
         return entry
 
-    def _parse(self, text: str) -> LogRecord:
-        return self._plans.parse(text, NOTHING)
+    def parse(self, number: int, envelope: Mapping[str, Any], text: str) -> LogEntry | None:
+        """Return an entry with the record of the latest line. If that is damaged, skip it and return None."""
+        try:
+            if "message repeated" in text and (repeated := _REPEATED.fullmatch(text)):
+                entry = _parsed(number, repeated[1] + repeated[3])
+                entry.repeats = int(repeated[2])
+                return entry
+            return _parsed(number, text, self._plans, envelope)
+        except DamagedLine:
+            self.skip_damaged(number, text)
+            return None
 
-    def complete(self, entry: LogEntry, envelope: Mapping[str, Any]) -> None:
-        """Add the envelope and the mapping to an entry, and find its time and its writer."""
+    def unwrap(self, entry: LogEntry) -> None:
+        """Add to the record the fields of its nested objects, and those of its message if only that holds an event."""
+        _unwrap(entry, self._mapping.source_keys, has_spec=self._skipped.has_spec)
+
+    def complete(self, entry: LogEntry) -> None:
+        """Apply the mapping to an entry, and find its time and its writer."""
         record = entry.record
         time_key = leading_time_key(record)
-        for key, value in envelope.items():
-            if key == WRAPPER:
-                entry.wrapper = {**value, **entry.wrapper}
-            elif key == TIME or record.get(key) is None:
-                record[key] = value
         if self._pattern and (match := self._pattern.search(entry.text)):
             record.update(matched_groups(match))
         layout = entry.layout = layout_of_keys(tuple(record))
@@ -318,41 +398,68 @@ def entry_of_text(text: str) -> LogEntry:
     Raises:
         DamagedLine: it is an incomplete record.
     """
-    return _unwrapped_entry(0, NOTHING, text, _parsed(text))
-
-
-def _unwrapped_entry(number: int, envelope: Mapping[str, Any], text: str, record: LogRecord) -> LogEntry:
-    """Make an entry of a record, with the fields of its nested objects and of its message."""
-    wrapper: dict[str, Any] = {}
-    lift_nested_fields(record, _LOGURU)
-    if isinstance(record.get("record"), dict) and isinstance(level := record.get("level"), dict):  # loguru
-        wrapper = record.pop("record") | {f"level.{key}": value for key, value in level.items()}
-        record["level"] = level.get("name")
-    prefer_date_to_duration(record)
-    add_nested_host(record)
-    texts = _texts(text, record)
-    if found := inner_line(record):
-        key, inner = found
-        written = str(record[key])
-        is_whole_line = bool(layout_of_keys(tuple(inner)).messages and RECORD_START.match(written))
-        if is_whole_line:
-            texts = [_texts(written, inner)[0], *texts]
-        if is_whole_line or is_event_within(inner, record, has_spec=False):
-            wrapper[key] = record[key]
-            record = merged(record, key, inner)
-        else:  # Pairs in prose neither date nor order the entry, and may name another node than its writer.
-            wrapper = inner | wrapper
-            if not any(map(names_writer, (*record, *envelope))):
-                record.update((name, inner[name]) for name in inner if normalized(name) in NODE_KEYS)
-    entry = LogEntry(number, text, record, texts)
-    entry.wrapper = wrapper
+    entry = _parsed(0, text)
+    _unwrap(entry, frozenset(), has_spec=False)
+    _read_message(entry, NOTHING)
     return entry
+
+
+def _unwrap(entry: LogEntry, mapped_keys: frozenset[str], *, has_spec: bool) -> None:
+    """See `EntryReader.unwrap`. The keys that a mapping reads stay as they were logged."""
+    record = entry.record
+    of_loguru = record.get("record")
+    lift_nested_fields(record, mapped_keys)
+    if isinstance(of_loguru, dict) and isinstance(level := record.get("level"), dict):
+        entry.wrapper = of_loguru | {f"level.{key}": value for key, value in level.items()}
+        if "level" not in mapped_keys:
+            record["level"] = level.get("name")
+    add_nested_host(record)
+    if found := inner_line(record):
+        entry.inner = key, inner = found
+        outer = LogRecord(record)
+        add_known_spellings(outer, mapped_keys)
+        lift_nested_fields(outer, mapped_keys)
+        if key not in mapped_keys and is_event_within(inner, outer, has_spec=has_spec):
+            _merge_message(entry, key, inner)
+    prefer_date_to_duration(entry.record)
+
+
+def _is_whole_line(message: Any, inner: LogRecord) -> bool:
+    """Return whether a message is itself the record of a logger, with a message of its own."""
+    return bool(layout_of_keys(tuple(inner)).messages and RECORD_START.match(str(message)))
+
+
+def _merge_message(entry: LogEntry, key: str, inner: LogRecord) -> None:
+    """Replace the message in a record by its fields. Templates and rules still see its text."""
+    message = entry.record[key]
+    entry.texts = _texts(entry.text, entry.record)
+    if _is_whole_line(message, inner):
+        entry.texts = [_texts(str(message), inner)[0], *entry.texts]
+    entry.wrapper = {**entry.wrapper, key: message}
+    entry.record = merged(entry.record, key, inner)
+    entry.inner = None
+
+
+def _read_message(entry: LogEntry, envelope: Mapping[str, Any]) -> None:
+    """Find the texts of an entry. Add the fields of a message without a native event, since a rule may read any."""
+    record = entry.record
+    entry.texts = entry.texts or _texts(entry.text, record)
+    if entry.inner is None:
+        return
+    key, inner = entry.inner
+    if _is_whole_line(record[key], inner):
+        _merge_message(entry, key, inner)
+        return
+    # Pairs in prose neither date nor order the entry, and may name another node than its writer.
+    entry.wrapper = {**inner, **entry.wrapper}
+    if not any(map(names_writer, (*record, *envelope))):
+        record.update((name, inner[name]) for name in inner if normalized(name) in NODE_KEYS)
 
 
 def _continue_entry(entry: LogEntry, heading: str) -> None:
     """Give an indented line or an exception the time, the level and the node in the first line of its entry."""
     with suppress(DamagedLine):
-        first = _parsed(heading)
+        first = _parsed(0, heading).record
         if preamble_of(*entry.heading).level is None:
             entry.heading = (heading, first.get(TIME))
         if first.get(TIME) is not None:

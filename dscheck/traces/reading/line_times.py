@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain, islice
 from typing import Any
 
-from dscheck.traces.formats.service_logs.log_lines import HOST, TIME, TextRecord
+from dscheck.traces.formats.service_logs.log_lines import HOST, TIME, LogRecord, TextRecord
 from dscheck.traces.formats.timestamps import parse_time
 from dscheck.traces.reading.detection.log_fields import LEVEL_KEYS, Entry, is_time_key, resembles_time
 
@@ -18,9 +18,9 @@ _SAMPLE = 1000  # events
 def leading_time_key(record: Mapping[str, Any]) -> str | None:
     """Return the key of the time in the preamble of a line, or else of one that a record has before its `ts`.
 
-    Syslog's header before a whole record does not count.
+    Neither a collector's time counts, nor syslog's header before a whole record.
     """
-    if record.get(TIME) is not None:
+    if record.get(TIME) is not None and not (isinstance(record, LogRecord) and record.is_dated_by_collector):
         is_record = not isinstance(record, TextRecord) or not record.keys().isdisjoint(LEVEL_KEYS)
         return None if HOST in record and is_record else TIME
     first = next(filter(is_time_key, record)) if "ts" in record else "ts"

@@ -68,11 +68,12 @@ def _row_entries(source: Source, reader: EntryReader, skipped: SkippedLines) -> 
         columns = sorted(filter(None, table.names), key=lambda name: name.lower() not in _MESSAGE_COLUMNS)
         message = next((name for name in columns if name.lower() in _MESSAGE_COLUMNS), None)
         for line, row, text in chain(first, rows):
-            entry = LogEntry(line, text, row, [*(row[name] for name in columns if name in row), text])
+            entry = LogEntry(line, text, row)
+            entry.texts = [*(row[name] for name in columns if name in row), text]
             entry.has_message = message in row
             if times and all(name in row for name in times):
                 row[TIME] = " ".join(row[name] for name in times)
-            reader.complete(entry, {})
+            reader.complete(entry)
             if entry.time_key == TIME:
                 entry.time_key = "` and `".join(times)
             if node and node in row and not any(map(names_writer, row)):
@@ -126,7 +127,8 @@ def _span_entries(spans: Iterable[Span], unit: int) -> list[LogEntry]:
         moments += [(time or span.start, name, attributes, {}) for time, name, attributes in span.events]
         for time, name, attributes, own in moments:
             record = LogRecord({**shared, **own, "attributes": attributes, **attributes})
-            entry = LogEntry(span.place.line, "", record, [name])
+            entry = LogEntry(span.place.line, "", record)
+            entry.texts = [name]
             entry.time = date_text(Timestamp(time * unit, unit, UTC))
             entry.writer = ((GIVEN, span.node),)
             entries.append(entry)

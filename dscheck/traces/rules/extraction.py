@@ -108,7 +108,7 @@ class Extraction:
         parses_all = needs.ends or self._has_fields or self._reads_all()
         previous: Sequence[str] = ()
         for line in self.reader.lines(self._selected):
-            number, envelope, text, _ = line
+            number, envelope, text, _, _ = line
             if matcher.unmatched and len(self.examples) < MAX_EXAMPLES:
                 self.examples.setdefault(text.translate(VARYING), text)
             templates = matcher.candidates(text)
@@ -116,7 +116,7 @@ class Extraction:
                 templates = matcher.candidates(f"{text} {envelope[WRAPPER]}")
             entry = None
             if templates or parses_all or (needs.order and _may_order(text)) or _may_be_damaged(text):
-                entry = self.reader.entry(*line)
+                entry = self.reader.entry(line)
             else:
                 skipped.add(number)
             names = self.add(entry, templates) if entry else ()

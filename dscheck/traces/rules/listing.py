@@ -170,7 +170,7 @@ def _kinds_of_lines(reader: EntryReader) -> Counter[_Kind]:
         shape = _DATA.sub("0", line[2])
         if shape in known:
             counts[known[shape]] += 1
-        elif (entry := reader.entry(*line)) is None:
+        elif (entry := reader.entry(line)) is None:
             counts[_Kind("", "(damaged)", ())] += 1
         else:
             kind = _kind_of(entry)

@@ -1,4 +1,4 @@
-"""Reader for logs as services write them: JSON, logfmt or text, mixed with start-up lines and stack traces."""
+"""Passes the entries of a service log to the built-in checks, and doubts those that may hide an event."""
 
 import re
 from collections.abc import Container, Iterator
@@ -19,17 +19,12 @@ from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import (
     NO_MESSAGE,
     LineReader,
-    LoggedLine,
-    array_elements,
     has_own_fields,
-    plain_lines,
-    unwrapped_lines,
 )
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
     HOST,
     LogRecord,
-    StackTraces,
     TextRecord,
     parse_line,
     split_prefix,
@@ -47,12 +42,11 @@ from dscheck.traces.reading.detection.log_fields import (
     lift_nested_fields,
     native_record,
     other_spellings,
-    prefer_date_to_duration,
 )
-from dscheck.traces.reading.inner_lines import HOST_OBJECTS, add_nested_host, inner_line, is_event_within, merged
+from dscheck.traces.reading.entries import EntryReader, LogEntry
+from dscheck.traces.reading.inner_lines import HOST_OBJECTS, add_nested_host
 from dscheck.traces.reading.mapping.expressions import ABSENT
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
-from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.prefilter import Prefilter
 from dscheck.traces.reading.relevance import relevance_under
 from dscheck.traces.reading.signals import (
@@ -63,7 +57,6 @@ from dscheck.traces.reading.signals import (
     may_report_loss,
     resembles_event,
 )
-from dscheck.traces.reading.skipped_lines import is_truncated
 
 NAME = "log"
 JSON = "ndjson"
@@ -98,13 +91,12 @@ def has_logger_records(head: str) -> bool:
 
 
 def read(
-    source: Source, options: ReadOptions, why: str, format_name: str = NAME, lines: LineReader = plain_lines
+    source: Source, options: ReadOptions, why: str, format_name: str = NAME, lines: LineReader | None = None
 ) -> tuple[Trace, ...]:
     """Read the single execution in a service log."""
-    reader = MappedReader(source.name, options, native_record, has_chatter=True, point=".")
-    if lines is plain_lines and starts_array_of_objects(source.head):
-        lines = array_elements
-    return (reader.trace(_records(source, lines, reader), format_name, why),)
+    events = MappedReader(source.name, options, native_record, has_chatter=True, point=".")
+    entries = EntryReader(source, format_name, options, events.skipped)
+    return (events.trace(_GuardedRecords(source, entries, events).read(lines), format_name, why),)
 
 
 def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
@@ -147,27 +139,18 @@ class _MappedMembers:
         return is_native or _STEP_NAME.search(self.fields_in(record.unparsed, record)) is not None
 
 
-def _watch_for_header(record: dict[str, Any], number: int, reader: MappedReader) -> None:
-    """Report a header whose settings would be lost. The `header.` rules of a mapping can replace a native header."""
-    if str(record.get("format")).startswith(FORMAT_FAMILY):
-        mapping = reader.mapping
-        if states_requirements(record) and not (mapping.names_a_spec if "spec" in record else mapping.header_rules):
-            reader.skipped.doubt(
-                number, "is a native header, whose settings only `header.` rules of a mapping can give", Cause.SETUP
-            )
-    elif reader.mapping.is_partial:
-        watch_for_header(record, number, reader.skipped)
-
-
-def _add_envelope(record: LogRecord, envelope: dict[str, Any], mapping: FieldMapping, *, is_typed: bool) -> None:
-    """Add an envelope with custom fields, which the message may contradict."""
-    record.update((key, value) for key, value in envelope.items() if key.startswith("@"))
+def _add_custom_fields(record: LogRecord, envelope: dict[str, Any], *, is_typed: bool) -> None:
+    """Add the custom fields of an envelope, which the message may contradict."""
     custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
     for key, value in custom.items():
         if record.get(key) is not None and (not is_typed or key in record.following):
             record.add_default(key, value)  # A forwarder repeats each pair as a string.
         else:
             record.add_member(key, value, is_text=not is_typed)
+
+
+def _add_spellings(record: LogRecord, mapping: FieldMapping) -> None:
+    """Add the native spelling of each key, and the members of an object such as `Attributes`."""
     add_known_spellings(record, mapping.source_keys)
     if mapping.is_partial and lift_nested_fields(record, mapping.source_keys):
         add_known_spellings(record, mapping.source_keys)
@@ -186,7 +169,7 @@ def _is_event(text: str, mapping: FieldMapping, custom: CustomFields) -> bool:
         record = parse_line(split_prefix(text)[1])
     except DamagedLine:
         return False
-    _add_envelope(record, {}, mapping, is_typed=True)
+    _add_spellings(record, mapping)
     if mapping.rules:
         return custom.is_event(record)
     return is_checked_event(native_record(record), has_spec=False, is_mapped=False)
@@ -205,18 +188,6 @@ def _has_overwritten_event(record: LogRecord, text: str, mapping: FieldMapping, 
     return mapping.is_partial and mapping.keeps(record) and resembles_event(text)
 
 
-def _with_event_of_message(record: LogRecord, mapped_keys: frozenset[str], *, has_spec: bool) -> LogRecord:
-    """Read the message of a record as a line, if only that holds an event and no mapping rule reads it."""
-    if (found := inner_line(record)) is None:
-        return record
-    key, inner = found
-    outer = LogRecord(record)
-    add_known_spellings(outer, mapped_keys)
-    lift_nested_fields(outer, mapped_keys)
-    is_event = key not in mapped_keys and is_event_within(inner, outer, has_spec=has_spec)
-    return merged(record, key, inner) if is_event else record
-
-
 def _is_read_as_logged(
     text: str, record: LogRecord, keys: tuple[str, ...], mapped: _MappedMembers, mapped_keys: frozenset[str]
 ) -> bool:
@@ -228,97 +199,136 @@ def _is_read_as_logged(
     return not (isinstance(record, TextRecord) and mapped.occur_unparsed(text, record))
 
 
-def _relevant_lines(
-    source: Source, lines: LineReader, reader: MappedReader, stack_traces: StackTraces
-) -> Iterator[LoggedLine]:
-    """Yield the lines of a log. In a plain file, those that cannot matter are only counted."""
-    skipped = reader.skipped
-    if lines is not plain_lines:
-        return lines(source, skipped)
-    prefilter = Prefilter(
-        lambda: relevance_under(reader.mapping, has_spec=skipped.has_spec),
-        skipped,
-        lambda: stack_traces.is_open() or reader.needs_next_line(),
-    )
-    return unwrapped_lines(prefilter.lines(source.line_blocks(errors="backslashreplace")), skipped)
+class _GuardedRecords:
+    """The records of the entries of one log."""
 
+    def __init__(self, source: Source, entries: EntryReader, events: MappedReader) -> None:
+        self._source = source
+        self._entries = entries
+        self._events = events
+        self._mapping = mapping = events.mapping
+        self._skipped = skipped = events.skipped
+        self._is_plain = not (entries.is_export or entries.is_array)
+        self._mapped = mapped = _MappedMembers(mapping)
+        self._custom = custom = CustomFields(mapping, skipped)
+        skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
+        skipped.is_event = lambda text: _is_event(text, mapping, custom)
 
-def _records(source: Source, lines: LineReader, reader: MappedReader) -> Iterator[tuple[int, dict[str, Any]]]:
-    skipped = reader.skipped
-    stack_traces = StackTraces()
-    mapped_keys = reader.mapping.source_keys
-    mapped = _MappedMembers(reader.mapping)
-    skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
-    clocks = VECTOR_CLOCKS if reader.mapping.is_partial else ()
-    damaged: tuple[int, str] | None = None
-    custom = CustomFields(reader.mapping, skipped)
-    skipped.is_event = lambda text: _is_event(text, reader.mapping, custom)
-    plans = Plans()
-    for number, envelope, written in _relevant_lines(source, lines, reader, stack_traces):
-        needs_record = envelope and has_own_fields(envelope)
-        text = NO_MESSAGE if needs_record and not written.strip() else written
-        if not text or text.isspace():
-            continue
-        if damaged is not None:
-            skipped.add_damaged(*damaged)
-            damaged = None
-        container = envelope.get(CONTAINER, "")
-        try:
-            record = parse_line(text) if needs_record else plans.parse(text, envelope)
-        except DamagedLine:
-            record = None
-        is_ordinary = not stack_traces.is_open() and number != source.unterminated_line
-        if is_ordinary and record is not None and record.plan and record.plan.is_complete and not record.conflicts:
-            skipped.remember(text, container)
-            record.update(envelope)
-            yield number, record
-            continue
-        skipped.watch_for_loss(number, text, container)
-        if "\0" in text and may_hold_event(skipped.translated(text.replace("\0", ""))):
-            skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
-        if stack_traces.includes(text, container):
-            skipped.add_stack_trace(number, text)
-            if not needs_record:
+    def read(self, exported: LineReader | None) -> Iterator[tuple[int, LogRecord]]:
+        """Yield the records with their line numbers. In a plain file, lines that cannot matter are only counted."""
+        entries = self._entries
+        skipped = self._skipped
+        prefilter = Prefilter(
+            lambda: relevance_under(self._mapping, has_spec=skipped.has_spec),
+            skipped,
+            lambda: entries.needs_next_line() or self._events.needs_next_line(),
+        )
+        for number, envelope, written, _, is_exception in entries.lines(prefilter.lines, exported):
+            container = envelope.get(CONTAINER, "")
+            text = written
+            if is_exception:  # It may quote any pairs.
+                entries.skip_stack_trace(number, text, container)
+                if not has_own_fields(envelope):
+                    continue
+                text = NO_MESSAGE
+            entry = entries.parse(number, envelope, text)
+            if entry and self._follows_plan(entry):
+                skipped.remember(text, container)
+                if envelope:
+                    entry.add_envelope(envelope)
+                yield number, entry.record
                 continue
-            record = parse_line(text := NO_MESSAGE)
-        ends_file = number == source.unterminated_line and (lines is plain_lines or source.last_text.endswith(text))
-        if record is None or (ends_file and _CUT_ENDING.search(text[-_ENDING_LENGTH:])):
-            custom.report(number, getattr(envelope, "custom", envelope), "its message is damaged")
-            damaged = (number, text)
-            continue
-        add_nested_host(record)
-        if reader.mapping.is_partial:
-            record = _with_event_of_message(record, mapped_keys, has_spec=skipped.has_spec)
-        place, logged_keys, doubts = Place(source.name, number), tuple(record), skipped.doubt_count
-        _watch_for_header(record, number, reader)
-        add_known_spellings(record, mapped_keys)
-        if mapped.hides_event(text, record) if isinstance(record, TextRecord) else record.label in clocks:
-            skipped.doubt(number, f"looks like an event but was not understood: {shortened(text)}")
-        if reader.mapping.is_partial:
-            if str(record.get("format")).startswith(FORMAT_FAMILY) and lines is not array_elements:
-                remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
-                raise TraceError(place, "the header of a native trace appears inside another log", remedy)
-            if lift_nested_fields(record, mapped_keys):
-                add_known_spellings(record, mapped_keys)
-            prefer_date_to_duration(record)
-            if may_have_tags(text) or "{'" in text:
-                _decoded(record, place)
-        if record.conflicts and _has_overwritten_event(record, text, reader.mapping, custom):
-            skipped.doubt(number, f"may be an event, but gives `{min(record.conflicts)}` two values", Cause.AMBIGUOUS)
-        prefix = custom.envelope_of(number, record, envelope)
-        if prefix and has_own_fields(prefix):
-            if reader.mapping.is_partial and any(isinstance(value, dict | list) for value in prefix.values()):
-                prefix = _decoded(dict(prefix), place)
-            _add_envelope(record, prefix, reader.mapping, is_typed=lines is plain_lines)
-            custom.check_merged(number, record, prefix)
+            skipped.watch_for_loss(number, text, container)
+            if "\0" in text and may_hold_event(skipped.translated(text.replace("\0", ""))):
+                skipped.doubt(number, "looks like an event, but has zero bytes, as in UTF-16 or after a crash")
+            if entry is None or entry.has_damaged_fields or self._ends_in_field(entry):
+                self._custom.report(number, getattr(envelope, "custom", envelope), "its message is damaged")
+                entries.skip_damaged(number, text)
+            else:
+                yield number, self._record(entry, envelope)
+
+    def _follows_plan(self, entry: LogEntry) -> bool:
+        """Return whether an earlier line of the same shape has shown that there is nothing to unwrap or to doubt."""
+        plan = entry.record.plan
+        if plan is None or entry.record.conflicts:
+            return False
+        return bool(plan.is_complete) and entry.line != self._source.unterminated_line
+
+    def _ends_in_field(self, entry: LogEntry) -> bool:
+        """Return whether the file ends within a field of an entry."""
+        source = self._source
+        ends_file = entry.line == source.unterminated_line and (self._is_plain or source.last_text.endswith(entry.text))
+        return ends_file and _CUT_ENDING.search(entry.text[-_ENDING_LENGTH:]) is not None
+
+    def _record(self, entry: LogEntry, envelope: dict[str, Any]) -> LogRecord:
+        """Unwrap and guard an entry. Tell its plan if that has changed nothing."""
+        mapping = self._mapping
+        if mapping.is_partial:
+            self._entries.unwrap(entry)
         else:
-            record.update(prefix)
-        if OMITTED in prefix and skipped.has_spec and custom.event_fields(record):  # Any field may be a variable.
-            skipped.doubt(number, IS_OMITTED, Cause.INCOMPLETE)
-        if record.plan and lines is plain_lines and doubts == skipped.doubt_count:
-            record.plan.is_complete = _is_read_as_logged(text, record, logged_keys, mapped, mapped_keys)
-        yield number, record
-    if damaged is not None and is_truncated(damaged[1]):
-        skipped.add_truncated(*damaged)
-    elif damaged is not None:
-        skipped.add_damaged(*damaged)
+            add_nested_host(entry.record)
+        record = entry.record
+        keys = tuple(record)
+        doubts = self._skipped.doubt_count
+        self._check_header(entry)
+        if other_spellings(keys, mapping.source_keys):
+            _add_spellings(record, mapping)
+        if mapping.is_partial and (may_have_tags(entry.text) or "{'" in entry.text):
+            _decoded(record, Place(self._source.name, entry.line))
+        self._check_unread_parts(entry)
+        if envelope:
+            self._add_envelope(entry, envelope)
+        if record.plan and self._is_plain and doubts == self._skipped.doubt_count:
+            record.plan.is_complete = _is_read_as_logged(entry.text, record, keys, self._mapped, mapping.source_keys)
+        return record
+
+    def _check_header(self, entry: LogEntry) -> None:
+        """Report a header whose settings would be lost. The `header.` rules of a mapping can replace a native header.
+
+        Raises:
+            TraceError: a native trace is embedded in the log.
+        """
+        record = entry.record
+        mapping = self._mapping
+        if not str(record.get("format")).startswith(FORMAT_FAMILY):
+            if mapping.is_partial:
+                watch_for_header(record, entry.line, self._skipped)
+            return
+        if mapping.is_partial and not self._entries.is_array:
+            place = Place(self._source.name, entry.line)
+            remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
+            raise TraceError(place, "the header of a native trace appears inside another log", remedy)
+        if states_requirements(record) and not (mapping.names_a_spec if "spec" in record else mapping.header_rules):
+            problem = "is a native header, whose settings only `header.` rules of a mapping can give"
+            self._skipped.doubt(entry.line, problem, Cause.SETUP)
+
+    def _check_unread_parts(self, entry: LogEntry) -> None:
+        """Doubt an entry with an event outside its pairs, or in the value that a repeated key has lost."""
+        record = entry.record
+        if isinstance(record, TextRecord):
+            hides_event = self._mapped.hides_event(entry.text, record)
+        else:
+            hides_event = self._mapping.is_partial and record.label in VECTOR_CLOCKS
+        if hides_event:
+            self._skipped.doubt(entry.line, f"looks like an event but was not understood: {shortened(entry.text)}")
+        if record.conflicts and _has_overwritten_event(record, entry.text, self._mapping, self._custom):
+            problem = f"may be an event, but gives `{min(record.conflicts)}` two values"
+            self._skipped.doubt(entry.line, problem, Cause.AMBIGUOUS)
+
+    def _add_envelope(self, entry: LogEntry, envelope: dict[str, Any]) -> None:
+        """Add the envelope to an entry, and doubt the custom fields that do not fit its message."""
+        record = entry.record
+        envelope = self._custom.envelope_of(entry.line, record, envelope)
+        if has_own_fields(envelope):
+            record.plan = None  # It describes only the message.
+            if self._mapping.is_partial and any(isinstance(value, dict | list) for value in envelope.values()):
+                envelope = _decoded(dict(envelope), Place(self._source.name, entry.line))
+            entry.add_envelope({key: value for key, value in envelope.items() if key.startswith("@")})
+            _add_custom_fields(record, envelope, is_typed=self._is_plain)
+            _add_spellings(record, self._mapping)
+            self._custom.check_merged(entry.line, record, envelope)
+        else:
+            entry.add_envelope(envelope)
+        # With a spec, any field may be a variable.
+        if OMITTED in envelope and self._skipped.has_spec and self._custom.event_fields(record):
+            self._skipped.doubt(entry.line, IS_OMITTED, Cause.INCOMPLETE)

@@ -87,18 +87,13 @@ class FurtherLine(dict[str, Any]):
         self.is_dated = is_dated
 
 
-def plain_lines(source: Source, skipped: SkippedLines) -> Iterator[LoggedLine]:
-    """Yield the lines of a log file, each of which may have the prefix of a container runtime."""
-    return unwrapped_lines(source.lines(errors="backslashreplace"), skipped)
-
-
-def array_elements(source: Source, _: SkippedLines) -> Iterator[LoggedLine]:
+def array_elements(source: Source) -> Iterator[LoggedLine]:
     """Yield the objects of a JSON array as lines."""
     return ((number, {}, text) for number, _, text in objects_in_array(source.text(), source.name))
 
 
 def unwrapped_lines(lines: Iterable[tuple[int, str]], skipped: SkippedLines) -> Iterator[LoggedLine]:
-    """Like `plain_lines`, for some of the lines of a file, with their numbers.
+    """Yield the numbered lines of a log file, each of which may have the prefix of a container runtime.
 
     The parts into which CRI or Docker has split a line are joined, at the place of the last one.
     """

@@ -9,6 +9,7 @@ import ast
 import re
 import warnings
 from collections.abc import Collection, Mapping
+from enum import Enum, auto
 from functools import cache, lru_cache
 from typing import Any
 
@@ -120,6 +121,7 @@ class LogRecord(dict[str, Any]):
         repeated: the keys of several pairs, even if their values are equal.
         unparsed: the rest of that text from the start of an object that could not be parsed.
         label: the word with `=` or `:` before the object that ends the line, which may be the value of that word.
+        is_dated_by_collector: it has `@time` only from its envelope.
         plan: the `Plan` for the shape of its line, if there is one.
     """
 
@@ -131,6 +133,7 @@ class LogRecord(dict[str, Any]):
     repeated: Collection[str] = ()
     unparsed = ""
     label = ""
+    is_dated_by_collector = False
     plan: Any = None
 
     def add(self, key: str, value: Any) -> None:
@@ -214,6 +217,18 @@ class TextRecord(LogRecord):
     """A record from a format without types: `term=2` has the string value "2"."""
 
 
+class LinePart(Enum):
+    """The part that a line has in an entry of several lines."""
+
+    FIRST = auto()
+    INDENTED = auto()
+    EXCEPTION = auto()  # It announces a stack trace, or names its exception.
+    FRAME = auto()
+
+
+_FIRST = LinePart.FIRST  # A member of an enum is slow to look up, and nearly every line needs this one.
+
+
 class StackTraces:
     """Recognizes the lines of Python tracebacks and JVM stack traces, whose source code may look like fields."""
 
@@ -224,23 +239,27 @@ class StackTraces:
         """Return whether the next line of some container may continue a traceback."""
         return bool(self._margins)
 
+    def part_of(self, line: str, container: str | None = None) -> LinePart:
+        """Classify the next line of a container."""
+        if self._margins or "Traceback" in line or _STACK_LINE.match(line):
+            was_open = container in self._margins
+            if self._is_frame(line, container):
+                return LinePart.FRAME
+            ends_traceback = was_open and _EXCEPTION.match(line.lstrip(_MARGIN)[:200])
+            if container in self._margins or ends_traceback or _STACK_LINE.match(line):
+                return LinePart.EXCEPTION
+        return LinePart.INDENTED if line.startswith((" ", "\t")) else _FIRST
+
     def includes(self, line: str, container: str | None = None) -> bool:
         """Return whether the next line of a container is part of a stack trace."""
-        if not self._margins and "Traceback" not in line:
-            return _STACK_LINE.match(line) is not None
-        was_open = container in self._margins
-        if self.is_frame(line, container) or container in self._margins:
-            return True
-        return bool(_STACK_LINE.match(line) or (was_open and _EXCEPTION.match(line.lstrip(_MARGIN)[:200])))
+        part = self.part_of(line, container)
+        return part is not _FIRST and part is not LinePart.INDENTED
 
-    def continues(self, line: str, container: str | None = None) -> bool:
-        """Return whether a line belongs to the entry before it: it is indented, or announces an exception."""
-        if line.startswith((" ", "\t", TRACEBACK_START)) or _STACK_LINE.match(line):
-            return True
-        return container in self._margins and _EXCEPTION.match(line[:200]) is not None
+    def continues(self, line: str) -> bool:
+        """Return whether the next line belongs to the entry before it."""
+        return self.part_of(line) is not _FIRST
 
-    def is_frame(self, line: str, container: str | None = None) -> bool:
-        """Like `includes`, but without the lines that announce a traceback or name an exception."""
+    def _is_frame(self, line: str, container: str | None) -> bool:
         text = line.lstrip(_MARGIN)
         margin = len(line) - len(text)
         if text.lstrip("╭─ ").removeprefix("Exception Group ").startswith(TRACEBACK_START.removesuffix(":")):
