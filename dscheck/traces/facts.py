@@ -45,6 +45,12 @@ _NOTES: dict[Fact, tuple[AssumptionKind, str, frozenset[Subject]]] = {
     ),
     Fact.UNIT_GUESSED: (AssumptionKind.READING, "Timestamps are read as Unix time in {unit}.", frozenset()),
     Fact.DECLARED: (AssumptionKind.READING, "The checks see only the fields that are declared with `as`.", frozenset()),
+    Fact.BY_COUNTER: (
+        AssumptionKind.CLOCKS,
+        "The field `ts` is a time, not a logical clock. A mapping file can name another.",
+        frozenset({Subject.TIMES, Subject.OPERATIONS}),
+    ),
+    Fact.BY_LINE_TIMES: (AssumptionKind.READING, "The logger's time is used, not that in the message.", frozenset()),
 }
 
 

@@ -294,6 +294,8 @@ class Fact(Enum):
     AS_NANOSECONDS = auto()  # Integer timestamps have the default unit, although they may have another.
     UNIT_GUESSED = auto()  # The unit of integer timestamps was inferred from their size.
     DECLARED = auto()  # A rule file declares the meaning of each event with `as`, so nothing about them is guessed.
+    BY_COUNTER = auto()  # The time is a small integer in the field `ts`, although the logger has dated the lines.
+    BY_LINE_TIMES = auto()  # The time is the logger's, although the lines have a field such as `ts`.
 
 
 @record
@@ -358,6 +360,7 @@ class FileReading(FileEnds):
         reading: for a log, where the fields of its events come from, as a phrase such as "`node`, `role`, `term`".
         lines: for a log, what became of its lines.
         layout: for a service log, the keys under which its logger writes the time, the level and the text.
+        time_key: the key of the logger's time, if that has replaced a field.
     """
 
     is_mapped: bool = False
@@ -372,6 +375,7 @@ class FileReading(FileEnds):
     reading: str = ""
     lines: LineCounts | None = None
     layout: frozenset[str] = frozenset()
+    time_key: str = ""
 
 
 @record

@@ -31,6 +31,7 @@ class ReadOptions:
         is_part_of_stack: the lines are those of some containers, which need not have events.
         unread: event attributes that no check will read, unless the header names a spec.
         reads_entries: the key `entry` of a service log is what a replica applies, even without a mapping rule.
+        prefers_line_times: the logger's time wins over a field such as `ts=`, unless a mapping names the time.
     """
 
     pattern: str | None = None
@@ -49,6 +50,7 @@ class ReadOptions:
     separates_systems: bool = False
     is_part_of_stack: bool = False
     reads_entries: bool = False
+    prefers_line_times: bool = False
 
 
 NO_OPTIONS = ReadOptions()

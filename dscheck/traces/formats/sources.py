@@ -9,6 +9,8 @@ import re
 import sys
 import zlib
 from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
 from functools import reduce
 from itertools import chain
 from pathlib import Path
@@ -26,6 +28,8 @@ STANDARD_INPUT = "-"
 _BLOCK = 1 << 20
 _HEAD = 1 << 16
 MAX_LINE_BYTES = 16 << 20
+_MAX_PIPE_COPY = 16 << 20
+_PIPE_COPIES: ContextVar[dict[str, list[bytes]] | None] = ContextVar("pipe_copies", default=None)
 _MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
 # The first bytes of gzip, Zstandard, xz and bzip2, which `cat app.log*` puts after the text.
 _COMPRESSED = (b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
@@ -212,7 +216,43 @@ def open_source(path: str) -> Source:
     if isinstance(path, NamedText):
         return source_of(path.text, str(path))
     blocks = _blocks_of_standard_input() if path == STANDARD_INPUT else _blocks_of_file(path)
+    copies = _PIPE_COPIES.get()
+    if copies is not None and not is_on_disk(path):
+        blocks = iter(copies[path]) if path in copies else _copied(path, blocks, copies)
     return Source(path, blocks)
+
+
+def is_on_disk(path: str) -> bool:
+    """Return whether a path names a regular file, as opposed to a pipe."""
+    return path != STANDARD_INPUT and os.path.isfile(path)  # noqa: PTH113 - `Path` raises for a name that is too long
+
+
+def can_read_again(path: str) -> bool:
+    """Return whether `open_source` would give the same text once more."""
+    return isinstance(path, NamedText) or is_on_disk(path) or path in (_PIPE_COPIES.get() or ())
+
+
+@contextmanager
+def keeping_pipes() -> Iterator[None]:
+    """Keep the bytes of each pipe that is read to its end, up to 16 MiB, so that it can be opened again."""
+    token = _PIPE_COPIES.set({})
+    try:
+        yield
+    finally:
+        _PIPE_COPIES.reset(token)
+
+
+def _copied(path: str, blocks: Iterator[bytes], copies: dict[str, list[bytes]]) -> Iterator[bytes]:
+    kept = []
+    size = 0
+    for block in blocks:
+        size += len(block)
+        kept.append(block)
+        if size > _MAX_PIPE_COPY:
+            kept.clear()
+        yield block
+    if kept:
+        copies[path] = kept
 
 
 def source_of(text: str | bytes, name: str = "text") -> Source:

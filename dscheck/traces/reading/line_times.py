@@ -1,13 +1,14 @@
 """Chooses between the time that a logger gives a line and a field such as `ts=` in its message.
 
 Rules take the logger's. The built-in checks take the field, in which programs record a finer or a simulated time,
-unless the log shows that it is no clock.
+unless the log shows that it is no clock. If it may be a logical clock, `runner.two_times` compares both results.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import chain, islice
 from typing import Any
 
+from dscheck.traces.events.event import Fact
 from dscheck.traces.formats.service_logs.log_lines import HOST, TIME, LogRecord, TextRecord
 from dscheck.traces.formats.timestamps import parse_time
 from dscheck.traces.reading.detection.log_fields import LEVEL_KEYS, Entry, is_time_key, resembles_time
@@ -27,14 +28,69 @@ def leading_time_key(record: Mapping[str, Any]) -> str | None:
     return first if first != "ts" and resembles_time(record[first]) else None
 
 
-def with_running_clock(entries: Iterator[Entry]) -> Iterator[Entry]:
-    """Give the events of a file their logger's time if their own field stands still while a lock is held.
+class LineTimes:
+    """Chooses the time of the events of one file.
 
-    It is then the stamp of a request or a lease, as in Ricart and Agrawala's algorithm, by which no holds overlap.
+    Args:
+        has_unit: the user has given the unit of integer timestamps, so they are no logical clock.
+
+    Attributes:
+        key: that of the logger's time, if it has replaced a field.
     """
-    first = list(islice(entries, _SAMPLE))
-    whole = chain(first, entries)
-    return map(_with_leading_time, whole) if _stands_still(first) else whole
+
+    def __init__(self, *, has_unit: bool) -> None:
+        self.key = ""
+        self._has_unit = has_unit
+        self._has_counter = False
+
+    def facts(self) -> list[Fact]:
+        """Return the choice, if the other files of the run or its verdict may depend on it."""
+        if self.key:
+            return [Fact.BY_LINE_TIMES]
+        return [Fact.BY_COUNTER] if self._has_counter and not self._has_unit else []
+
+    def chosen(self, entries: Iterator[Entry]) -> Iterator[Entry]:
+        """Give events their logger's time if their own field stands still while a lock is held.
+
+        It is then the stamp of a request or a lease, as in Ricart and Agrawala's algorithm, by which no holds overlap.
+        """
+        first = list(islice(entries, _SAMPLE))
+        whole = chain(first, entries)
+        self._has_counter = any(map(_has_counter, first))
+        return map(self.with_line_time, whole) if _stands_still(first) else whole
+
+    def with_line_time(self, entry: Entry) -> Entry:
+        """Replace the time in a field by that of the logger or the collector, if there is one."""
+        _, logged, native = entry
+        if (key := _line_time_key(logged)) is not None:
+            assert isinstance(logged, dict)  # as is every record of a service log
+            for other in set(filter(is_time_key, logged)) - {key}:
+                del logged[other]
+                self.key = key
+            native.pop("ts", None)
+            native["timestamp"] = logged[key]
+        return entry
+
+
+def _line_time_key(record: Mapping[str, Any]) -> str | None:
+    is_collected = isinstance(record, LogRecord) and record.is_dated_by_collector
+    return _logger_time_key(record) or (TIME if is_collected else None)
+
+
+def _logger_time_key(record: Mapping[str, Any]) -> str | None:
+    """Like `leading_time_key`, but a date may also follow a counter. structlog and winston write theirs last."""
+    key = leading_time_key(record)
+    if key is None and _is_counter(record.get("ts")):
+        return next((one for one in record if one != TIME and is_time_key(one) and resembles_time(record[one])), None)
+    return key
+
+
+def _is_counter(value: Any) -> bool:
+    return str(value).isdecimal() and not resembles_time(value)
+
+
+def _has_counter(entry: Entry) -> bool:
+    return _is_counter(entry.native.get("ts")) and _logger_time_key(entry.logged) is not None
 
 
 def _stands_still(entries: Iterable[Entry]) -> bool:
@@ -44,7 +100,7 @@ def _stands_still(entries: Iterable[Entry]) -> bool:
     unchanged = 0
     has_lasted = False
     for _, logged, native in entries:
-        if "hold" not in native or (key := leading_time_key(logged)) is None:
+        if "hold" not in native or (key := _line_time_key(logged)) is None:
             continue
         stamp = str(native.get("ts", native.get("timestamp")))
         time = str(logged[key])
@@ -67,14 +123,3 @@ def _exceeds_resolution(start: str, end: str, stamp: str) -> bool:
     if first is None or last is None or own is None:
         return start != end
     return last.time - first.time >= own.resolution + first.resolution
-
-
-def _with_leading_time(entry: Entry) -> Entry:
-    _, logged, native = entry
-    if (key := leading_time_key(logged)) is not None:
-        assert isinstance(logged, dict)  # as is every record of a service log
-        for other in set(filter(is_time_key, logged)) - {key}:
-            del logged[other]
-        native.pop("ts", None)
-        native["timestamp"] = logged[key]
-    return entry

@@ -40,7 +40,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_value, header_with_field, resolve_spec_path
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import STANDARD_INPUT
+from dscheck.traces.formats.sources import STANDARD_INPUT, can_read_again, is_on_disk, keeping_pipes
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.input_files import is_directory, trace_files
 from dscheck.traces.long_runs import progress_to
@@ -53,6 +53,7 @@ from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
 from dscheck.traces.runner.stacks import result_of_stack
+from dscheck.traces.runner.two_times import needs_line_times, reconciled
 from dscheck.traces.runner.validation import misspelled_key_findings, require_valid_header, require_valid_options
 from dscheck.traces.runs import Part
 from dscheck.traces.runs.grouping import (
@@ -114,7 +115,8 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
             expanded, options, lambda given, rules: _Verification(given, observer, rules).run(expanded)
         )
     else:
-        report = _Verification(options, observer).run(expanded)
+        with keeping_pipes():
+            report = _Verification(options, observer).run(expanded)
     if not expanded:
         report = replace(
             report,
@@ -182,13 +184,11 @@ class _Verification:
         in_memory = {name for one in sources if isinstance(one, Trace) for name in (one.name, *files_of(one))}
         for run in runs.of(sources, lambda source: self._read(source, runs.reading), self._limits.enforced):
             try:
-                trace = with_repeat_doubts(self._read_for_spec(run.trace, sources, runs.reading))
-                if trace.files and self._errors:
-                    note = f"{self._errors[0].file} cannot be read, so events may be missing."
-                    trace = replace(trace, header=replace(trace.header, gaps=True), notes=(*trace.notes, note))
-                result = self._verify_trace(trace, run.file)
+                trace = self._read_for_spec(run.trace, sources, runs.reading)
+                check = partial(self._verify_with_file_doubts, file=run.file)
+                result = self._verify_by_each_time(trace, sources, runs.reading, check)
                 if runs.reading.merge is None and len(trace.files or (run.file,)) < files:
-                    self._remember_separate_run(trace, run.file, in_memory)
+                    self._remember_separate_run(self._with_file_doubts(trace), run.file, in_memory)
                 self._results.append(result)
             except TraceError as error:
                 self._report_unreadable(error)
@@ -199,16 +199,49 @@ class _Verification:
             if self._interrupted:
                 return
 
+    def _with_file_doubts(self, trace: Trace) -> Trace:
+        """Allow for the files of a run that are repeated or cannot be read."""
+        trace = with_repeat_doubts(trace)
+        if not (trace.files and self._errors):
+            return trace
+        note = f"{self._errors[0].file} cannot be read, so events may be missing."
+        return replace(trace, header=replace(trace.header, gaps=True), notes=(*trace.notes, note))
+
+    def _verify_with_file_doubts(self, trace: Trace, file: str) -> TraceResult:
+        return self._verify_trace(self._with_file_doubts(trace), file)
+
+    def _verify_by_each_time(
+        self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions, check: Callable[[Trace], TraceResult]
+    ) -> TraceResult:
+        """Check a run, and also by the logger's times if the field that dates its events may be no clock."""
+        dated = None
+        if self._options.rules is None and needs_line_times(trace, self._options):
+            unread = frozenset[str]() if trace.header.spec else reading.unread
+            reading = replace(reading, prefers_line_times=True, unread=unread)
+            with suppress(TraceError):  # The logger's times are then no alternative.
+                dated = self._read_again(trace, sources, reading)
+                dated = dated or self._read_again(trace, sources, replace(reading, merge=True))
+        if dated is None or not dated.edges.time_key:
+            return check(trace)
+        if Fact.BY_LINE_TIMES in trace.edges.facts:
+            return check(dated)
+        return reconciled(trace, check(trace), dated, check(dated))
+
     def _read_for_spec(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace:
         """Read a run again if one of its files names a spec, which decides what the events of the others are."""
         if trace.header.spec is None or self._read_without_spec.isdisjoint(trace.files):
             return trace
-        own = [source for source in sources if not {name_of(source), *files_of(source)}.isdisjoint(trace.files)]
-        if all(isinstance(source, Trace) or _is_on_disk(source) for source in own):
-            runs = self._runs_in(own, replace(reading, unread=frozenset()), merge=reading.merge)
-            if len(runs) == 1:
-                return runs[0].trace
-        return replace(trace, notes=(*trace.notes, _READ_WITHOUT_SPEC))
+        again = self._read_again(trace, sources, replace(reading, unread=frozenset()))
+        return again or replace(trace, notes=(*trace.notes, _READ_WITHOUT_SPEC))
+
+    def _read_again(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
+        """Read a run with other options. Return None if its input is gone, or is then no longer one run."""
+        files = {file for one in (trace, *trace.companions) for file in one.files or (one.name,)}
+        own = [source for source in sources if not files.isdisjoint((name_of(source), *files_of(source)))]
+        if not all(isinstance(source, Trace) or can_read_again(source) for source in own):
+            return None
+        runs = self._runs_in(own, reading, merge=reading.merge)
+        return runs[0].trace if len(runs) == 1 else None
 
     def _runs_in(self, sources: Sequence[str | Trace], reading: ReadOptions, *, merge: bool | None) -> list[Part]:
         """Read sources again, and group them."""
@@ -230,8 +263,8 @@ class _Verification:
         position = len(self._results)
         is_named = in_memory.isdisjoint((file, *files))
         log = file if is_named or trace.execution_of else position  # Traces in memory may share a name.
-        is_on_disk = is_named and all(map(_is_on_disk, files))
-        sources = files if is_on_disk else (replace(trace, execution_of=file if log == file else ""),)
+        are_files = is_named and all(map(is_on_disk, files))
+        sources = files if are_files else (replace(trace, execution_of=file if log == file else ""),)
         self._separate_logs.setdefault(log, []).append(SeparateRun(position, sources, outline))
 
     def _review_separate_runs(self, reading: ReadOptions) -> None:
@@ -254,10 +287,13 @@ class _Verification:
         """
         runs_in = partial(self._runs_in, reading=reading)
 
+        def verify_run(trace: Trace, file: str) -> TraceResult:
+            return self._verify_trace(with_repeat_doubts(trace) if reading.presumes_one_run else trace, file)
+
         def verify_merged(sources: Sequence[str | Trace]) -> TraceResult:
             (run,) = runs_in(sources, merge=True)
             trace = self._read_for_spec(run.trace, sources, replace(reading, merge=True))
-            result = self._verify_trace(with_repeat_doubts(trace) if reading.presumes_one_run else trace, run.file)
+            result = self._verify_by_each_time(trace, sources, reading, partial(verify_run, file=run.file))
             # Separate runs may repeat a file, but its doubled events must not be what explains the others.
             repeats = repeated_files(trace.files) if is_accepted(result) else {}
             once = [source for source in sources if name_of(source) not in repeats]
@@ -581,10 +617,6 @@ def _result(trace: Trace, file: str, findings: tuple[TraceFinding, ...]) -> Trac
         reading=trace.edges.reading,
         lines=trace.edges.lines,
     )
-
-
-def _is_on_disk(name: str) -> bool:
-    return name != STANDARD_INPUT and Path(name).is_file()
 
 
 def _progress(file: str, check: str) -> Progress:

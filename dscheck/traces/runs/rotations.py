@@ -164,6 +164,7 @@ def joined_edges(traces: Sequence[Trace], *, rotated: bool) -> FileOrigins:
         times=tuple(time for trace in traces for time in trace.edges.times),
         messages=sum((trace.edges.messages for trace in traces), Counter()),
         numbered=dict(entry for trace in traces for entry in trace.edges.numbered.items()),
+        time_key=max(trace.edges.time_key for trace in traces),
         facts=frozenset().union(*(trace.edges.facts for trace in traces)),
         layout=max(traces, key=lambda trace: len(trace.events)).edges.layout,
         reading=max((trace.edges.reading for trace in traces), key=len),

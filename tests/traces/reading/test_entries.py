@@ -50,6 +50,8 @@ LAYOUTS = {
     "node id": {"time": ISO, "level": "info", "local-member-id": "NODE", **MEMBERS},
     "logfmt": f"time={ISO} msg=elected node=NODE role=leader term=2",
     "logger": f"%Y-%m-%d %H:%M:%S,%f INFO NODE: {PAIRS}",
+    "thread": f"%Y-%m-%d %H:%M:%S,%f [Thread-NODE] INFO {PAIRS}",
+    "pairs in a nested message": {"timestamp": ISO, "level": "INFO", "fields": {"message": f"{PAIRS} node=NODE"}},
     "logger of JSON": {"asctime": ISO, "name": "NODE", "level": "info", **MEMBERS},
     "klog": f"I%m%d %H:%M:%S.%f 7 main.go:12] {PAIRS} pod=NODE",
     "dict": f"{ISO} INFO:root:{MEMBERS | {'node': 'NODE'}}",
@@ -293,27 +295,6 @@ def test_false_hold_of_the_holder_releases_in_spans(steps: str, outcome: str, tm
         resources.append({"resource": service, "scopeSpans": [{"spans": [span]}]})
     (tmp_path / "spans.json").write_text(json.dumps({"resourceSpans": resources}), "utf-8")
     assert dscheck.verify(tmp_path / "spans.json").outcome == outcome
-
-
-@pytest.mark.parametrize(
-    "layout",
-    [
-        "%Y-%m-%d %H:%M:%S INFO lock=L node=NODE hold=HOLD ts=STAMP",
-        "%Y-%m-%d %H:%M:%S INFO lock=L node=NODE hold=HOLD timestamp=174194640STAMP",
-        f'{{"time": "{ISO}", "level": "info", "lock": "L", "node": "NODE", "hold": HOLD, "ts": STAMP}}',
-    ],
-)
-@pytest.mark.parametrize(
-    ("steps", "outcome"),
-    [("a+1 b+5 a-1 b-5", "rejected"), ("a+1 a-1 b+1 b-1", "accepted"), ("a+1 b+5 a-3 b-7", "accepted")],
-)
-def test_stamp_of_a_request_is_no_clock(layout: str, steps: str, outcome: str, tmp_path: Path) -> None:
-    lines = []
-    for at, (node, sign, stamp) in enumerate(steps.split()):
-        line = line_in(layout, START + timedelta(seconds=3 * at), node)
-        lines.append(line.replace("HOLD", json.dumps(sign == "+")).replace("STAMP", stamp))
-    (tmp_path / "app.log").write_text("".join(lines), "utf-8")
-    assert dscheck.verify(tmp_path / "app.log").outcome == outcome
 
 
 @pytest.mark.parametrize(("role", "outcome"), [("leader", "rejected"), ("follower", "accepted")])

@@ -60,7 +60,7 @@ from dscheck.traces.reading.detection.log_fields import (
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS, SHARED_KEYS, node_key
 from dscheck.traces.reading.detection.system_logs import LINE, is_overlooked, joins_two_events, plan_of_line, whole_id
 from dscheck.traces.reading.guards import Guards, Spellings
-from dscheck.traces.reading.line_times import with_running_clock
+from dscheck.traces.reading.line_times import LineTimes
 from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.reading.mapping.expressions import as_text
 from dscheck.traces.reading.mapping.mapping_notes import mapping_doubts, mapping_notes
@@ -137,6 +137,8 @@ class MappedReader:
         self._node_logs = NodeLogs(self.mapping, options.times)
         if has_chatter or self.mapping.detect is not None:
             self.skipped.prose = {}
+        self._chooses_time = has_chatter and self.mapping.is_partial and "ts" not in self.mapping.fields
+        self._line_times = LineTimes(has_unit=bool(options.times.unit or self.mapping.unit))
         self._file = file
         self._groups = tuple(groups)
         self._has_own_pattern = bool(self._groups) and self.mapping.detect is None
@@ -176,8 +178,8 @@ class MappedReader:
         entries = self._translated(records)
         if self._has_chatter and self.mapping.is_partial and "seq" not in self.mapping.fields:
             entries = self._without_foreign_numbers(entries)
-        if self._has_chatter and self.mapping.is_partial and "ts" not in self.mapping.fields:
-            entries = with_running_clock(entries)
+        if self._chooses_time:
+            entries = self._line_times.chosen(entries)
         entries = self._with_nodes(entries)
         if self.mapping.detect is not None:
             entries = with_comparable_times(entries, self.mapping, options.times)
@@ -233,7 +235,7 @@ class MappedReader:
             edges=self._edges(events),
             mentioned=frozenset(self._mentioned) if self.mapping.detect or self.mapping.mentions else None,
         )
-        trace = with_facts(trace, *timing.facts, *order_facts)
+        trace = with_facts(trace, *timing.facts, *order_facts, *self._line_times.facts())
         return self.skipped.attach_to(with_recounted_messages(trace))
 
     def _quiet_sources(self, events: Sequence[Event], service: str) -> Iterator[QuietSource]:
@@ -263,7 +265,9 @@ class MappedReader:
             edges = replace(edges, file_node=self._file_node, file_names=(name,))
         if self._has_chatter or self.mapping.detect is not None or self.skipped.permitted:
             lines = self.skipped.line_counts(self._event_count, (event.place.line for event in events))
-            edges = replace(edges, lines=lines, layout=logger_layout(self._sample.records))
+            edges = replace(
+                edges, lines=lines, layout=logger_layout(self._sample.records), time_key=self._line_times.key
+            )
         edges = replace(edges, reading=self._reading.phrase(self._node_key), numbered=self._builder.numbered_nodes)
         return replace(edges, is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
 
@@ -304,6 +308,9 @@ class MappedReader:
         uses_defaults = mapping.is_partial
         maps_context = uses_defaults and self._has_chatter and any(one.name in _CONTEXT_FIELDS for one in mapping.rules)
         file_node = self._file_node = node_of_file(self._file, self._options.files)
+        prefers_line_times = self._chooses_time and (
+            self._options.prefers_line_times or ("ts", "lc") in mapping.sources
+        )
         for line, logged in records:
             outcome = logged.pop(OUTCOME) if OUTCOME in logged and isinstance(logged[OUTCOME], Outcome) else None
             plan: Plan | None = getattr(logged, "plan", None)
@@ -331,6 +338,8 @@ class MappedReader:
             if self._has_own_pattern:
                 self._node_logs.add_match(place, logged, native)
             entry = Entry(place, logged, native)
+            if prefers_line_times:
+                entry = self._line_times.with_line_time(entry)
             whole = mapping.detect and whole_id(str(native.get("node")), str(logged.get(LINE, "")))
             if whole and (problem := self._spellings.problem("id", native["node"], whole, place)):
                 self.skipped.doubt(line, problem, Cause.AMBIGUOUS)
