@@ -1,6 +1,6 @@
 """Decides what the lines of a log mean. Their syntax is in `formats.service_logs`.
 
-`formats.readers.service_log` drives steps 1 to 3, and `formats.readers.mapped` the others. Take the line
+`entries` drives steps 1 to 3. For the built-in checks, `formats.readers.mapped` drives the others. Take the line
 `db-1  | 10:00:01 INFO elected state=LEADER term=2`:
 
 1. `prefilter` passes it on, since it has a word that `relevance` derives from the fields, rules and signals in use.
@@ -10,7 +10,7 @@
 5. `guards` doubt the line if it has a second reading, or unread text with one of the `signals`.
 6. `detection.node_keys` names the node, and `formats.fields.EventBuilder` builds the event.
 
-For rules, `entries` drives steps 2 and 3, and `detection.writers` applies step 6 to the whole file.
+For rules, templates replace steps 4 and 5, and `detection.writers` applies step 6 to the whole file.
 
 `skipped_lines` counts every other line, and collects the doubts. Once a shape of line is frequent, one of the `plans`
 repeats what steps 3 to 5 decided for it. `formats.readers.text_log` replaces step 3 by a regular expression, which a

@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 from dscheck.traces.events.event import NOTHING, Place
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.json_text import starts_array_of_objects
-from dscheck.traces.formats.readers import EXPORTS, exported_lines
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import (
@@ -63,7 +62,6 @@ from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.skipped_lines import SkippedLines, is_truncated
 
-LOG_FORMATS = ("log", "ndjson", "text", *EXPORTS)
 ORDER_KEYS = frozenset({"kind", "seq", "vc", "ts_err", "args", "vars"})  # Only these need a native reading.
 KEY = lazy_pattern(r"(?<![\w.@/-])[\w.@/-]++=")
 PAIR = lazy_pattern(rf"""({KEY.pattern})("(?:[^"\\]++|\\.)*+"|'[^']*+'|\S*+)""")
@@ -240,17 +238,21 @@ class EntryReader:
 
     The built-in checks call `parse`, `unwrap` and `add_envelope` one by one, and apply their guards in between.
 
+    Args:
+        exported: yields the messages, if the log is a collector's export.
+
     Attributes:
-        is_export: the lines come from one of the `EXPORTS`.
+        is_export: the lines come from an export.
         is_array: they are the elements of a JSON array.
     """
 
-    def __init__(self, source: Source, form: str, options: ReadOptions, skipped: SkippedLines) -> None:
+    def __init__(
+        self, source: Source, exported: LineReader | None, options: ReadOptions, skipped: SkippedLines
+    ) -> None:
         self._source = source
-        self._form = form
-        self._options = options
+        self._exported = exported
         self._skipped = skipped
-        self.is_export = form in EXPORTS
+        self.is_export = exported is not None
         self.is_array = not self.is_export and starts_array_of_objects(source.head)
         self._damaged: tuple[int, str] | None = None  # the latest line, which a crash has cut off if it is the last
         self._stack_traces = StackTraces()
@@ -266,18 +268,13 @@ class EntryReader:
         """Return whether any line may continue a traceback or a split line."""
         return self._stack_traces.is_open() or self._skipped.awaits_part()
 
-    def lines(self, select: Selection, exported: LineReader | None = None) -> Iterator[Line]:
-        """Yield the lines, except blank ones and the frames of stack traces.
-
-        Args:
-            select: chooses among the lines of a plain file.
-            exported: yields the messages of an export. By default, each keeps all other members of its record.
-        """
+    def lines(self, select: Selection) -> Iterator[Line]:
+        """Yield the lines, except blank ones and the frames of stack traces. `select` chooses among a plain file's."""
         first_part = LinePart.FIRST
         heading = ""
         last_number = 0
         last_container = ""
-        for number, envelope, text in self._logged_lines(select, exported):
+        for number, envelope, text in self._logged_lines(select):
             container = envelope.get(CONTAINER, "")
             if not 0 <= number - last_number <= 1 or container != last_container:
                 heading = ""
@@ -301,11 +298,10 @@ class EntryReader:
                 yield number, envelope, NO_MESSAGE, NO_MESSAGE, False
         self._report_damage(is_last=True)
 
-    def _logged_lines(self, select: Selection, exported: LineReader | None) -> Iterator[LoggedLine]:
+    def _logged_lines(self, select: Selection) -> Iterator[LoggedLine]:
         source = self._source
-        if self.is_export:
-            exported = exported or exported_lines(self._form, self._options, keeps_wrappers=True)
-            return exported(source, self._skipped)
+        if self._exported:
+            return self._exported(source, self._skipped)
         if self.is_array:
             return array_elements(source)
         return unwrapped_lines(select(source.line_blocks(errors="backslashreplace")), self._skipped)

@@ -21,9 +21,10 @@ from dscheck.traces.formats.sources import LineBlock, Source
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import has_nested_fields
 from dscheck.traces.reading.detection.writers import GIVEN
-from dscheck.traces.reading.entries import EntryReader, Layout, LogEntry, layout_of_keys
+from dscheck.traces.reading.entries import Layout, LogEntry, layout_of_keys
 from dscheck.traces.reading.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records
 from dscheck.traces.reading.inner_lines import HOST_OBJECTS
+from dscheck.traces.reading.log_formats import entry_reader
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.node_logs import NodeLogs
 from dscheck.traces.reading.plain_lines import Heads
@@ -73,7 +74,7 @@ class Extraction:
     ) -> None:
         self.skipped = SkippedLines(source.name, permitted=options.unmatched == "skip")
         self.skipped.is_event = lambda text: any(one.loose.match(text) for one in matcher.candidates(text))
-        self.reader = EntryReader(source, form, options, self.skipped)
+        self.reader = entry_reader(source, form, options, self.skipped)
         self.table = EventTable(source.name, options.times)
         self.needs = Needs(rules)
         self.examples: dict[str, str] = {}

@@ -17,7 +17,8 @@ from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_lines import TEXT, TextRecord, syslog_header
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.reading.detection.log_fields import LEVEL_KEYS, TEXT_KEYS, is_time_key
-from dscheck.traces.reading.entries import LOG_FORMATS, EntryReader, LogEntry, entry_of_text
+from dscheck.traces.reading.entries import EntryReader, LogEntry, entry_of_text
+from dscheck.traces.reading.log_formats import LOG_FORMATS, entry_reader
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.reading.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.rules.preamble_ids import Bracket, brackets_in, with_ids
@@ -149,7 +150,7 @@ def _kinds(path: str, form: str | None, options: ReadOptions) -> Counter[_Kind]:
         return Counter()
     name = choose(source, form, options)[0].name
     skipped = SkippedLines(path, permitted=True)
-    reader = EntryReader(source, name, options, skipped)
+    reader = entry_reader(source, name, options, skipped)
     if name in LOG_FORMATS:
         return _kinds_of_lines(reader)
     if name == "csv" and is_table_of_entries(source):

@@ -32,7 +32,7 @@ from dscheck.traces.reading.detection.log_fields import normalized
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, SHARED_KEYS
 from dscheck.traces.reading.detection.system_logs import recognized_mappings
 from dscheck.traces.reading.detection.writers import FIRST_WORD, GIVEN, nodes_of
-from dscheck.traces.reading.entries import LOG_FORMATS
+from dscheck.traces.reading.log_formats import LOG_FORMATS
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.reading.skipped_lines import with_doubts_of_source
 from dscheck.traces.reading.summary import source_name

@@ -95,8 +95,8 @@ def read(
 ) -> tuple[Trace, ...]:
     """Read the single execution in a service log."""
     events = MappedReader(source.name, options, native_record, has_chatter=True, point=".")
-    entries = EntryReader(source, format_name, options, events.skipped)
-    return (events.trace(_GuardedRecords(source, entries, events).read(lines), format_name, why),)
+    entries = EntryReader(source, lines, options, events.skipped)
+    return (events.trace(_GuardedRecords(source, entries, events), format_name, why),)
 
 
 def read_json(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
@@ -214,7 +214,7 @@ class _GuardedRecords:
         skipped.translated = lambda text: f"{text} {mapped.fields_in(text)}"
         skipped.is_event = lambda text: _is_event(text, mapping, custom)
 
-    def read(self, exported: LineReader | None) -> Iterator[tuple[int, LogRecord]]:
+    def __iter__(self) -> Iterator[tuple[int, LogRecord]]:
         """Yield the records with their line numbers. In a plain file, lines that cannot matter are only counted."""
         entries = self._entries
         skipped = self._skipped
@@ -223,7 +223,7 @@ class _GuardedRecords:
             skipped,
             lambda: entries.needs_next_line() or self._events.needs_next_line(),
         )
-        for number, envelope, written, _, is_exception in entries.lines(prefilter.lines, exported):
+        for number, envelope, written, _, is_exception in entries.lines(prefilter.lines):
             container = envelope.get(CONTAINER, "")
             text = written
             if is_exception:  # It may quote any pairs.
