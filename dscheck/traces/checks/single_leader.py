@@ -196,7 +196,7 @@ class _Checker:
         ]
         texts = {
             "by_role_names": rare and f"These roles are not a leader's: {listed_values(sorted(rare))}. See --word.",
-            "by_groups": self._needs_groups and f"Each `{self._synonym or 'group'}` has its own election.",
+            "by_groups": self._needs_groups and self._grouping(),
             "by_crashes": self._crashes and self._needs_order and "A leader that falls silent has crashed.",
             "by_last_terms": any(election.infers_terms for election in self._checked)
             and "A leader without a term leads the last term of its node.",
@@ -210,6 +210,14 @@ class _Checker:
         assumed = {name: [Assumption(AssumptionKind.READING, str(text))] for name, text in texts.items() if text}
         by_messages = message_assumptions(self._trace) if self._needs_order else []
         return assumed | ({"by_assumed_messages": by_messages} if by_messages else {})
+
+    def _grouping(self) -> str:
+        if self._synonym != SERVICE:
+            return f"Each `{self._synonym or 'group'}` has its own election."
+        return (
+            f"These services elect separately: {listed_values(sorted(self.groups))}. If they are one cluster, their "
+            'leaders may conflict: pass --mapping with a file that says `group = "all"`.'
+        )
 
     def tested(self, terms: int) -> str:
         """Describe what an acceptance has compared, given the number of terms that have a leader."""
