@@ -98,7 +98,7 @@ def of_lock(history: CutHistory) -> Trace:
     return changed(history.trace, changes)
 
 
-def of_buffer(history: CutHistory) -> Trace | None:
+def of_buffer(history: CutHistory, *, has_gaps: bool) -> Trace | None:
     """Leave out the values of a queue or stack that were put in or taken out unseen. They must be unique."""
     insertions = history.named(ENQUEUE | PUSH)
     inserted = {(one.key, one.argument): one for one in insertions}
@@ -126,7 +126,7 @@ def of_buffer(history: CutHistory) -> Trace | None:
             if not items or (is_newer and function not in POP):
                 emptied[removal.key] = min(emptied[removal.key], removal.returned)
     # A consumer often begins after its producer. In a file that they share, that alone is no sign of a cut.
-    may_lack_removals = history.has_several_sources or bool(history.begun or changes)
+    may_lack_removals = history.has_several_sources or has_gaps or bool(history.begun or changes)
     for item, insertion in inserted.items():
         if may_lack_removals and item not in taken and history.is_early(insertion):
             changes |= history.without(insertion)

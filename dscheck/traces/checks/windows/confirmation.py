@@ -7,10 +7,10 @@ from dataclasses import replace
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import isolation, linearizability, workloads
 from dscheck.traces.checks.histories import assumptions_of, built_in_words, model_of
-from dscheck.traces.checks.windows import certain_parts
-from dscheck.traces.checks.windows.cut_history import CutHistory
+from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING, certain_parts
+from dscheck.traces.checks.windows.cut_history import CutHistory, return_of
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.events.history import HistoryError, Operation, OperationTable, history_of
+from dscheck.traces.events.history import ACKNOWLEDGEMENTS, HistoryError, Operation, OperationTable, history_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
 from dscheck.traces.histories.models.catalogue import MODEL_SPELLINGS, detect_object, object_named
 from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, QUEUE, SET, STACK
@@ -43,10 +43,12 @@ def confirmed(
     except HistoryError:
         return rejection
     model = _built_in_model(trace, table, options)
-    if model is None and (rejection.check == workloads.CHECK or not begun):
-        return rejection  # Nothing excuses a wrong total or a repeated ID, and a user's model defines its own start.
+    if model is None and rejection.check == workloads.CHECK:
+        return rejection  # Nothing excuses a wrong total or a repeated ID.
     is_strict = rejection.check == isolation.CHECK and options.isolation in (None, STRICT)
     history = CutHistory(trace, table, begun, reads_are_fresh=is_strict or rejection.check == linearizability.CHECK)
+    if model is None and not (begun or trace.header.gaps or _may_start_in_other_state(history, rejection)):
+        return _naming_gaps(rejection)
     parts: Iterable[Sequence[Trace]] = ()
     if isinstance(model, Cell):
         parts = _parts_of_store(history, rejection, any_initial=not has_initial and options.isolation is None)
@@ -55,10 +57,42 @@ def confirmed(
             parts = list(_parts_of(model, history, rejection))
     for alternatives in parts:
         if violation := _violation_of_all(alternatives, lambda part: rejection if part is trace else decide(part)):
+            if violation is rejection and model in (QUEUE, STACK) and _is_excused_by_gaps(history, decide):
+                return _naming_gaps(rejection)
             if violation.events[:1] == rejection.events[:1]:
                 return violation
             return replace(violation, reason=f"{violation.reason}\nWhat may be older than the logs is left out here.")
     return unconfirmed(rejection, _KIND, _doubt(history))
+
+
+def _naming_gaps(rejection: TraceFinding) -> TraceFinding:
+    return replace(rejection, reason=f"{rejection.reason}\n{IF_LINES_ARE_MISSING}")
+
+
+def _is_excused_by_gaps(history: CutHistory, decide: Decide) -> bool:
+    """Whether a queue or stack may be valid if its consumers took values before their first lines."""
+    part = certain_parts.of_buffer(history, has_gaps=True)
+    return part is not None and part is not history.trace and decide(part).outcome is not TraceOutcome.REJECTED
+
+
+def _may_start_in_other_state(history: CutHistory, rejection: TraceFinding) -> bool:
+    """Whether the logs may begin after a user's model has left its initial state, and that may explain a violation.
+
+    Nothing is known of such a model's operations. It is taken to be in step with the logs once it has explained the
+    same call, or a query of the whole object, after every first line. One file is taken for the output of a whole test.
+    """
+    if len(history.trace.node_logs) < 2 or not history.has_several_sources or history.begins_with_start_ups:
+        return False
+    blamed = _blamed(history, rejection)
+    if blamed is None:
+        return True
+    for one in history.operations:
+        if one.outcome == "ok" and one.key == blamed.key and return_of(one) < return_of(blamed):
+            is_same_call = (one.function, one.argument) == (blamed.function, blamed.argument)
+            is_query = one.argument is None and one.result not in ACKNOWLEDGEMENTS
+            if (is_same_call or is_query) and not history.is_early(one):
+                return False
+    return True
 
 
 def _built_in_model(trace: Trace, table: OperationTable, options: VerifyOptions) -> ObjectType | None:
@@ -90,7 +124,7 @@ def _parts_of_store(history: CutHistory, rejection: TraceFinding, *, any_initial
 def _parts_of(model: ObjectType | None, history: CutHistory, rejection: TraceFinding) -> Iterator[Sequence[Trace]]:
     """Yield lists of histories. If the whole run is valid, so is some history of each list that is not empty."""
     if model in (QUEUE, STACK):
-        if part := certain_parts.of_buffer(history):
+        if part := certain_parts.of_buffer(history, has_gaps=history.trace.header.gaps):
             yield [part]
     elif model in (SET, ELEMENT_SET):
         yield [certain_parts.of_set(history)]

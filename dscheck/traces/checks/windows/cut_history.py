@@ -7,7 +7,7 @@ from functools import cached_property
 from math import inf
 from typing import Any
 
-from dscheck.traces.causality.log_starts import starts_of
+from dscheck.traces.causality.log_starts import starts_before, starts_of
 from dscheck.traces.events.event import Event, EventKind, Trace
 from dscheck.traces.events.history import NEVER, OPEN, OPERATION_KINDS, Operation, OperationTable
 from dscheck.traces.events.packed_events import EventList, nodes_in, packed
@@ -82,6 +82,13 @@ class CutHistory:
     def last_client(self) -> str:
         """The client whose log begins last, provided that some operation is early and none was `begun`."""
         return self._last_starts[-1][1]
+
+    @property
+    def begins_with_start_ups(self) -> bool:
+        """Whether each client starts up in its log before its first operation, so that none was cut off."""
+        logs = self.trace.node_logs
+        firsts = {one.process: one.invoked for one in reversed(self.operations)}
+        return all(starts_before(logs[node], place) for node, place in firsts.items() if node in logs)
 
     @cached_property
     def _is_timed(self) -> bool:
