@@ -10,25 +10,33 @@ MATCH = "@match"  # the entry of `Event.other` in which a reader passes on a `Ma
 
 
 class Match(NamedTuple):
-    """The wording that a line matches, with its captures and the fields of its record that fill holes."""
+    """The wording that a line matches, with its captures and the fields of its record that fill holes.
+
+    Attributes:
+        process: the id of the process that wrote the line, if it shows one.
+    """
 
     template: Template
     values: Mapping[str, str]
+    process: str = ""
 
 
-def declared_captures(template: Template, captures: Mapping[str, str], fields: Mapping[str, Any]) -> dict[str, Any]:
+def declared_captures(
+    template: Template, captures: Mapping[str, str], fields: Mapping[str, Any], process: str = ""
+) -> dict[str, Any]:
     """Return what a reader uses as the captures of a line, if the rule file has an `as`.
 
     They include the `Match`. `ts` is the time only if it fills no other field: programs also call a Lamport clock so.
 
     Args:
         fields: those of the line's record.
+        process: its process id, unless the template captures a `pid`.
     """
     values = dict(captures)
     for hole in template.holes:
         if hole not in values and hole != "node" and (value := _at_path(fields, hole)) is not None:
             values[hole] = value if isinstance(value, str) else json.dumps(value, default=str, sort_keys=True)
-    result: dict[str, Any] = {**captures, MATCH: Match(template, values)}
+    result: dict[str, Any] = {**captures, MATCH: Match(template, values, captures.get("pid", process))}
     if "ts" in template.holes:
         result.pop("ts", None)
     for field in template.fields:

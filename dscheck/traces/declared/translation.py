@@ -22,6 +22,7 @@ from dscheck.traces.facts import without_fact
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.time_bases import has_plain_times
+from dscheck.traces.reading.node_logs import Processes
 from dscheck.traces.rules import needs
 from dscheck.traces.rules.reading import RuleReader
 
@@ -54,7 +55,7 @@ class Origin(NamedTuple):
     @property
     def after_entry(self) -> str:
         """The next words of the line, if the template ends with a capture that is part of `entry`."""
-        template, values = self.match
+        template, values, _ = self.match
         if REST not in values or ENTRY not in self.declared:
             return ""
         holes = (hole for field in template.fields if field.key == ENTRY for hole in field.holes)
@@ -99,9 +100,12 @@ class Translator:
         events = EventList()
         bases: dict[str, TimeBase] = {}
         writers: dict[str, str] = {}  # by the declared node
+        processes = Processes()
         for matched in _in_order_of_declaration(trace.events):
             record = self._record(matched)
             writers.setdefault(record["node"], matched.node)
+            if "f" in record:
+                processes.add(record["node"], matched.place, matched.other[MATCH].process)
             record["ts"] = matched.time if keeps_times else None
             record.setdefault("ts_err", matched.time_error)
             events.append(builder.event(record, matched.place))
@@ -110,12 +114,16 @@ class Translator:
                 if base.resolution > known.resolution:
                     bases[record["node"]] = base
         translated = events.events()
+        logs = {
+            node: replace(log, restarts=processes.restarts(node, log.restarts))
+            for node, log in _renamed(trace.node_logs, writers).items()
+        }
         return replace(
             trace,
             header=replace(trace.header, nodes=nodes_in(translated)),
             events=translated,
             time_bases=bases,
-            node_logs=_renamed(trace.node_logs, writers) if keeps_times else {},
+            node_logs=logs if keeps_times else {},
             edges=replace(trace.edges, numbered=builder.numbered_nodes),
         )
 

@@ -130,7 +130,7 @@ class DeclaredRun:
 
     def _for_rules(self, event: Event) -> Event:
         origin: Origin = event.other[ORIGIN]
-        template, values = origin.match
+        template, values, _ = origin.match
         captures = {name: value for name, value in values.items() if f"{{{name}}}" in template.text}
         fields = {**origin.logged, **origin.declared, **captures}
         other = {name: value for name, value in fields.items() if name not in (MATCH, REST, "node", "ts")}

@@ -95,6 +95,28 @@ class FirstLines:
             yield index
 
 
+class Processes:
+    """The process ids under which each client logs its operations."""
+
+    def __init__(self) -> None:
+        self._first_events: defaultdict[str, dict[str, Place]] = defaultdict(dict)
+        self._concurrent: set[str] = set()  # the nodes whose processes take turns
+
+    def add(self, node: str, place: Place, process: str) -> None:
+        """Take note of the next event of an operation."""
+        if process:
+            firsts = self._first_events[node]
+            firsts.setdefault(process, place)
+            if process != next(reversed(firsts)):
+                self._concurrent.add(node)
+
+    def restarts(self, node: str, start_ups: Iterable[Place]) -> tuple[Place, ...]:
+        """Return the start-up lines and the first event of each further process, unless the processes run together."""
+        if node in self._concurrent:
+            return ()
+        return tuple(dict.fromkeys((*start_ups, *list(self._first_events[node].values())[1:])))
+
+
 class NodeLogs:
     """Collects the value of `Trace.node_logs` while one file is read.
 
@@ -111,8 +133,7 @@ class NodeLogs:
         self._first_lines: defaultdict[_Writer, dict[int, _Line]] = defaultdict(dict)
         self._last_lines: dict[_Writer, _Line] = {}  # The newest line may be first.
         self._start_ups: defaultdict[_Writer, list[Place]] = defaultdict(list)
-        self._processes: defaultdict[str, dict[str, Place]] = defaultdict(dict)
-        self._concurrent: set[str] = set()  # the nodes whose processes take turns
+        self._processes = Processes()
         self._wordings: defaultdict[str, dict[str, frozenset[str]]] = defaultdict(dict)  # by node and role
         self._is_one_program = mapping.detect is not None
         self._file_writer = (FILE, "")
@@ -149,11 +170,8 @@ class NodeLogs:
         self.containers[logged.get(CONTAINER) or ""].add(node)
         if "role" in native and not self._is_one_program and str(native["role"]) not in self._wordings[node]:
             self._wordings[node][str(native["role"])] = _wording_of(logged)
-        if "f" in native and (process := _process_id(logged)):
-            processes = self._processes[node]
-            processes.setdefault(process, place)
-            if process != next(reversed(processes)):
-                self._concurrent.add(node)
+        if "f" in native:
+            self._processes.add(node, place, process_id(logged))
 
     def of(self, trace: Trace, node_key: str, file_service: str) -> dict[str, NodeLog]:
         """Return the log of each node of the file's trace, and of each replica that has lines but no events."""
@@ -231,10 +249,8 @@ class NodeLogs:
         return quiet
 
     def _restarts(self, node: str, writers: Iterable[_Writer]) -> tuple[Place, ...]:
-        if node in self._concurrent:
-            return ()
         start_ups = (place for writer in writers for place in self._start_ups.get(writer, ()))
-        return tuple(dict.fromkeys((*start_ups, *list(self._processes[node].values())[1:])))
+        return self._processes.restarts(node, start_ups)
 
     def _lines_of(
         self, writers: Iterable[_Writer], trace: Trace, base: TimeBase, near: int | None
@@ -280,7 +296,8 @@ def _wording_of(logged: Mapping[str, Any]) -> frozenset[str]:
     )
 
 
-def _process_id(logged: Mapping[str, Any]) -> str:
+def process_id(logged: Mapping[str, Any]) -> str:
+    """Return the id of the process that wrote a record, or an empty string."""
     if process := logged.get(PID) or logged.get("pid"):
         return str(process)
     tag = SYSLOG_TAG.match(str(logged.get(TEXT, "")))

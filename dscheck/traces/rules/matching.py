@@ -14,6 +14,7 @@ from dscheck.traces.events.event import Place
 from dscheck.traces.formats.service_logs.log_lines import TEXT
 from dscheck.traces.reading.entries import KEY, PAIR, LogEntry
 from dscheck.traces.reading.entry_blocks import EntryBlock
+from dscheck.traces.reading.node_logs import process_id
 from dscheck.traces.rules.needs import OF_LINE, Needs
 
 
@@ -81,7 +82,7 @@ class TemplateMatcher:
             if match := next(filter(None, map(template.exact.search, texts)), None):
                 captures: dict[str, Any] = template.captures(match)
                 if self._has_fields:
-                    captures = declared_captures(template, captures, entry.fields())
+                    captures = declared_captures(template, captures, entry.fields(), process_id(entry.record))
                 for part in self._shadowed:
                     captures[OF_LINE[part]] = entry.level(prefers_preamble=True) if part == "level" else entry.message()
                 found.setdefault(template.event, captures)
