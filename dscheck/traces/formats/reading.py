@@ -29,6 +29,7 @@ class ReadOptions:
         files: all files being read, so that logs of the same name get distinct nodes.
         separates_systems: the logs of known systems become the `companions` of the other logs of their run.
         is_part_of_stack: the lines are those of some containers, which need not have events.
+        omitted_writers: the containers of an export that belong to other parts of its stack.
         unread: event attributes that no check will read, unless the header names a spec.
         reads_entries: the key `entry` of a service log is what a replica applies, even without a mapping rule.
         prefers_line_times: the logger's time wins over a field such as `ts=`, unless a mapping names the time.
@@ -51,6 +52,7 @@ class ReadOptions:
     is_part_of_stack: bool = False
     reads_entries: bool = False
     prefers_line_times: bool = False
+    omitted_writers: frozenset[str] = frozenset()
 
 
 NO_OPTIONS = ReadOptions()

@@ -1,7 +1,9 @@
 """Time windows, killed processes, whole stacks and the folders of pods, each healthy and with a violation."""
 
+import json
 import re
 from itertools import takewhile
+from string import Template
 
 import pytest
 
@@ -240,7 +242,7 @@ PROSE = {
     r"kind=(\w+) f=(\w+) key=x value=(\d)": r"\1 of \2 has \3",
     r"kind=invoke f=read key=x": "asks the store",
 }
-WINDOWS = list(takewhile(lambda name: "process id" not in name, CASES))
+WINDOWS = list(takewhile(lambda name: name != "prose of a database", CASES))
 
 
 @pytest.mark.second_tier
@@ -275,6 +277,17 @@ def test_replica_that_begins_later_needs_indices(tmp_path, later, index, outcome
     assert dscheck.verify(path, rules=rules).outcome == outcome
 
 
+@pytest.mark.parametrize(("pid", "value", "outcome"), [(8, 3, "accepted"), (8, 1, "rejected"), (7, 3, "unknown")])
+def test_declared_client_restarts_with_a_new_syslog_tag(tmp_path, pid, value, outcome):
+    steps = [*write(7, 1), *write(7, 2), write(7, 3)[0], *read(pid, value)]
+    text = "".join(f"Mar 14 10:00:0{at} vm1 app[{process}]: {fields}\n" for at, (process, fields) in enumerate(steps))
+    for fields, words in PROSE.items():
+        text = re.sub(fields, words, text)
+    (path := tmp_path / "syslog").write_text(text)
+    (rules := tmp_path / "events.dsc").write_text(DECLARATIONS)
+    assert dscheck.verify(path, rules=rules).outcome == outcome
+
+
 def test_two_leaders_on_one_syslog_host_are_rejected(tmp_path):
     rows = [("vm1", "a", "leader"), ("vm1", "b", "leader"), ("vm2", "c", "follower")]
     lines = (
@@ -293,7 +306,7 @@ FIELDS = (
 
 @pytest.mark.second_tier
 @pytest.mark.parametrize("skips", [True, False])
-@pytest.mark.parametrize("case", [*WINDOWS, "new process id", "same process id"])
+@pytest.mark.parametrize("case", WINDOWS)
 def test_pattern_has_the_same_windows(tmp_path, case, skips):
     steps, options, outcome = CASES[case]
     (path := tmp_path / "all.log").write_text(compose(steps))
@@ -312,3 +325,48 @@ def test_shared_file_with_a_pattern_is_a_window_if_it_has_dates(tmp_path, first,
     )
     (mapping := tmp_path / "app.map").write_text(f"pattern = {PREAMBLE}{FIELDS}\nunmatched = skip\n")
     assert dscheck.verify(path, mapping=mapping).outcome == outcome
+
+
+def test_report_says_how_to_join_the_elections_of_services(tmp_path):
+    (path := tmp_path / "all.log").write_text(compose(CASES["elections of two programs"][0]))
+    (rule,) = re.findall("`(group = .*?)`", " ".join(str(dscheck.verify(path)).split()))
+    (mapping := tmp_path / "one.map").write_text(rule)
+    assert dscheck.verify(path, mapping=mapping).outcome == "rejected"
+
+
+EXPORTS = {
+    "Loki": '{"labels":{"container":"$name"},"line":$text,"timestamp":"$time"}\n',
+    "Cloud Logging": '{"textPayload":$text,"resource":{"labels":{"pod_name":"$name"}},"timestamp":"$time"}\n',
+    "Elasticsearch": '{"_id":"$time","_source":{"@timestamp":"$time","container":{"name":"$name"},"message":$text}}\n',
+    "json_stream": '{"date":"$time","container_name":"/$name","log":$text}',
+    "OTLP": (
+        '{"resourceLogs":[{"resource":{"attributes":[{"key":"k8s.pod.name","value":{"stringValue":"$name"}}]},'
+        '"scopeLogs":[{"logRecords":[{"body":{"stringValue":$text}}]}]}]}\n'
+    ),
+}
+STACKS = [name for name in CASES if name not in WINDOWS]
+
+
+def exported(form, steps):
+    return "".join(
+        Template(EXPORTS[form]).substitute(name=name, time=stamp(at), text=json.dumps(f"{stamp(at)} INFO app: {text}"))
+        for at, (name, text) in enumerate(steps)
+    )
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("form", EXPORTS)
+@pytest.mark.parametrize("case", STACKS)
+def test_exported_stack(tmp_path, case, form):
+    steps, options, outcome = CASES[case]
+    (path := tmp_path / "all.json").write_text(exported(form, steps))
+    report = dscheck.verify(path, **options)
+    assert (report.outcome, report.errors) == (outcome, ()), str(report)
+
+
+@pytest.mark.parametrize(("damage", "outcome"), [("", "rejected"), ('{"date":17', "unknown")])
+def test_damage_in_a_json_stream_hides_no_violation(tmp_path, damage, outcome):
+    text = exported("json_stream", [*TURNS, *OVERLAP])
+    at = len(exported("json_stream", TURNS))
+    (path := tmp_path / "all.json").write_text(text[:at] + damage + text[at:])
+    assert dscheck.verify(path).outcome == outcome

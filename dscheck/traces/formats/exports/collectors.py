@@ -5,8 +5,10 @@ as a line of a service log. A store returns its records by stream or by relevanc
 """
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections import defaultdict
+from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import field
+from io import StringIO
 from itertools import pairwise
 from typing import Any, NamedTuple
 
@@ -14,7 +16,7 @@ from dscheck.base.record import mutable
 from dscheck.traces.account import Cause
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.exports.origins import Origin, origin_of, writer_names
-from dscheck.traces.formats.json_text import object_or_none, repeated_keys, starts_array_of_objects
+from dscheck.traces.formats.json_text import RECORD_DECODER, object_or_none, repeated_keys, starts_array_of_objects
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
@@ -24,7 +26,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     message_lines,
 )
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME
-from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.formats.timestamps import parse_time, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.custom_fields import field_of_key
@@ -80,6 +82,11 @@ class _Record(NamedTuple):
     stream: str = ""
     is_part: bool = False
 
+    @property
+    def text(self) -> str:
+        """The payload as the service wrote it."""
+        return self.payload if isinstance(self.payload, str) else json.dumps(self.payload, ensure_ascii=False)
+
 
 @mutable
 class _Pages:
@@ -115,10 +122,28 @@ def looks_like(head: str, _: str) -> str | None:
     return f"it is an export of {name}" if is_export else None
 
 
-def lines(source: Source, skipped: SkippedLines, *, keeps_wrappers: bool = False) -> Iterator[LoggedLine]:
-    """Yield the payloads, oldest first. With `keeps_wrappers`, each envelope has all other fields under `WRAPPER`."""
+def lines(
+    source: Source, skipped: SkippedLines, *, keeps_wrappers: bool = False, omitted: Container[str] = ()
+) -> Iterator[LoggedLine]:
+    """Yield the payloads, oldest first.
+
+    Args:
+        keeps_wrappers: each envelope has all other fields under `WRAPPER`.
+        omitted: the writers whose records are passed over.
+    """
     for number, record in _rejoined(_in_order(source, skipped, keeps_wrappers=keeps_wrappers)):
-        yield from _lines_of(number, record, skipped, keeps_wrapper=keeps_wrappers)
+        if record.origin.name not in omitted:
+            yield from _lines_of(number, record, skipped, keeps_wrapper=keeps_wrappers)
+
+
+def heads_of_writers(source: Source, size: int) -> dict[str, str]:
+    """Return the first lines of each writer, up to about `size` characters."""
+    heads: defaultdict[str, StringIO] = defaultdict(StringIO)
+    for _, record in _rejoined(_in_order(source, SkippedLines(source.name, permitted=True), keeps_wrappers=False)):
+        head = heads[record.origin.name]
+        if head.tell() < size:
+            head.write(f"{plain_text(record.text).rstrip()}\n")
+    return {name: head.getvalue() for name, head in heads.items()}
 
 
 def _in_order(source: Source, skipped: SkippedLines, *, keeps_wrappers: bool) -> Iterator[tuple[int, _Record]]:
@@ -169,13 +194,30 @@ def _documents(source: Source) -> Iterator[tuple[int, Any]]:
     for block in source.line_blocks("backslashreplace", limit_length=False):
         for number, line in block.lines():
             tagged = _FLUENT_FILE.fullmatch(line)
-            text = tagged[2] if tagged else line
-            if (document := object_or_none(text)) is not None:
+            for text, document in _objects_in(tagged[2] if tagged else line):
+                if document is None:
+                    yield number, text
+                    continue
                 for key in repeated_keys(text, document):
                     source.report_repetition(number, key)
                 yield number, {"date": tagged[1], **document} if tagged else document
-            elif line.strip():
-                yield number, line
+
+
+def _objects_in(line: str) -> Iterator[tuple[str, dict[str, Any] | None]]:
+    """Yield the text and value of each object, then any other text. Fluent Bit's `json_stream` has no separators."""
+    if (document := object_or_none(line)) is not None:
+        yield line, document
+        return
+    start = 0
+    while line.startswith("{", start):
+        try:
+            document, end = RECORD_DECODER.raw_decode(line, start)
+        except (ValueError, RecursionError):
+            break
+        yield line[start:end], document
+        start = end
+    if line[start:].strip():
+        yield line[start:], None
 
 
 def _records(document: Any, pages: _Pages, place: Place) -> list[_Record] | None:
@@ -322,5 +364,4 @@ def _lines_of(number: int, record: _Record, skipped: SkippedLines, *, keeps_wrap
         envelope[TIME] = date_text(unix_time) if unix_time else str(record.time)
     if keeps_wrapper:
         envelope[WRAPPER] = record.wrapper
-    text = record.payload if isinstance(record.payload, str) else json.dumps(record.payload, ensure_ascii=False)
-    return message_lines(number, envelope, text, skipped)
+    return message_lines(number, envelope, record.text, skipped)

@@ -97,7 +97,7 @@ def exported_lines(name: str, options: ReadOptions, *, keeps_wrappers: bool = Fa
     """Return the function that yields the messages of one of the `EXPORTS`."""
     arguments: dict[str, dict[str, Any]] = {
         "cloudwatch": {"defaults": options.times},
-        "export": {"keeps_wrappers": keeps_wrappers},
+        "export": {"keeps_wrappers": keeps_wrappers, "omitted": options.omitted_writers},
     }
     return partial(_imported(f"{_BY_NAME[name].module}.lines"), **arguments.get(name, {}))
 
@@ -190,23 +190,25 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
         TraceError: the source cannot be read. The error includes the reason for the chosen format.
     """
     reader, why = choose(source, name, options)
-    may_be_stack = options.separates_systems and name is None and reader.name == "log"
-    if may_be_stack and not mapping_of(options).describes_layout:
+    is_export = reader.name == "export" and options.pattern is None
+    may_be_stack = is_export or (name is None and reader.name == "log")
+    if may_be_stack and options.separates_systems and not mapping_of(options).describes_layout:
         from dscheck.traces.formats.readers.stacks import has_containers, read_stack
 
         def read_part(part: Source, given: ReadOptions) -> Trace:
-            chosen = choose(part, None, given) if given.system else (reader, why)
-            return _read_with(*chosen, part, None, given)[0]
+            chosen = choose(part, name, given) if given.system else (reader, why)
+            return _read_with(*chosen, part, name, given)[0]
 
-        if has_containers(source.head):
-            return (read_stack(source, options, read_part),)
+        if is_export or has_containers(source.head):
+            return (read_stack(source, options, read_part, is_export=is_export),)
     return _read_with(reader, why, source, name, options)
 
 
 def _read_with(reader: Reader, why: str, source: Source, name: str | None, options: ReadOptions) -> tuple[Trace, ...]:
     note = ""
     is_log = reader.name in EXPORTS or (name is None and reader.name == "log")
-    if is_log and not mapping_of(options).describes_layout and options.pattern is None:
+    has_own_head = not options.omitted_writers
+    if is_log and has_own_head and not mapping_of(options).describes_layout and options.pattern is None:
         options, note = _with_recognized_mapping(source, options, is_export=reader.name in EXPORTS)
         reader, why = (reader, why) if options.system is None else choose(source, name, options)
     if options.reads_entries and reader.name in ("log", *EXPORTS):

@@ -1,10 +1,11 @@
 """Reads the log of a whole stack, in which each service may need another named mapping.
 
 A container may first appear anywhere, so the log is set aside while the first lines of each are collected. It is then
-read once for each known system and once for all other containers, each time with the other lines blank.
+read once for each known system and once for all other containers, each time without the other lines.
 """
 
 import re
+from abc import ABC, abstractmethod
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
@@ -13,9 +14,10 @@ from typing import IO
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
+from dscheck.traces.formats.exports.collectors import heads_of_writers
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, split_prefix
-from dscheck.traces.formats.sources import Source
+from dscheck.traces.formats.sources import LineBlock, Source
 from dscheck.traces.reading.detection.system_logs import covers, recognized_mappings
 from dscheck.traces.reading.mapping.mapping_parser import with_mapped_settings
 from dscheck.traces.reading.node_logs import CONTAINER_NAME, NameSearch
@@ -25,6 +27,7 @@ _HEAD_BYTES = 1 << 16  # of each container
 _MAX_BYTES_IN_MEMORY = 1 << 20
 
 _Read = Callable[[Source, ReadOptions], Trace]
+_Part = tuple[Source, ReadOptions]
 
 
 def has_containers(head: str) -> bool:
@@ -32,23 +35,24 @@ def has_containers(head: str) -> bool:
     return any(NameSearch(*CONTAINER_NAME).lines(f"{head}\n".encode()))
 
 
-def read_stack(source: Source, options: ReadOptions, read: _Read) -> Trace:
+def read_stack(source: Source, options: ReadOptions, read: _Read, *, is_export: bool) -> Trace:
     """Return the trace of the application, with those of the known systems as its companions.
 
     Args:
         read: reads a source with one mapping, which it recognizes unless the options name it.
+        is_export: the labels of a collector name the containers, and not the prefixes of the lines.
     """
     with SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY) as spool:
-        stack = _Stack(source, spool)
+        stack = _ExportedStack(source, spool) if is_export else _PrefixedStack(source, spool)
         systems = stack.systems()
         if not systems:
             return read(stack.whole(), options)
-        known = {prefix for prefixes in systems.values() for prefix in prefixes}
+        known = {container for containers in systems.values() for container in containers}
         if len(systems) == 1 and stack.has_only(known):
             return read(stack.whole(), replace(options, system=next(iter(systems))))
         application = None
         try:
-            application = read(stack.without(known), replace(options, is_part_of_stack=True))
+            application = read(*stack.without(known, replace(options, is_part_of_stack=True)))
         except TraceError:
             if len(systems) > 1:
                 raise
@@ -57,7 +61,7 @@ def read_stack(source: Source, options: ReadOptions, read: _Read) -> Trace:
             return read(stack.whole(), replace(options, system=next(iter(systems))))
         # The header that a mapping file gives is that of the application.
         options = replace(with_mapped_settings(options), mapping=None, is_part_of_stack=True)
-        companions = [read(stack.only(own), replace(options, system=name)) for name, own in systems.items()]
+        companions = [read(*stack.only(own, replace(options, system=name))) for name, own in systems.items()]
         return replace(application, companions=tuple(companions))
 
 
@@ -68,34 +72,36 @@ def _has_checked_events(trace: Trace, options: ReadOptions) -> bool:
     return any(one.role or one.holds is not None or one.kind != "internal" or one.vector for one in trace.events)
 
 
-class _Stack:
-    """The lines of a log, which can be read repeatedly. A container is identified by the prefix of its lines."""
+class _Stack(ABC):
+    """The lines of a log, which can be read repeatedly."""
 
     def __init__(self, source: Source, spool: IO[bytes]) -> None:
         self._source = source
         self._spool = spool
         self._block_sizes: list[int] = []
-        heads: defaultdict[bytes, bytearray] = defaultdict(bytearray)
-        search = NameSearch(*CONTAINER_NAME)
-        for block in source.line_blocks(errors="backslashreplace"):
-            self._block_sizes.append(spool.write(block.data))
-            for _, prefix, line in search.lines(block.data):
-                heads[prefix] += line + b"\n"
-                if len(heads[prefix]) >= _HEAD_BYTES:
-                    search.finish(prefix)
-        if source.unterminated_line:
-            self._block_sizes[-1] -= 1
-        self._heads = {prefix: head.decode() for prefix, head in heads.items()}
+        self._heads = self._collect_heads()
 
-    def systems(self) -> dict[str, list[bytes]]:
+    @abstractmethod
+    def _collect_heads(self) -> dict[str, str]:
+        """Set the log aside, and return the first lines of each container."""
+
+    @abstractmethod
+    def only(self, containers: Collection[str], options: ReadOptions) -> _Part:
+        """Return the lines of some containers."""
+
+    @abstractmethod
+    def without(self, containers: Collection[str], options: ReadOptions) -> _Part:
+        """Return the lines of all other containers, and those of none."""
+
+    def systems(self) -> dict[str, list[str]]:
         """Return the containers of each named mapping that would lose none of their events."""
         services = defaultdict(list)
-        for prefix, head in self._heads.items():
-            if container := split_prefix(head)[0].get(CONTAINER):
-                services[service_of(container)].append(prefix)
-        systems: dict[str, list[bytes]] = defaultdict(list)
+        for container in self._heads:
+            if name := self._name_of(container):
+                services[service_of(name)].append(container)
+        systems: dict[str, list[str]] = defaultdict(list)
         for replicas in services.values():
-            head = "".join(self._heads[prefix] for prefix in replicas)
+            head = "".join(self._heads[container] for container in replicas)
             names = recognized_mappings(head)
             if len(names) == 1 and covers(names[0], head):
                 systems[names[0]] += replicas
@@ -105,23 +111,16 @@ class _Stack:
         """Return all lines."""
         return self._as_source(self._blocks(), self._source.head)
 
-    def only(self, prefixes: Collection[bytes]) -> Source:
-        """Return the lines of some containers."""
-        return self._blanked(b"(?!%b)" % b"|".join(map(re.escape, prefixes)), prefixes)
-
-    def without(self, prefixes: Collection[bytes]) -> Source:
-        """Return the lines of all other containers, and those without a prefix."""
-        others = [prefix for prefix in self._heads if prefix not in prefixes]
-        return self._blanked(b"(?:%b)" % b"|".join(map(re.escape, prefixes)), others)
-
-    def has_only(self, prefixes: Collection[bytes]) -> bool:
+    def has_only(self, containers: Collection[str]) -> bool:
         """Return whether there is no other container."""
-        return len(prefixes) == len(self._heads)
+        return len(containers) == len(self._heads)
 
-    def _blanked(self, start: bytes, kept: Collection[bytes]) -> Source:
-        dropped = re.compile(b"\n%b.+" % start)
-        blocks = (dropped.sub(b"\n", b"\n" + block)[1:] for block in self._blocks())
-        return self._as_source(blocks, "".join(self._heads[prefix] for prefix in kept))
+    def _name_of(self, container: str) -> str | None:
+        return container
+
+    def _set_aside(self, block: LineBlock) -> None:
+        data = block.data[:-1] if self._source.unterminated_line else block.data
+        self._block_sizes.append(self._spool.write(data))
 
     def _blocks(self) -> Iterator[bytes]:
         self._spool.seek(0)
@@ -132,3 +131,48 @@ class _Stack:
         source.head = head
         source.doubts += self._source.doubts
         return source
+
+
+class _PrefixedStack(_Stack):
+    """The output of Compose or kubectl. A container is identified by the prefix of its lines."""
+
+    def _collect_heads(self) -> dict[str, str]:
+        heads: defaultdict[bytes, bytearray] = defaultdict(bytearray)
+        search = NameSearch(*CONTAINER_NAME)
+        for block in self._source.line_blocks(errors="backslashreplace"):
+            self._set_aside(block)
+            for _, prefix, line in search.lines(block.data):
+                heads[prefix] += line + b"\n"
+                if len(heads[prefix]) >= _HEAD_BYTES:
+                    search.finish(prefix)
+        return {prefix.decode(): head.decode() for prefix, head in heads.items()}
+
+    def only(self, containers: Collection[str], options: ReadOptions) -> _Part:
+        return self._blanked(f"(?!{'|'.join(map(re.escape, containers))})", containers), options
+
+    def without(self, containers: Collection[str], options: ReadOptions) -> _Part:
+        others = [prefix for prefix in self._heads if prefix not in containers]
+        return self._blanked(f"(?:{'|'.join(map(re.escape, containers))})", others), options
+
+    def _name_of(self, container: str) -> str | None:
+        return split_prefix(self._heads[container])[0].get(CONTAINER)
+
+    def _blanked(self, start: str, kept: Collection[str]) -> Source:
+        dropped = re.compile(f"\n{start}.+".encode())
+        blocks = (dropped.sub(b"\n", b"\n" + block)[1:] for block in self._blocks())
+        return self._as_source(blocks, "".join(self._heads[prefix] for prefix in kept))
+
+
+class _ExportedStack(_Stack):
+    """The export of a collector. One line may hold the records of several containers, so its reader selects them."""
+
+    def _collect_heads(self) -> dict[str, str]:
+        for block in self._source.line_blocks(errors="backslashreplace", limit_length=False):
+            self._set_aside(block)
+        return heads_of_writers(self.whole(), _HEAD_BYTES)
+
+    def only(self, containers: Collection[str], options: ReadOptions) -> _Part:
+        return self.without(self._heads.keys() - containers, options)
+
+    def without(self, containers: Collection[str], options: ReadOptions) -> _Part:
+        return self.whole(), replace(options, omitted_writers=frozenset(containers))
