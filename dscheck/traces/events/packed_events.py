@@ -62,6 +62,7 @@ _QUALIFIED = ("role", "hold", "term", REPORTED_LEADER)  # the variables that are
 _QUALIFIED_ENDINGS = tuple(f".{name}" for name in _QUALIFIED)
 _MAX_QUALIFIERS = 4
 _GENERATED_ID = re.compile(r"(.*)#([1-9][0-9]{0,8})")
+_CHECKED_BESIDE_TERM = _CHECKED_ENTRIES["other"].union(ENTRY_POSITIONS)
 _BATCH_SIZE = 4096
 _CHUNK_SIZE = 1 << 16  # events; bounds the size of temporary arrays
 ABSENT = -(1 << 63)  # in a column of integers. Readers only accept magnitudes below 2**63.
@@ -330,9 +331,19 @@ class PackedEvents(Sequence[Event]):
             self._keep_exact("vector", events, start)
         if self._unread and len(self) > MAX_RESTORABLE_EVENTS:
             self._set_aside = None
-        for at, event in enumerate(events, start):
-            if _rest(event) != _BLANK:
-                self._add_rest(event, (at,))
+        self._extend_rest(events, start)
+
+    def _extend_rest(self, events: Sequence[Event], start: int) -> None:
+        """Like `_add_rest`, for consecutive events. Most fields are blank in all of them."""
+        for name, blank in zip(_REST, _BLANK, strict=True):
+            values = list(map(attrgetter(name), events))
+            if not values or (values[0] == blank and values.count(values[0]) == len(values)):
+                continue
+            kept = given = {at: value for at, value in enumerate(values, start) if value != blank}
+            if name in self._unread:
+                checked = ((at, _checked_entries(name, given[at], events[at - start].term)) for at in given)
+                kept = {at: entries for at, entries in checked if entries}
+            self._add_sparse(name, given, kept)
 
     def _keep_exact(self, name: str, events: Sequence[Event], start: int) -> None:
         """Store a field that exceeds 64 bits, which only happens in events that a program built."""
@@ -344,10 +355,15 @@ class PackedEvents(Sequence[Event]):
             if value == blank:
                 continue
             kept = _checked_entries(name, value, event.term) if name in self._unread else value
-            if kept != blank:
-                self._more.setdefault(name, {}).update(dict.fromkeys(positions, kept))
-            if name in self._unread and self._set_aside is not None:
-                self._set_aside.setdefault(name, {}).update(dict.fromkeys(positions, value))
+            given = dict.fromkeys(positions, value) if self._set_aside is not None else {}
+            self._add_sparse(name, given, dict.fromkeys(positions, kept) if kept != blank else {})
+
+    def _add_sparse(self, name: str, given: dict[int, Any], kept: dict[int, Any]) -> None:
+        """Store the values of a field without a column, by position. Only parts of an unread field are `kept`."""
+        if kept:
+            self._more.setdefault(name, {}).update(kept)
+        if name in self._unread and self._set_aside is not None:
+            self._set_aside.setdefault(name, {}).update(given)
 
     def extend_columns(self, columns: EventColumns) -> None:
         """Append events that are in columns already."""
@@ -769,7 +785,7 @@ def _checked_entries(field: str, entries: Mapping[str, Any], term: int | None) -
     """Return the entries that other checks need of a field that only conformance would read."""
     names = _CHECKED_ENTRIES.get(field, frozenset())
     if field == "other" and term is not None:  # Jepsen gives every operation an `index` too.
-        names = names.union(ENTRY_POSITIONS)
+        names = _CHECKED_BESIDE_TERM
     if field == "other" and ENTRY in entries:
         names = names.union((ENTRY, INDEX))
     if names.isdisjoint(entries) and not (field != "other" and any(of_other_nodes(entries))):

@@ -114,6 +114,7 @@ class LogEntry:
     Attributes:
         text: what the service wrote.
         texts: those in which templates are searched: the message of a record, or else the whole line.
+        heading: the line that has its level, and the timestamp in that line.
         inner: the key of a message that has fields but holds no event, and those fields.
         has_damaged_fields: it is prose with an open quote or brace, so the record has only its preamble and text.
         time: the timestamp as it was written, or None.
@@ -125,6 +126,7 @@ class LogEntry:
     """
 
     texts: Sequence[str] = ()
+    heading: tuple[str, str | None] = ("", None)
     time: Any = None
     time_key = ""
     writer: Writer = ()
@@ -141,7 +143,6 @@ class LogEntry:
         self.line = line
         self.text = text
         self.record = record
-        self.heading: tuple[str, str | None] = (text, record.get(TIME))  # the line with its level, and the time in it
 
     @cached_property
     def layout(self) -> Layout:
@@ -156,7 +157,7 @@ class LogEntry:
         for key, value in envelope.items():
             if key == WRAPPER:
                 self.wrapper = {**value, **self.wrapper}
-            elif key.startswith("@") or record.get(key) is None:
+            elif record.get(key) is None or key.startswith("@"):
                 record[key] = value
 
     @property
@@ -440,6 +441,7 @@ def _read_message(entry: LogEntry, envelope: Mapping[str, Any]) -> None:
     """Find the texts of an entry. Add the fields of a message without a native event, since a rule may read any."""
     record = entry.record
     entry.texts = entry.texts or _texts(entry.text, record)
+    entry.heading = (entry.text, record.get(TIME))
     if entry.inner is None:
         return
     key, inner = entry.inner

@@ -408,6 +408,8 @@ class _Ambiguities:
         label = logged.label if isinstance(logged, LogRecord) else ""
         if (label in wanted and wanted[label] not in _IN_PROSE) or label.startswith(self._prefixes):
             return f"{label} {{...}}"
+        if not wanted and not any(map(text.__contains__, self._prefixes)):
+            return ""
         read = {name: len(value) for name, value in native.items() if isinstance(value, dict | list)}
         if wanted or any(text.count(prefix) > read.get(prefix[:-1], 0) for prefix in self._prefixes):
             for pair, key, sign in _NEAR_PAIR.findall(text):

@@ -8,7 +8,7 @@ lines and the start-up lines of each node.
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import cached_property
-from itertools import compress, islice
+from itertools import compress, filterfalse, islice
 from string import ascii_letters, digits
 
 from dscheck.traces.formats.service_logs.log_envelopes import SYSLOG_ESCAPE
@@ -90,11 +90,12 @@ class Prefilter:
         selected.update(_with_hidden_words(data, lines, enters_strings=relevance.enters_strings))
         for at in [at for at in selected if "repeated" in lines[at] and repeats_previous_line(lines[at])]:
             selected.update(_up_to_previous_of_container(lines, at))
-        others = [at for at in range(len(lines)) if at not in selected]
+        others = list(filterfalse(selected.__contains__, range(len(lines))))
         conditions = [set(index.selected(query, others)).__contains__ for query in relevance.conditions]
         are_plain = map(relevance.is_plain, map(lines.__getitem__, others), *(map(one, others) for one in conditions))
         plain = list(compress(others, are_plain))[::-1]
-        selected.update(set(others).difference(plain))
+        if len(plain) < len(others):
+            selected.update(set(others).difference(plain))
         # The last plain line shows that a damaged one did not end the log, and the last date how long it has run.
         selected.update(plain[:1], islice((at for at in plain if resembles_time(lines[at])), 1))
         if relevance.needs_ends:

@@ -19,6 +19,7 @@ _KEPT = {ord(one): one.lower() for one in f"{ascii_letters}{_JOINERS.decode()}\n
 _AS_TOKENS = "".join(_KEPT.get(code, " ") for code in range(256)).encode()
 _AS_KEYS = bytes(ord("=") if code in b"=:" else token for code, token in enumerate(_AS_TOKENS))
 _AS_WORDS = bytes.maketrans(b"0" + _JOINERS, b"    ")
+_END_OF_NUMBER = b"0 "
 _LETTERS = re.compile("[a-z]+")
 _ESCAPED_SPACE = re.compile(rb"\\(?:[bfnrt]|u[\da-fA-F]{4})")
 _READ_AS_NULL = " null none "  # The readers write these for `nil` and for an empty value.
@@ -150,14 +151,17 @@ class WordIndex:
     """
 
     def __init__(self, block: bytes) -> None:
-        if _ESCAPED_SPACE.search(block):  # `a\tlock` has the word `lock` if it is decoded, and else `tlock`.
+        # `a\tlock` has the word `lock` if it is decoded, and else `tlock`.
+        if b"\\" in block and _ESCAPED_SPACE.search(block):
             lines = block.split(b"\n")
             block = b"\n".join(
                 [line + b" " + _ESCAPED_SPACE.sub(b" ", line) if b"\\" in line else line for line in lines]
             )
         self._block = block
         self._tokens = block.translate(_AS_TOKENS)
-        distinct = b" ".join(set(self._tokens.split()))
+        # The text between two numbers repeats as a whole, so it is split into tokens only once.
+        phrases = _END_OF_NUMBER.join(set(self._tokens.split(_END_OF_NUMBER))) + _END_OF_NUMBER
+        distinct = b" ".join(set(phrases.split()))
         words = b" ".join((b"", *set(distinct.translate(_AS_WORDS).split()), b"")).decode()
         self._occurs = cache(words.__contains__)  # The signals share many words.
         self._distinct_keys = set(distinct.translate(None, _JOINERS).split())

@@ -73,9 +73,6 @@ _RUNTIME_TIME = lazy_pattern(
     r"(\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{7,9}|[.\d]*+(?=\S++ std(?:out|err) [FP] ))(?:Z|[+-]\d\d:\d\d))"
     r" (?:std(?:out|err) [FP] )?"
 )
-_ANY_PREFIX = lazy_pattern(
-    "|".join(one.pattern for one in (_COMPOSE_PREFIX, _KUBECTL_PREFIX, _AWS_TAIL_PREFIX, _RUNTIME_TIME))
-)
 LEVEL_WORDS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|crit|panic"
 LEVEL = lazy_pattern(rf"(?:\[ *(?:{LEVEL_WORDS}) *\]:?|(?:{LEVEL_WORDS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _FIRST_KEY = lazy_pattern(r"[a-z_]++=")
@@ -101,6 +98,7 @@ _STACK_LINE = lazy_pattern(
     r"\s++(?:at \S|\.\.\. \d+ )|Caused by: |(?:\w++\.)++\w*(?:Exception|Error)\b"
     r"|During handling of the above exception|The above exception was the direct cause"
 )
+_STARTS_OF_ENTRY = frozenset("{[0123456789")  # No line of a stack trace begins with one of these.
 _NEVER_DATES = frozenset({"node", "lock", "key", "value", "result", "group"})
 _CASELESS_KEY = lazy_pattern(r"(?:new|raft)?[_.-]?(?:role|state)|kind|hold|f|action|level", re.IGNORECASE)
 _FORMER = lazy_pattern(r"(?i)(?<![\w-])(?:previous|prev|old)\Z")  # as in `term=2 previous term=1`
@@ -241,6 +239,8 @@ class StackTraces:
 
     def part_of(self, line: str, container: str | None = None) -> LinePart:
         """Classify the next line of a container."""
+        if not self._margins and line[:1] in _STARTS_OF_ENTRY:
+            return _FIRST
         if self._margins or "Traceback" in line or _STACK_LINE.match(line):
             was_open = container in self._margins
             if self._is_frame(line, container):
@@ -290,22 +290,30 @@ def split_prefix(line: str) -> tuple[dict[str, Any], str]:
     """Split a line into the fields that a container runtime added and the text that the service wrote."""
     fields: dict[str, Any] = {}
     line = line.strip("\0")  # left by a crash, or by logrotate's copytruncate
-    if line.startswith('{"log":'):  # Docker's json-file driver
-        envelope = object_or_none(line)
+    first = line[:1]
+    if first == "{":
+        envelope = object_or_none(line) if line.startswith('{"log":') else None  # Docker's json-file driver
         if envelope is not None and isinstance(envelope["log"], str) and "stream" in envelope:
             return {**fields_beside_line(envelope), TIME: envelope.get("time")}, envelope["log"].rstrip("\r\n")
-    if line.startswith("{") or not _ANY_PREFIX.match(line):
         return fields, line
-    if tail := _AWS_TAIL_PREFIX.match(line):
+    if first == "[" or "|" in line:
+        prefix = (_KUBECTL_PREFIX if first == "[" else _COMPOSE_PREFIX).match(line)
+        if prefix and not _is_level(prefix[1]):
+            fields[CONTAINER] = prefix[1]
+            line = line[prefix.end() :]
+    if line[10:11] != "T":  # Both remaining prefixes begin with a date in ISO 8601.
+        return fields, line
+    if not fields and (tail := _AWS_TAIL_PREFIX.match(line)):
         return {CONTAINER: tail[2], TIME: tail[1].replace("000+", "+")}, line[tail.end() :]
-    prefix = _KUBECTL_PREFIX.match(line) or _COMPOSE_PREFIX.match(line)
-    if prefix and not LEVEL.fullmatch(prefix[1]):
-        fields[CONTAINER] = prefix[1]
-        line = line[prefix.end() :]
     if timestamp := _RUNTIME_TIME.match(line):
         fields[TIME] = timestamp[1]
         line = line[timestamp.end() :]
     return fields, line
+
+
+@lru_cache(maxsize=1024)
+def _is_level(word: str) -> bool:
+    return LEVEL.fullmatch(word) is not None
 
 
 def additions_to(envelope: Mapping[str, Any]) -> dict[str, Any]:

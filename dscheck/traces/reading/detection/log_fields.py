@@ -376,7 +376,7 @@ def _alias_candidates(keys: tuple[str, ...]) -> dict[str, list[str]]:
 
 def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     """Return the native fields of a record. All other keys are kept under `other`."""
-    is_untyped = record.is_untyped if isinstance(record, LogRecord) else None
+    is_untyped: Callable[[str], bool] = record.is_untyped if isinstance(record, LogRecord) else lambda _: False
     aliases = aliases_in(record)
     renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
     kind = _kind_of(record)
@@ -402,13 +402,15 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
             elif not (key in FIELDS or key in native_keys or record.get("f") or kind in OPERATION_KINDS):
                 other[key] = None
             continue
-        untyped = isinstance(written, str) and is_untyped is not None and is_untyped(aliases.get(key, key))
+        is_string = isinstance(written, str)
         if key == "group" or key not in native_keys:  # a group is typed like any other key
             fields = native if key == "group" else other
-            fields[key] = _untyped_value(written) if untyped else written
+            is_number = is_string and written.isdecimal() and is_untyped(aliases.get(key, key))
+            fields[key] = typed("value", written) if is_number else written
             continue
+        untyped = is_string and is_untyped(aliases.get(key, key))
         convert = typed_once if key in RECURRING else typed
-        value = convert(key, written, written_as_text=untyped) if isinstance(written, str) else written
+        value = convert(key, written, written_as_text=untyped) if is_string else written
         if (key in _COMMON_WORDS and not is_valid(key, value)) or (
             key in _SHORT_WORDS and _is_foreign(key, value, renamed)
         ):
