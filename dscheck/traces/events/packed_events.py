@@ -11,7 +11,7 @@ from collections.abc import Callable, Container, Hashable, Iterable, Iterator, M
 from copy import copy, deepcopy
 from dataclasses import MISSING, fields
 from itertools import chain, count, filterfalse, islice
-from operator import attrgetter
+from operator import attrgetter, itemgetter
 from typing import Any, NamedTuple, overload
 
 from dscheck.base.record import record
@@ -577,6 +577,12 @@ class PackedEvents(Sequence[Event]):
         """Return a function of each event's shared fields. It is evaluated once per combination."""
         return self._spread(list(map(function, self.rows())), dtype)
 
+    def of_kinds(self, kinds: Container[str]) -> Marks:
+        """Return a mask of the events of some kinds."""
+        by_row = map(itemgetter(_SHARED.index("kind")), self._shared.known)
+        mask: Marks = self._spread(list(map(kinds.__contains__, by_row)), bool)
+        return mask
+
     def _spread(self, by_row: Sequence[int], dtype: Any) -> Any:
         if len(set(by_row)) == 1:
             return np.full(len(self), by_row[0], dtype)
@@ -866,8 +872,7 @@ def column_of(events: Sequence[Event], attribute: str) -> list[Any]:
 
 def kinds_of(events: Sequence[Event], chosen: tuple[str, ...]) -> Marks:
     """Return a mask of the events of the given kinds."""
-    mask: Marks = packed(events).map_rows(lambda row: row.kind in chosen, bool)
-    return mask
+    return packed(events).of_kinds(frozenset(chosen))
 
 
 def at_nodes(events: Sequence[Event], nodes: Container[str]) -> Marks:

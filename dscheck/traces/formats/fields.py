@@ -264,6 +264,8 @@ def typed(name: str, text: str, *, written_as_text: bool = True) -> Any:
     Args:
         written_as_text: the source format has no types. Otherwise only numeric and Boolean fields are converted.
     """
+    if name == "ts" and ":" in text:  # a date, which nearly every line of a log has
+        return text
     field = name.partition(".")[0]
     if field == "kind":
         return text.lower()

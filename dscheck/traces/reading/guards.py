@@ -292,6 +292,11 @@ class Spellings:
                         yield place, self.problem(_NAME, name, name, place)
 
 
+@lru_cache(maxsize=1024)
+def _is_fragile_name(written: str) -> bool:
+    return _FRAGILE_NAME.search(written) is not None
+
+
 def _fractions_in(value: Any) -> list[float]:
     if isinstance(value, list | tuple | dict):
         return [one for part in (value.values() if isinstance(value, dict) else value) for one in _fractions_in(part)]
@@ -453,7 +458,7 @@ class _Ambiguities:
             written = logged.written.get(key, name)
             if (rest := logged.following.get(key)) and _REST_OF_WORD.fullmatch(rest):
                 written += rest
-            if not _FRAGILE_NAME.search(written):
+            if not _is_fragile_name(written):
                 continue
             read = typed("lock", name) if logged.is_untyped(key) else name
             is_undecoded = key in logged.written and "\\" in read
@@ -606,8 +611,10 @@ class _Claim(NamedTuple):
 
 def _leadership(node: Any, native: Mapping[str, Any]) -> _Leadership:
     other = native.get("other", {})
-    groups = [native.get("group"), *[other[name] for name in GROUP_SYNONYMS if name in other]]
-    group = next((str(name) for name in groups if name is not None), None)
+    group = None
+    if "group" in native or not other.keys().isdisjoint(GROUP_SYNONYMS):
+        groups = (native.get("group"), *map(other.get, GROUP_SYNONYMS))
+        group = next((str(name) for name in groups if name is not None), None)
     term = native.get("term")
     return None if node is None else str(node), None if term is None else str(term), group
 

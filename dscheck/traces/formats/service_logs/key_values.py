@@ -35,6 +35,10 @@ _STRUCT = lazy_pattern(r" \{ \w++: ")  # Rust's Debug format: Order { id: 7 }
 _SPANS = lazy_pattern(r"(?:[\w.-]++(?:\{(?:[^{}]++|\{[^{}]*+\})*+\})?:)++(?= )")
 _NO_STRING = lazy_pattern(r"-?\d[\d.eE+-]*|true|false|null")
 _ESCAPE = lazy_pattern(r"""\\(?:x[\da-f]{2}|u[\da-f]{4}|U000[\da-f]{5}|[abfnrtv\\'"])""")
+# A pair that has one reading: a quoted value is no literal, and an unquoted one ends in no punctuation.
+_PLAIN_PAIR = r"""([A-Za-z_][\w.-]*+)=(?:"((?!true"|false"|null")[A-Za-z][^"\\]*+)"|([\w/][\w./:+-]*+(?<![.:])))"""
+_PLAIN_PAIRS = lazy_pattern(rf"{_PLAIN_PAIR}(?: |\Z)|(.+)", re.DOTALL)
+_PLAIN_WORDS = lazy_pattern(r"(?:[\w.:-]++ ++)*+")
 _AFTER_QUOTE = " \t,;:.)]}>"
 _MAX_BRACKETED = 2000  # characters
 _LITERALS = {"": None, "None": None, "null": None, "nil": None, "<nil>": None, "True": "true", "False": "false"}
@@ -47,6 +51,17 @@ class DamagedLine(ValueError):
 def may_have_open_quote(text: str) -> bool:
     """Return whether a text has a quote after `=` that is not closed. `pairs_in` accepts every other text."""
     return ('="' in text or "='" in text) and _OPEN_QUOTE.search(text) is not None
+
+
+def plain_pairs(text: str) -> dict[str, str] | None:
+    """Return the pairs of a text that has only words and then distinct, plain pairs, or None for any other text.
+
+    Most structured loggers write nothing else. `pairs_in` yields the same pairs more slowly, and has no remark on them.
+    """
+    words = _PLAIN_WORDS.match(text)
+    found = _PLAIN_PAIRS.findall(text, words.end() if words else 0)
+    pairs = {key: quoted or word for key, quoted, word, rest in found if not rest and (quoted or word not in _LITERALS)}
+    return pairs if len(pairs) == len(found) else None
 
 
 def pairs_in(text: str, written: dict[str, str] | None = None) -> Iterator[tuple[str, str | None, bool, str]]:

@@ -17,7 +17,13 @@ from dscheck.traces.events.event import NOTHING
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
-from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES, DamagedLine, may_have_open_quote, pairs_in
+from dscheck.traces.formats.service_logs.key_values import (
+    SPEC_VALUES,
+    DamagedLine,
+    may_have_open_quote,
+    pairs_in,
+    plain_pairs,
+)
 from dscheck.traces.formats.tagged_values import encode
 from dscheck.traces.formats.time_layouts import DATE_PATTERN, DAY_NEARBY
 from dscheck.traces.formats.timestamps import are_close, with_finer_time, with_plain_spaces
@@ -421,11 +427,15 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     record[TEXT] = text
     if "=" not in text:
         return record
+    before = text.partition("=")[0].rpartition(" ")[0]  # the words before a key
+    if not (before and _FORMER.search(before)) and (pairs := plain_pairs(text)):
+        record.update(pairs)
+        record.following = dict.fromkeys(pairs, "")
+        return record
     record.following = following = {}
     record.written = written = dict[str, str]()
     record.repeated = repeated = set[str]()
     spans = []
-    before = text.partition("=")[0].rpartition(" ")[0]  # the words before a key
     for name, value, in_span, words in pairs_in(text, written):
         is_former = before and _FORMER.search(before) and text.count(f"{name}=") > 1
         key, before = f"previous_{name}" if is_former else name, words

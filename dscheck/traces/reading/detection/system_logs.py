@@ -94,8 +94,9 @@ def joins_two_events(mapping: FieldMapping, line: str, plan: LinePlan) -> bool:
 
 def whole_id(node: str, line: str) -> str | None:
     """Return the id in a line that a mapping has shortened to the name of a node, as for Sentinel."""
-    ids = _LONG_ID.findall(line) if len(node) == _SHORT_ID_LENGTH else ()
-    return next((one for one in ids if one.startswith(node)), None)
+    if len(node) != _SHORT_ID_LENGTH:
+        return None
+    return next((one for one in _LONG_ID.findall(line) if one.startswith(node)), None)
 
 
 def has_role(mapping: FieldMapping, text: str) -> bool:

@@ -425,6 +425,8 @@ def _written_value(text: str, name: str) -> Any:
 def _substituted(found: re.Match[str], written: str, name: str) -> Any:
     """Compute the value of a translation from the groups of a match. `hex(…)` reads a hexadecimal number."""
     text = expanded(found, written)
+    if name in TIME_FIELDS and ":" in text and text[0].isdecimal():  # A date is no JSON, and never worth caching.
+        return text
     number = _HEXADECIMAL.fullmatch(text) if written.startswith("hex(") else None
     return _written_value(text if number is None else str(int(number[1], 16)), name)
 
@@ -465,8 +467,10 @@ def translation(text: str, place: Place, name: str = "") -> Callable[[str, Any],
     value = _written_value(written, name)
     has_groups = regular and ("\\" in written or written.startswith("hex("))
 
+    match = compiled.search if regular else compiled.fullmatch
+
     def translated(of: str, original: Any) -> Any:
-        found = compiled.search(of) if regular else compiled.fullmatch(of)
+        found = match(of)
         if found is None:
             return ABSENT
         return original if written == "=" else _substituted(found, written, name) if has_groups else value
