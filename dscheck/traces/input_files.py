@@ -4,6 +4,7 @@ import os
 import re
 from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
+from functools import lru_cache
 from pathlib import Path
 
 from dscheck.base.wording import counted, listed
@@ -184,3 +185,9 @@ def _oldest_first(ages: Collection[tuple[bool, int, str]]) -> list[tuple[bool, i
     month = min((1, 2), key=oddness)
     year_first = {age: date[3] + date[month] + date[3 - month] + date[4] for age, date in dates.items()}
     return sorted(ages, key=lambda age: (*age[:2], year_first.get(age, age[2])))
+
+
+@lru_cache(maxsize=1)
+def has_several_logs(files: tuple[str, ...]) -> bool:
+    """Return whether some files are more than the rotations of one log."""
+    return len(group_rotations(files)) > 1

@@ -187,6 +187,12 @@ class LogEntry:
             level = preamble_of(*self.heading).level or level
         return level_in(self.wrapper) if level is None else level
 
+    def key_of(self, part: str, value: Any) -> str:
+        """Return the key from which the `level` or the `message` has a value; `@text` if it has none of its own."""
+        fields = self.fields()
+        keys = (part, *(self.layout.levels if part == "level" else self.layout.messages), *fields)
+        return next((key for key in keys if fields.get(key) == value), TEXT)
+
     def message(self, *, keeps_label: bool = True) -> str | None:
         """Return the message without its preamble, or None for a record without one. See `message_after`."""
         is_in_prose = keeps_label and isinstance(self.record, TextRecord) and self.is_prose

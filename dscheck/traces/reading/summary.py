@@ -10,7 +10,7 @@ from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.header_fields import header_value
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, NESTED_TIME, TIME
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, NESTED_TIME, TEXT, TIME
 from dscheck.traces.reading.detection.log_fields import aliases_in
 from dscheck.traces.reading.detection.writers import GIVEN
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
@@ -24,6 +24,7 @@ _PARTS_OF_LINE = {
     HOST: "the host or pod",
     GIVEN: "the template or mapping",
     LOGGER: "the logger name",
+    TEXT: "the text",
     TIME: "the line's timestamp",
     NESTED_TIME: "the record's timestamp",
 }

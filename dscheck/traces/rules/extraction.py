@@ -36,7 +36,7 @@ from dscheck.traces.reading.thresholds import THRESHOLDS
 from dscheck.traces.reading.word_queries import Word, all_of, any_of
 from dscheck.traces.rules.event_table import EventTable
 from dscheck.traces.rules.matching import Matches, TemplateMatcher
-from dscheck.traces.rules.needs import ENTRY, OTHER_LINE, REPEAT, Needs
+from dscheck.traces.rules.needs import ENTRY, OTHER_LINE, PARTS_OF_LINE, REPEAT, Needs
 from dscheck.traces.rules.values import at_path
 
 VARYING = str.maketrans("", "", "0123456789abcdefABCDEF")  # Without these, the lines of one shape are equal.
@@ -59,6 +59,7 @@ class Extraction:
         event_count: the entries that are in the table.
         prose_count: those of them that are lines of text, if there are no templates.
         time_keys: where the times of the events come from.
+        part_keys: the same for the level and the message, if a rule reads them.
         node_logs: where the log of each writer begins, if the rule file has an `as`.
     """
 
@@ -82,6 +83,7 @@ class Extraction:
         self.event_count = 0
         self.prose_count = 0
         self.time_keys: dict[str, None] = {}
+        self.part_keys: dict[str, dict[str, None]] = {part: {} for part in sorted(PARTS_OF_LINE & self.needs.fields)}
         self.node_logs = NodeLogs(mapping_of(options), options.times)
         self._file = source.name
         self._templates = rules.templates
@@ -234,6 +236,9 @@ class Extraction:
             columns = {}
             if self._keeps_all or is_whole or self.event_count <= _MAX_WHOLE_RECORDS or shape not in self._shapes:
                 self._shapes.add(shape)
+                for part, keys in self.part_keys.items():
+                    if own[part] is not None:
+                        keys[GIVEN if part in captures else entry.key_of(part, own[part])] = None
                 record = {key: value for key, value in own.items() if key not in ("node", "ts")}
             else:
                 columns = {key: own[key] if key in own else at_path(own, key) for key in wanted} | marks

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import cache, lru_cache
+from functools import cache
 from itertools import islice
 from pathlib import Path
 
@@ -27,7 +27,7 @@ from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, split_prefix, syslog_header
 from dscheck.traces.formats.sources import Source, open_source
 from dscheck.traces.formats.time_bases import timing_of
-from dscheck.traces.input_files import group_rotations
+from dscheck.traces.input_files import group_rotations, has_several_logs
 from dscheck.traces.reading.detection.log_fields import normalized
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, SHARED_KEYS
 from dscheck.traces.reading.detection.system_logs import recognized_mappings
@@ -214,7 +214,7 @@ class RuleReader:
             writers,
             [at for at, number in enumerate(used) if number in named],
             file_node,
-            among_others=_has_several_logs(options.files),
+            among_others=has_several_logs(options.files),
             reads_first_word=self._needs.reads_first_word,
             separates_threads=self._rules.has_fields,
             has_several_hosts=lambda: self._has_several_hosts(options.files or (file,)),
@@ -226,6 +226,7 @@ class RuleReader:
             if normalized(key) not in _OF_SEPARATE_OUTPUTS or (form in ("csv", "export") and key != GIVEN):
                 self.shared_outputs[file, node] = file_node
         sources = {"node": keys, "time": list(filter(None, found.time_keys))}
+        sources |= {part: list(own) for part, own in found.part_keys.items()}
         phrases = [f"{part} from {' or '.join(map(source_name, own))}" for part, own in sources.items() if own]
         edges = replace(found.skipped.edges(), reading="" if form in SPANS else "; ".join(phrases))
         if self._needs.node and len(keys) == 1 and normalized(keys[0]) in SHARED_KEYS:
@@ -246,8 +247,3 @@ def _has_several_hosts(files: tuple[str, ...]) -> bool:
         if len(hosts) > 1:
             return True
     return False
-
-
-@lru_cache(maxsize=1)
-def _has_several_logs(files: tuple[str, ...]) -> bool:
-    return len(group_rotations(files)) > 1

@@ -17,6 +17,7 @@ from dscheck.traces.errors import TraceError
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.service_logs.key_values import pairs_in, plain_pairs
 from dscheck.traces.formats.service_logs.log_lines import leading_time
 from dscheck.traces.formats.sources import source_of
 from dscheck.traces.formats.time_layouts import LAYOUTS as TIME_LAYOUTS
@@ -303,3 +304,34 @@ def test_containers_of_one_syslog_host_keep_their_hostnames(role: str, outcome: 
     lines = ("Apr  7 08:00:01 {} app: hostname={} role={} term=1\n".format(*step) for step in steps)
     (tmp_path / "app.log").write_text("".join(lines), "utf-8")
     assert dscheck.verify(tmp_path / "app.log").outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("lines", "outcome"),
+    [
+        (["role=leader term=2"], "accepted"),
+        (["role=leader term=1"], "rejected"),
+        (["role=leader term=2", "node=c role=follower term=2"], "unknown"),
+        (["role=leader term=2", *["node=b term=2"] * 1000, "node=c role=follower term=2"], "unknown"),
+    ],
+)
+def test_file_with_one_node_is_that_node_throughout(lines, outcome, tmp_path):
+    sources = {"db-1": ["node=a role=leader term=1"], "db-2": ["node=b role=follower term=1", *lines]}
+    for name, own in sources.items():
+        (tmp_path / f"{name}.log").write_text("\n".join(own), "utf-8")
+    assert dscheck.verify(tmp_path).outcome == outcome
+
+
+def test_plain_pairs_agree_with_the_tokenizer():
+    chance = random.Random(1)
+    keys = ["a", "value", "node", "vars.x", "b-c", "é", "1"]
+    values = ["x", "7", "1.0", "a.", "a:b", "/p", "True", "nil", "", '"a b"', '"7"', '"null"', '"a b=c"', "(x)", "a,b"]
+    plain = 0
+    for _ in range(5000):
+        pairs = [f"{chance.choice(keys)}={chance.choice(values)}" for _ in range(chance.randint(1, 3))]
+        text = chance.choice(["", "took it: ", "(", "a{"]) + chance.choice([" ", " ", ", ", "  ", " x "]).join(pairs)
+        if found := plain_pairs(text):
+            plain += 1
+            written = {}
+            assert (list(pairs_in(text, written)), written) == ([(*pair, False, "") for pair in found.items()], {})
+    assert plain > 200

@@ -45,6 +45,7 @@ from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE, LogRecord, TextRecord
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser, parse_time
+from dscheck.traces.input_files import has_several_logs
 from dscheck.traces.reading.advice import RecordSample, mapping_advice
 from dscheck.traces.reading.carried_nodes import ONLY_NAMES, with_carried_nodes
 from dscheck.traces.reading.custom_fields import is_checked_event
@@ -57,7 +58,8 @@ from dscheck.traces.reading.detection.log_fields import (
     normalized,
     uninterpreted_text,
 )
-from dscheck.traces.reading.detection.node_keys import HOST_KEYS, SHARED_KEYS, node_key
+from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, SHARED_KEYS, node_key
+from dscheck.traces.reading.detection.single_nodes import SingleNodeSources
 from dscheck.traces.reading.detection.system_logs import LINE, is_overlooked, joins_two_events, plan_of_line, whole_id
 from dscheck.traces.reading.guards import Guards, Spellings
 from dscheck.traces.reading.line_times import LineTimes
@@ -452,6 +454,8 @@ class MappedReader:
         """Give every entry a node, and skip those for which there is none."""
         if "node" not in self.mapping.fields:
             entries = self._with_detected_nodes(entries)
+            if self._has_chatter and has_several_logs(self._options.files):  # A single log is that of all nodes.
+                entries = self._with_nodes_of_sources(entries)
         elif self.mapping.carry:
             entries = with_carried_nodes(list(entries), self.skipped, self._carried_among_several, self._named)
         for entry in entries:
@@ -469,6 +473,13 @@ class MappedReader:
                 self.skipped.add(entry.place.line)
             else:
                 self.skipped.add_possible_event(entry.place.line, "is an event that names no node")
+
+    def _with_nodes_of_sources(self, entries: Iterator[Entry]) -> Iterator[Entry]:
+        first = list(islice(entries, _NODE_SAMPLE))
+        if normalized(self._node_key) not in NODE_KEYS or all(one.native.get("node") is not None for one in first):
+            return chain(first, entries)
+        sources = SingleNodeSources(first, self.skipped)
+        return (sources.named(one) if self._needs_node(one) else one for one in chain(first, entries))
 
     def _needs_node(self, entry: Entry) -> bool:
         """Return whether a record is an event. Logs mention terms in passing, but any cell may be a variable."""
