@@ -28,8 +28,8 @@ _DATE = re.compile(
 )
 _OBJECT = re.compile(r"\{[^{}]*+\}")
 # Brackets around pairs, as in `[id=7, try=2]`, hold ids and not a list.
-_LIST = re.compile(r"\[(?![\w.-]++(?:=|: ))(?:[^\[\],]|\[\.\.\.\])*+,(?:[^\[\]]|\[\.\.\.\])*+\]")
-_WORD = re.compile(r"(?:(?<!\w)[-+]|(?<![\w.])(?:\.\.?|~)(?=/))?[\w/@](?:(?:---|[.:%?&+~\\-]{1,2})?[\w/@])*+")
+_LIST = re.compile(r"\[(?![\w.-]++(?: \w++)?(?:=|: ))(?:[^\[\],]|\[\.\.\.\])*+,(?:[^\[\]]|\[\.\.\.\])*+\]")
+_WORD = re.compile(r"(?:(?<!\w)[-+]|(?<![\w.])(?:\.\.?|~)(?=/))?[\w/@](?:(?:---|[.:%?&+~\\-]{1,2})?[\w/@]|\+\+)*+")
 _URL = re.compile(r"(?<![\w/.:-])[\w.:-]*+/[\w/.:%@+~-]*+\?[^\s'()\[\]{}<>]++")
 _LABEL = re.compile(r"(?![a-f]++:)[A-Za-z_][A-Za-z_.]++:(?![/:])")  # of a value, as in `port:80`
 _VALUE = re.compile(r"[\d/\\]|.@|^[a-f]{8,}$")
@@ -39,20 +39,26 @@ _SKIPPED = re.compile(r"(?:\{_\})?\.{3,}+(?:[ ,]*+(?:\{_\})?\.{3,}+|\{_\})*+")
 _UNIT = r"(?:(?:[KMGTk]i?)?B|[nuµm]?s|sec|min)\b"
 _AMOUNT = rf"(?:<?\{{_\}} {_UNIT}|\{{_\}}|\.\.\.)"
 _RUN = re.compile(rf"({_AMOUNT}(?:(?:[,;] ?| ){_AMOUNT})*+)")
+_ITEM = r"[^\s,]++ \(\{_\}[^()]*+\)"  # as in `curl (8.5, automatic)`
+_ITEMS = re.compile(rf"(?<!\S)({_ITEM}(?:, {_ITEM}){{2,}}+(?:,(?: [^,]*+,?)?$)?)")  # The last one may be cut off.
 _SPACE_OR_ASIDE = re.compile(rf"( (?:\(\{{_\}} (?:{_UNIT}|\{{_\}})\) )?)")  # as in `2048 bytes (2 KiB) copied`
-_NAME = r"[^\W\d_](?:[.-]?\w)*+"
+_NAME = r"[^\W\d_](?:[.-]?\w|\+\+)*+"
 _HOST = r"[a-z][a-z-]*+(?:\.[a-z][a-z-]*+)++"
 _LIKELY_VALUE = re.compile(
     rf"(\{{_\}}(?::\{{_\}})*+|(?<==){_NAME}|(?<='){_NAME}(?=')|(?<=^\[){_NAME}(?=\])|(?<=\}} ){_UNIT}"
+    r"|(?<=[a-z]:)[A-Z][A-Z_]++(?=[,;]|$)"
     rf"|(?<![\w.-])(?:null|nil|None|(?:{_HOST}|localhost):\{{_\}}|(?<=.){_HOST})(?![\w-]|\.\w| ?=))"
 )
 _WORD_OR_HOLE = re.compile(rf"(\{{_\}}|(?<![\w.-]){_NAME})(?! ?=)")  # The key of a pair is no value.
-_OPTIONAL = re.compile(r"((?<=[(\[])(?:\{_\})?(?=[)\]]))")
+_OPTIONAL = re.compile(r"((?<=[(\[])(?:\{_\}|\.\.\.)?(?=[)\]]))")
+_SHORT_LIST = re.compile(r"(?<=\[)([^\[\]]*+)(?=\])")
 _TOKEN = re.compile(r"(?<!\S)([^\s=]++)(?! ?=)")
 _QUOTED = re.compile(r"(?<=(?<!\w)')([^'\s][^']*+)(?='(?!\w))")
 # The value of a pair, or the referrer or the user agent in an access log.
 _QUOTED_VALUE = re.compile(r"(?:(?<==')|(?<=' ')|(?<= ')(?=-'|\{_\}))((?:(?!\.\.\.)[^'])++)(?='(?!\w))")
 _PLAIN_WORD = re.compile(r"\W*+[^\W\d_]++\W*+")
+_PARTLY_MASKED = re.compile(r"(?<= )(?:\{_\}:\w++|[\w.+-]++:\{_\})(?!\S)")
+_LOGGER = re.compile(r"\w++(?:\.\w++){2,}")
 _FIXED_WORD = re.compile(r"[^\W\d_]{2,}")
 _PARTICIPLE = re.compile(r"[a-z](?:ed|ing)\W*$")
 
@@ -71,6 +77,8 @@ def masked(message: str) -> str:
     if not text.isprintable():
         text = "".join(character if character.isprintable() else SKIP for character in text)
     text = _WORD.sub(_masked_word, _collapsed(_DATE.sub(SKIP, text)))
+    if "), " in text:
+        text = _ITEMS.sub(SKIP, text)
     text = _RUN.sub(lambda run: SKIP if run[0].count(DISCARD) > _MAX_RUN else run[0], text)
     template = _tidied(" ".join(_tidied(text).split()[:_MAX_WORDS]))
     return "" if problem_of(template) else template
@@ -115,7 +123,8 @@ def merged(templates: Iterable[str]) -> Groups:
     _merge_parts(groups, _SPACE_OR_ASIDE, f" {SKIP} ")
     _merge_parts(groups, _RUN, SKIP)
     _merge_parts(groups, _OPTIONAL, SKIP)
-    _merge_short_lists(groups)
+    _merge_special_cases(groups, _PARTLY_MASKED, DISCARD)
+    _merge_special_cases(groups, _SHORT_LIST, SKIP)
     _merge_sources(groups)
     return groups
 
@@ -144,22 +153,23 @@ def _merge_parts(groups: Groups, pattern: re.Pattern[str], hole: str) -> None:
             _merge(groups, templates, "".join(parts[0] if len(set(parts)) == 1 else hole for parts in columns))
 
 
-def _merge_short_lists(groups: Groups) -> None:
-    """Add the lists of one element or none to those of several."""
+def _merge_special_cases(groups: Groups, pattern: re.Pattern[str], hole: str) -> None:
+    """Add each template to an existing one that has a hole in place of one match of a pattern."""
     for template in list(groups):
-        for brackets in re.finditer(r"(?<=\[)[^\[\]]*+(?=\])", template):
-            general = template[: brackets.start()] + SKIP + template[brackets.end() :]
+        for part in pattern.finditer(template):
+            general = template[: part.start()] + hole + template[part.end() :]
             if general != template and general in groups:
                 _merge(groups, [template], general)
                 break
 
 
 def _merge_sources(groups: Groups) -> None:
-    """Add the messages that begin with a program or a source file to those that are the same without it."""
+    """Add the messages that begin with a program, a logger or a file to those that are the same without it."""
     for template in sorted(groups, key=len, reverse=True):
         word, _, rest = template.partition(" ")
         while rest and not _PLAIN_WORD.fullmatch(word):
-            if word.endswith((":", "-")) and rest in groups and _has_fixed_words(rest, 1):
+            is_source = _LOGGER.fullmatch(word) or (word.endswith((":", "-")) and _has_fixed_words(rest, 1))
+            if is_source and rest in groups and _FIXED_WORD.search(rest):
                 _merge(groups, [template], rest)
                 break
             word, _, rest = rest.partition(" ")
@@ -193,7 +203,9 @@ def _merge_single_differences(groups: Groups, pattern: re.Pattern[str], known: V
             words = [parts[template][at] for template in templates]
             before = "".join(parts[templates[0]][max(at - 2, 0) : at])
             values = {(before, word) for word in words}
-            if (_are_values(words) or values <= known) and _has_fixed_words(general, len(words)):
+            # One word before them suffices for very many names, if some have digits: `Unpacking curl`, `Unpacking m4`.
+            are_names = len(words) > _MAX_LISTED_VALUES and DISCARD in words and _FIXED_WORD.search(before)
+            if (_are_values(words) or values <= known) and (are_names or _has_fixed_words(general, len(words))):
                 known |= values
                 _merge(groups, templates, general)
 

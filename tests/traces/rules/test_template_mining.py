@@ -14,7 +14,7 @@ WORDS = [
     *NAMES, "job", "failed", "7", "-1.5", "8f2c", "/a/b?x=1&y", "port:80", "a.org", "true", "KB", "é", "完成", "it's",
     '"a b"', "'x'", "''", "[1, 2]", "[]", "[x]", "[3 4]", "{'a': {'b': [1]}}", "{id}", "{_}", "k=v", "k=", "(7)", "_",
     "...", ".", ",", ":", "#", "\\", "{", "}", "[", "]", '"', "|", "\a", "\t", "Fri Jun  7 07:07:00 2005", "INFO:",
-    "-", "'-'", "'7 a'", "(2 KB)", "<1 s", "./a", "~", "7:",
+    "-", "'-'", "'7 a'", "(2 KB)", "<1 s", "./a", "~", "7:", "g++", "a.b.C", "()", "a (1), b (2), c (3)",
 ]  # fmt: skip
 
 
@@ -38,6 +38,15 @@ WORDS = [
         (["lease is valid: true", "lease is valid: false"], None),
         (["ran ./a", "ran /b", "ran ~/c", "ran d-1.0~rc~en", "ran e---1"], ["ran {_}"]),
         ([*(f"set up {name}:amd64" for name in NAMES), "set up gcc-12:amd64"], ["set up {_}"]),
+        ([f"Unpacking {name} (1.2)" for name in (*NAMES, "gcc-12", "g++")], ["Unpacking {_} ({_})"]),
+        ([f"{name}: off" for name in NAMES], None),
+        (["install tz-2:all 1", "install gcc-12:amd64 1", "install git:amd64 1"], ["install {_} {_}"]),
+        (["built g++-12", "built /bin/c++", "built gcc-12"], ["built {_}"]),
+        (["Install: a (1), b2 (2, auto), c (3)", "Install: d (1, auto), e (1), f (1), g (1)"], ["Install: ..."]),
+        (["voters=() now", "voters=(1) now", "voters=(1 2) now"], ["voters=(...) now"]),
+        (["COMMIT", "sqlalchemy.engine.Engine COMMIT"], ["COMMIT"]),
+        (["vote state:LOOKING", "vote state:LEADING"], ["vote state:{_}"]),
+        (["conflict [old term: 2, new term: 3]"], ["conflict [old term: {_}, new term: {_}]"]),
         (["took 3 ms", "took 2 s"], ["took {_} {_}"]),
         (["9 bytes copied", "2048 bytes (2 KiB) copied"], ["{_} bytes ... copied"]),
         (["done in <1 s", "done in 0:03"], ["done in ..."]),
