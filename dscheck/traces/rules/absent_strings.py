@@ -8,7 +8,7 @@ from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Val
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.rules.columns import Log
-from dscheck.traces.rules.levels import LevelTest, level_named, level_test
+from dscheck.traces.rules.levels import LEVELS, LevelTest, level_test
 from dscheck.traces.rules.values import MISSING, used_codes
 
 _MAX_VALUES = 8
@@ -19,7 +19,9 @@ def absent_strings(log: Log, violation: Term, *, is_accepted: bool) -> Iterator[
     absent: defaultdict[Field, list[str]] = defaultdict(list)
     for term in _contributing(violation, is_negated=False) if is_accepted else subterms(violation):
         match term:
-            case Operation("==") if (test := level_test(term)) and _is_understood(log, test):
+            case Operation("==") if (test := level_test(term)) and (
+                log.column(test).any() or _has_levels(log, test.field)
+            ):
                 pass
             case Operation("==", (Field() as field, Value() as value) | (Value() as value, Field() as field)):
                 codes = log.field_codes(field)
@@ -33,10 +35,12 @@ def absent_strings(log: Log, violation: Term, *, is_accepted: bool) -> Iterator[
         yield Assumption(AssumptionKind.SCOPE, note)
 
 
-def _is_understood(log: Log, test: LevelTest) -> bool:
-    """Return whether a level occurs, or the field has only the names of other levels."""
-    texts = (log.values.texts[code] for code in used_codes(log.field_codes(test.field)).tolist())
-    return log.column(test).any() or all(map(level_named, texts))
+def _has_levels(log: Log, field: Field) -> bool:
+    """Return whether all values of a field are known levels. That another never occurs is then no surprise."""
+    is_known = log.field_codes(field) == MISSING
+    for level in LEVELS:
+        is_known |= log.column(LevelTest(field, level)) != 0
+    return bool(is_known.all())
 
 
 def _contributing(term: Term, *, is_negated: bool) -> Iterator[Term]:

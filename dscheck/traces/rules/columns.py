@@ -285,7 +285,7 @@ class Log:
         spellings = [code for code in used_codes(codes).tolist() if level_named(texts[code]) == level]
         found = np.isin(codes, spellings).astype(float)
         for positions, scales in self._scales(over):
-            for code in np.unique(codes[positions]).tolist():
+            for code in used_codes(codes[positions]).tolist():
                 meanings = {scale.get(texts[code]) for scale in scales}
                 if level in meanings:
                     found[positions[codes[positions] == code]] = 1 if len(meanings) == 1 else np.nan

@@ -18,6 +18,7 @@ _SPELLINGS = (
     ("emergency", "emerg"),
     ("panic", "pani", "pnc"),
 )
+LEVELS = tuple(words[0] for words in _SPELLINGS)
 _BY_WORD = {word: words[0] for words in _SPELLINGS for word in words}
 
 Scale = Mapping[str, str]  # the level of each number
