@@ -634,7 +634,9 @@ class PackedEvents(Sequence[Event]):
         """Return a mask of the events that have one of the names in `other`."""
         wanted = frozenset(names)
         mask = np.zeros(len(self), bool)
-        mask[[at for at, other in self._more.get("other", {}).items() if not wanted.isdisjoint(other)]] = True
+        others = self._more.get("other", {})
+        if not all(map(wanted.isdisjoint, others.values())):  # Most traces have none, which is faster to see.
+            mask[[at for at, other in others.items() if not wanted.isdisjoint(other)]] = True
         return mask
 
     def lines(self) -> Numbers:

@@ -175,12 +175,16 @@ class Log:
             chosen &= self._events.map_rows(lambda row: row.action != OTHER_LINE, bool)
         else:
             chosen = self._events.map_rows(lambda row: row.action == name, bool)
-            if not self._has_templates and self._events.with_other_fields(["event"]).any():
+            if not self._has_templates and self._has_event_field:
                 chosen |= np.array([other.get("event") == name for other in self._attribute("other")])
         if name == ALL_LINES and not (self._declares_lines or chosen.any()):
             chosen = np.ones(self.size, bool)
             chosen[self.twins] = False
         return np.flatnonzero(chosen[self.index])
+
+    @cached_property
+    def _has_event_field(self) -> bool:
+        return bool(self._events.with_other_fields(["event"]).any())
 
     def names(self) -> set[str]:
         """Return the actions of the trace, and the values of its `event` fields."""
@@ -260,11 +264,14 @@ class Log:
                 codes[members] *= 1 + np.searchsorted(np.sort(self._times), self._times[members])
             return codes
         values = self.logged_values(over, name)
-        dotted = set(filter(DOTTED_ID.fullmatch, (one for one in values if one.__class__ is str and "." in one)))
+        strings = values
+        if set(map(type, values)) != {str}:
+            strings = [value for value in values if isinstance(value, str)]
+            values = list(map(as_text, values))
+        dotted = set(filter(DOTTED_ID.fullmatch, strings)) if "." in "".join(strings) else set()
         self.dotted[over, name] = dotted
         self.dotted_ids |= dotted_ids(dotted)
-        code_of = self.values
-        codes[members] = [code_of[value if value.__class__ is str else as_text(value)] for value in values]
+        codes[members] = np.fromiter(map(self.values.__getitem__, values), np.int32, len(values))
         return codes
 
     def field_codes(self, field: Field) -> Numbers:

@@ -26,6 +26,8 @@ def as_text(value: Any) -> str | None:
     """Return a value as a log would spell it."""
     if value is None or isinstance(value, str):
         return value
+    if type(value) is int:
+        return str(value)
     if isinstance(value, float | Decimal):
         return f"{Decimal(str(value)):f}"
     return json.dumps(plain(value), default=str, ensure_ascii=False, sort_keys=isinstance(value, dict))
@@ -44,7 +46,8 @@ class Values(dict[str | None, int]):
         self.texts: list[str] = ["none"]
 
     def __missing__(self, text: str) -> int:
-        spelling = _RESPELLED.fullmatch(text)
+        may_be_respelled = "." in text or "0x" in text or text in {"True", "False"}  # This is faster than the pattern.
+        spelling = _RESPELLED.fullmatch(text) if may_be_respelled else None
         if spelling is None or text in self._ids:
             code = len(self.texts)
             self.texts.append(text)
@@ -67,7 +70,7 @@ class Values(dict[str | None, int]):
         if are_durations:
             table[used] = list(map(_duration, texts))
         elif joined.isascii() and joined.isdecimal() and all(texts):
-            table[used] = list(map(float, texts))
+            table[used] = np.fromiter(map(float, texts), float, len(texts))
         elif texts:
             table[used], places = zip(*map(_number, texts), strict=True)
             decimals = max(places)
