@@ -1,11 +1,15 @@
 """Measures the CPU time of common rules after reading, on a healthy trace and on one with a planted violation.
 
-    python bench/traces_rules.py [EVENTS ...] [--only NAME]
+    python bench/traces_rules.py [EVENTS ...] [--only NAME] [--baseline /path/to/other/bin/python] [--runs 1]
 
-A verdict other than the expected one stops the script. The last lines include reading a log.
+A verdict other than the expected one stops the script. The last lines include reading a log. A baseline is an
+editable installation of another checkout, whose copy of this script measures it. Their runs alternate; the best counts.
 """
 
 import argparse
+import math
+import subprocess
+import sys
 import tempfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -29,6 +33,14 @@ LIFECYCLE = (
     "rule r: forall b in row: forall a in previous(b, row, order): "
     '(a.status, b.status) in {("new", "paid"), ("paid", "sent")}'
 )
+MEASUREMENT = """
+import sys, dscheck
+from pathlib import Path
+sys.path.insert(0, str(Path(dscheck.__file__).parents[1] / "bench"))
+from traces_rules import CASES, checking_time, reading_time
+checking_time("tokens_increase", 100, Path("r.dsc"), is_violated=True)  # Imports are not measured.
+print({call} if {case!r} in CASES else "nan")
+"""
 
 
 def grants(i: int, bad: bool) -> list[str]:
@@ -144,21 +156,36 @@ def reading_time(lines: int, one_in: int, folder: Path) -> float:
     return (process_time() - start) / lines * 1e6
 
 
+def measured(python: str, case: str, call: str) -> float:
+    """Return the result of a call of this script's functions in an installation, or NaN if it lacks the case."""
+    with tempfile.TemporaryDirectory() as folder:
+        return float(subprocess.check_output([python, "-c", MEASUREMENT.format(case=case, call=call)], cwd=folder))
+
+
+def cell(options: argparse.Namespace, case: str, call: str) -> str:
+    """Return the best result of a call, and that of the baseline with their ratio."""
+    pythons = [sys.executable, *filter(None, [options.baseline])]
+    runs = [[measured(python, case, call) for python in pythons] for _ in range(options.runs)]
+    own, *others = map(min, zip(*runs, strict=True))
+    comparisons = (f" (baseline {other:5.2f}, {other / own:.2f}x)" for other in others if not math.isnan(other))
+    return f"{own:5.2f}{''.join(comparisons)}"
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("events", nargs="*", type=int, default=[100_000, 1_000_000])
     parser.add_argument("--only", choices=CASES, action="append")
+    parser.add_argument("--baseline", help="the absolute path of another installation's `python`")
+    parser.add_argument("--runs", type=int, default=1)
     options = parser.parse_args()
-    print(f"{'rule':16} {'events':>10} {'healthy':>9} {'violated':>9}")
-    with tempfile.TemporaryDirectory() as folder:
-        rules = Path(folder, "rules.dsc")
-        for name in options.only or CASES:
-            for events in options.events:
-                healthy, violated = (checking_time(name, events, rules, is_violated=bad) for bad in (False, True))
-                print(f"{name:16} {events:10,} {healthy:7.2f} s {violated:7.2f} s", flush=True)
-        for one_in in () if options.only else (1, 50):
-            cost = reading_time(100_000, one_in, Path(folder))
-            print(f"reading and checking, 1 line in {one_in} an event: {cost:.1f} µs per line")
+    for name in options.only or CASES:
+        for events in options.events:
+            calls = (f"checking_time({name!r}, {events}, Path('r.dsc'), is_violated={bad})" for bad in (False, True))
+            healthy, violated = (cell(options, name, call) for call in calls)
+            print(f"{name:16} {events:10,} events, seconds: healthy {healthy}, violated {violated}", flush=True)
+    for one_in in () if options.only else (1, 50):
+        cost = cell(options, "billed_once", f"reading_time(100_000, {one_in}, Path())")
+        print(f"reading and checking, 1 line in {one_in} an event, µs per line: {cost}")
 
 
 if __name__ == "__main__":
