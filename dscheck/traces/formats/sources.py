@@ -41,6 +41,8 @@ _BYTE_ORDER_MARK = "\ufeff"
 _SWAPPED_MARK = "\ufffe"
 # grep follows each colour with K, which erases the line, and `tput sgr0` also resets the character set.
 _COLOUR = re.compile(r"\x1b(?:\[[\d;:]*[mK]\x0f?|\(B)", re.ASCII)
+# A line of Compose that was copied from a web page or a mail, where no-break spaces keep its padding.
+_PASTED_LINE = re.compile(r"^[\w.@-]++ *+\xa0[ \xa0]*+\|.*", re.MULTILINE)
 _WIDE = {  # longest first, because a UTF-32 mark starts with a UTF-16 mark
     codecs.BOM_UTF32_LE: "utf-32",
     codecs.BOM_UTF32_BE: "utf-32",
@@ -294,6 +296,8 @@ def plain_text(text: str) -> str:
         text = text.removeprefix(_BYTE_ORDER_MARK).replace("\n" + _BYTE_ORDER_MARK, "\n")
     if "\x1b" in text:  # some loggers write colours even to files
         text = _COLOUR.sub("", text)
+    if "\xa0" in text:
+        text = _PASTED_LINE.sub(lambda line: line[0].replace("\xa0", " "), text)
     return text
 
 

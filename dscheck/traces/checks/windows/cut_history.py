@@ -7,12 +7,11 @@ from functools import cached_property
 from math import inf
 from typing import Any
 
-from dscheck.traces.causality.log_starts import starts_before, starts_of
+from dscheck.traces.causality.log_starts import starts_of
 from dscheck.traces.events.event import Event, EventKind, Trace
 from dscheck.traces.events.history import NEVER, OPEN, OPERATION_KINDS, Operation, OperationTable
 from dscheck.traces.events.packed_events import EventList, nodes_in, packed
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER
-from dscheck.traces.services import service_of
 
 Changes = dict[int, Sequence[Event]]  # the events that replace the one at each position
 
@@ -83,13 +82,6 @@ class CutHistory:
         """The client whose log begins last, provided that some operation is early and none was `begun`."""
         return self._last_starts[-1][1]
 
-    @property
-    def begins_with_start_ups(self) -> bool:
-        """Whether each client starts up in its log before its first operation, so that none was cut off."""
-        logs = self.trace.node_logs
-        firsts = {one.process: one.invoked for one in reversed(self.operations)}
-        return all(starts_before(logs[node], place) for node, place in firsts.items() if node in logs)
-
     @cached_property
     def _is_timed(self) -> bool:
         return bool(starts_of(self.trace))
@@ -101,20 +93,12 @@ class CutHistory:
 
     @cached_property
     def _last_starts(self) -> list[tuple[float, str]]:
-        servers = self._servers()
+        clients = {row.node for row in packed(self.trace.events).rows() if row.kind in OPERATION_KINDS}
+        servers = set(nodes_in(self.trace.events)) - clients
         starts = [(start, node) for node, start in self._starts().items() if node not in servers]
         # An operation whose argument is unknown may write anything until it completes, or at any time if it times out.
         starts += [(inf if event.kind == "info" else self._moment_of(event), "") for event in self.begun]
         return sorted(starts)[-2:]
-
-    def _servers(self) -> set[str]:
-        """Return the nodes with events that are no clients. A pattern makes events of an idle client's lines."""
-        rows = packed(self.trace.events).rows()
-        clients = {row.node for row in rows if row.kind in OPERATION_KINDS}
-        services = set(map(service_of, clients))
-        active = {row.node for row in rows if row.role or row.kind != "internal"}
-        others = set(nodes_in(self.trace.events)) - clients
-        return {node for node in others if node in active or service_of(node) not in services}
 
     def _starts(self) -> Mapping[str, float]:
         """Return the time of each first line, or its number if there are no times."""

@@ -94,9 +94,6 @@ class PythonObject(ObjectType):
 
     def _created(self, assumed: Assumptions) -> Any:
         arguments = [thawed(frozen(assumed.value))] if assumed.given else []
-        with suppress(ValueError):  # A subclass of `dict` has no signature.
-            if assumed.value is None and not inspect.signature(self._model).parameters:
-                arguments = []  # `--initial null` then only declares that the logs are complete.
         try:
             return self._model(*arguments)
         except (Exception, SystemExit) as error:

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, TEXT
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.detection.log_fields import is_role, normalized
+from dscheck.traces.reading.detection.log_fields import normalized
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS, IDENTIFYING_KEYS, LOGGER_KEYS, NODE_KEYS, node_key
 
 Writer = tuple[tuple[str, str], ...]
@@ -19,7 +19,6 @@ FIRST_WORD = "@word"  # replaces `@logger` for a name that may also be the first
 
 _NAMES = frozenset({*IDENTIFYING_KEYS, *HOST_KEYS, CONTAINER})
 _OF_CLIENTS = ("f", "lock", "kind")  # In a log of operations or locks, the client is the node.
-_OF_RIVALS = ("role", "hold")  # Threads that log these compete, so the built-in checks take them for nodes.
 _WITHIN_PROCESS = lazy_pattern(r"thread|pool|exec|routine|worker|req|task|job|conn|session", re.IGNORECASE)
 # Unlike `worker-1` or `executor-1`, these never name a process.
 _THREAD_OR_JOB = lazy_pattern(
@@ -37,7 +36,7 @@ class Nodes(NamedTuple):
 
 def writer_keys(keys: Iterable[str]) -> tuple[str, ...]:
     """Return the keys of a record that `node_key` may depend on."""
-    return tuple(key for key in keys if normalized(key) in _NAMES or key in (*LOGGER_KEYS, *_OF_CLIENTS, *_OF_RIVALS))
+    return tuple(key for key in keys if normalized(key) in _NAMES or key in LOGGER_KEYS or key in _OF_CLIENTS)
 
 
 def writer_of(record: Mapping[str, Any], keys: Iterable[str]) -> Writer:
@@ -47,9 +46,6 @@ def writer_of(record: Mapping[str, Any], keys: Iterable[str]) -> Writer:
         value = record[key]
         if key in _OF_CLIENTS:
             pairs.append((key, "ok" if str(value).lower() in OPERATION_KINDS else ""))
-        elif key in _OF_RIVALS:
-            if is_role(value) or (key == "hold" and "lock" in record):
-                pairs.append((key, ""))
         elif key == LOGGER and record[TEXT].startswith(value):
             pairs.append((FIRST_WORD, value))
         elif isinstance(value, str | int) and value != "":
@@ -76,7 +72,6 @@ def nodes_of(
         separates_threads: threads may be nodes, since the built-in checks find conflicts only between nodes.
         has_several_hosts: whether other lines show that a log of the run collects those of several hosts.
     """
-    separates_threads |= any(key in _OF_RIVALS for writer in writers for key, _ in writer)
     records = [_candidates(writer, among_others, reads_first_word, separates_threads) for writer in writers]
     deciding = [records[at] for at in of_events] or records
     key = _key_of([record for record in deciding if GIVEN not in record])
