@@ -4,8 +4,8 @@ Rules take the logger's. The built-in checks take the field, in which programs r
 unless the log shows that it is no clock. If it may be a logical clock, `runner.two_times` compares both results.
 """
 
-from collections.abc import Iterable, Iterator, Mapping
-from itertools import chain, islice
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import chain, islice, pairwise
 from typing import Any
 
 from dscheck.traces.events.event import Fact
@@ -14,6 +14,7 @@ from dscheck.traces.formats.timestamps import parse_time
 from dscheck.traces.reading.detection.log_fields import LEVEL_KEYS, Entry, is_time_key, resembles_time
 
 _SAMPLE = 1000  # events
+_MAX_LOGGING_TIME = 10**6  # nanoseconds between two lines that are logged in a row
 
 
 def leading_time_key(record: Mapping[str, Any]) -> str | None:
@@ -56,7 +57,7 @@ class LineTimes:
         """
         first = list(islice(entries, _SAMPLE))
         whole = chain(first, entries)
-        self._has_counter = any(map(_has_counter, first))
+        self._has_counter = any(map(_has_counter, first)) and not _is_logged_afterwards(first)
         return map(self.with_line_time, whole) if _stands_still(first) else whole
 
     def with_line_time(self, entry: Entry) -> Entry:
@@ -90,7 +91,22 @@ def _is_counter(value: Any) -> bool:
 
 
 def _has_counter(entry: Entry) -> bool:
-    return _is_counter(entry.native.get("ts")) and _logger_time_key(entry.logged) is not None
+    # In a JSON record that only a collector has dated, `ts` is the native field.
+    key_of = _line_time_key if isinstance(entry.logged, TextRecord) else _logger_time_key
+    return _is_counter(entry.native.get("ts")) and key_of(entry.logged) is not None
+
+
+def _is_logged_afterwards(entries: Sequence[Entry]) -> bool:
+    """Return whether most operations log both ends together, as a client does that times a call and then reports it."""
+    invocations = 0
+    together = 0
+    for start, end in pairwise(entries):
+        if start.native.get("kind") == "invoke":
+            invocations += 1
+            first, last = (parse_time(str(one.logged.get(_line_time_key(one.logged) or TIME))) for one in (start, end))
+            if first and last and end.native.get("kind") in ("ok", "fail", "info"):
+                together += abs(last.time - first.time) <= _MAX_LOGGING_TIME
+    return 2 * together > invocations
 
 
 def _stands_still(entries: Iterable[Entry]) -> bool:

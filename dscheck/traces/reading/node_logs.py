@@ -137,7 +137,6 @@ class NodeLogs:
         self._wordings: defaultdict[str, dict[str, frozenset[str]]] = defaultdict(dict)  # by node and role
         self._is_one_program = mapping.detect is not None
         self._file_writer = (FILE, "")
-        self._has_unmatched = False
 
     def add_line(self, place: Place, logged: Mapping[str, Any], native: Mapping[str, Any]) -> None:
         """Take note of a record that is no event."""
@@ -154,7 +153,6 @@ class NodeLogs:
 
     def add_unmatched(self, place: Place, container: str, line: str) -> None:
         """Take note of a line that a user's pattern does not match."""
-        self._has_unmatched = True
         prefix, text = split_prefix(line)
         self.add_line(place, {CONTAINER: container, **prefix, **parse_prose(text)}, {})
 
@@ -213,7 +211,7 @@ class NodeLogs:
         """Like `of`, for the matches of a user's pattern. Plain numbers are the times of a simulation or a test."""
         if has_plain_times(trace) and not any(self.containers):
             return {}
-        return self._windows(self.of(trace, node_key, file_service), trace, lines_name_nodes=not self._has_unmatched)
+        return self._windows(self.of(trace, node_key, file_service), trace, lines_name_nodes=False)
 
     def _windows(self, logs: dict[str, NodeLog], trace: Trace, *, lines_name_nodes: bool) -> dict[str, NodeLog]:
         """Return those of the logs that may have been cut.

@@ -53,7 +53,7 @@ from dscheck.traces.runner.notes import with_sorted_notes
 from dscheck.traces.runner.preparation import with_clock_options, with_promoted_variables
 from dscheck.traces.runner.python_models import with_python_model
 from dscheck.traces.runner.stacks import result_of_stack
-from dscheck.traces.runner.two_times import needs_line_times, reconciled
+from dscheck.traces.runner.two_times import confirmed_by_logger, may_have_logical_times
 from dscheck.traces.runner.validation import misspelled_key_findings, require_valid_header, require_valid_options
 from dscheck.traces.runs import Part
 from dscheck.traces.runs.grouping import (
@@ -214,18 +214,24 @@ class _Verification:
         self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions, check: Callable[[Trace], TraceResult]
     ) -> TraceResult:
         """Check a run, and also by the logger's times if the field that dates its events may be no clock."""
-        dated = None
-        if self._options.rules is None and needs_line_times(trace, self._options):
-            unread = frozenset[str]() if trace.header.spec else reading.unread
-            reading = replace(reading, prefers_line_times=True, unread=unread)
-            with suppress(TraceError):  # The logger's times are then no alternative.
-                dated = self._read_again(trace, sources, reading)
-                dated = dated or self._read_again(trace, sources, replace(reading, merge=True))
-        if dated is None or not dated.edges.time_key:
-            return check(trace)
-        if Fact.BY_LINE_TIMES in trace.edges.facts:
-            return check(dated)
-        return reconciled(trace, check(trace), dated, check(dated))
+        if Fact.BY_LINE_TIMES in trace.edges.facts and len(trace.files) > 1:  # What one file shows holds for all.
+            return check(self._read_by_line_times(trace, sources, reading) or trace)
+        result = check(trace)
+        if not (is_accepted(result) and may_have_logical_times(trace, self._options)):
+            return result
+        dated = self._read_by_line_times(trace, sources, reading)
+        return confirmed_by_logger(result, check(dated), dated.edges.time_key) if dated else result
+
+    def _read_by_line_times(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
+        """Read a run again with the logger's times. Return None if that is impossible."""
+        unread = frozenset[str]() if trace.header.spec else reading.unread
+        reading = replace(reading, prefers_line_times=True, unread=unread)
+        try:
+            dated = self._read_again(trace, sources, reading)
+            dated = dated or self._read_again(trace, sources, replace(reading, merge=True))
+        except TraceError:
+            return None
+        return dated if dated and dated.edges.time_key else None
 
     def _read_for_spec(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace:
         """Read a run again if one of its files names a spec, which decides what the events of the others are."""

@@ -297,6 +297,11 @@ def test_two_leaders_on_one_syslog_host_are_rejected(tmp_path):
     assert dscheck.verify(path).outcome == "rejected"
 
 
+WITHOUT_FIRST_SEND = [
+    ("b", "kind=send msg_id=2 peer=a"),
+    ("b", "kind=recv msg_id=1 peer=a"),
+    ("a", "kind=recv msg_id=2 peer=b"),
+]
 PREAMBLE = r"(?<node>\S+) +(?:\| )?(?<ts>\S+) INFO app: "
 FIELDS = (
     r"(?:lock=(?<lock>\w+) hold=(?<hold>\w+)|kind=(?<kind>\w+) "
@@ -316,10 +321,16 @@ def test_pattern_has_the_same_windows(tmp_path, case, skips):
 
 
 @pytest.mark.parametrize(
-    ("first", "time", "outcome"), [([], stamp, "accepted"), ([("b", IDLE)], stamp, "rejected"), ([], str, "rejected")]
+    ("lines", "time", "outcome"),
+    [
+        (WITHOUT_FIRST_SEND, stamp, "unknown"),
+        (WITHOUT_FIRST_SEND, str, "rejected"),
+        ([("b", FREE), *hold("a")], stamp, "accepted"),
+        ([*hold("a"), ("b", FREE)], stamp, "rejected"),
+    ],
 )
-def test_shared_file_with_a_pattern_is_a_window_if_it_has_dates(tmp_path, first, time, outcome):
-    steps = enumerate([*first, *hold("a"), ("b", FREE)])
+def test_shared_file_with_a_pattern_is_one_window_if_it_has_dates(tmp_path, lines, time, outcome):
+    steps = enumerate(lines)
     (path := tmp_path / "all.log").write_text(
         "".join(f"{node} {time(at)} INFO app: {text}\n" for at, (node, text) in steps)
     )

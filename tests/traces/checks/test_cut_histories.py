@@ -207,31 +207,7 @@ class Account:
         return self.total
 
 
-@pytest.mark.parametrize(
-    ("balances", "options", "outcome"),
-    [
-        ([8], {}, "unknown"),
-        ([8], {"initial": None}, "rejected"),
-        ([5, 8], {}, "rejected"),
-        ([5, 8], {"gaps": True}, "unknown"),
-    ],
-)
-def test_own_model_rejects_once_it_has_agreed_with_the_logs(tmp_path, balances, options, outcome):
-    events = serial((1, "deposit", 5, None), *((2, "balance", None, balance) for balance in balances))
-    assert verify(tmp_path, events, model=Account, **options).outcome == outcome
-
-
-@pytest.mark.parametrize(
-    ("prefix", "first", "outcome"),
-    [
-        ("web-{}  | ", "idle", "unknown"),
-        ("web-{}  | ", "server started", "rejected"),
-        ("node=n{} ", "idle", "rejected"),
-    ],
-)
-def test_own_model_rejects_after_start_ups_or_in_a_shared_file(tmp_path, prefix, first, outcome):
-    texts = [f'msg="{first}"', "kind=invoke f=balance", "kind=ok f=balance value=8"]
-    (path := tmp_path / "all.log").write_text(
-        "".join(f"{prefix.format(node)}{text}\n" for text in texts for node in "12")
-    )
-    assert dscheck.verify(path, model=Account).outcome == outcome
+@pytest.mark.parametrize(("gaps", "outcome"), [(False, "rejected"), (True, "unknown")])
+def test_own_model_starts_in_its_initial_state_unless_there_are_gaps(tmp_path, gaps, outcome):
+    events = serial((1, "deposit", 5, None), (2, "balance", None, 8))
+    assert verify(tmp_path, events, model=Account, gaps=gaps).outcome == outcome

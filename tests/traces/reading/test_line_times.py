@@ -24,8 +24,8 @@ COUNTERS = {
     "turns by both": ("0a+1 3a-2 6b+3 9b-4", "accepted"),
     "overlap by both": ("0a+1 3b+2 6a-3 9b-4", "rejected"),
     "overlap by the logger": (HIDDEN_OVERLAP, "unknown"),
-    "overlap by the counter": ("0a+1 3a-3 6b+2 9b-4", "unknown"),
-    "each node counts alone": ("0a+1 3a-2 6b+2 9b-3", "accepted"),
+    "overlap by the counter": ("0a+1 3a-3 6b+2 9b-4", "rejected"),
+    "tie by the counter": ("0a+1 3a-2 6b+2 9b-3", "unknown"),
     "simulated turns": ("0a+1 0a-2 0b+3 0b-4", "accepted"),
     "simulated overlap": ("0a+1 0b+2 0a-3 0b-4", "rejected"),
 }
@@ -55,12 +55,25 @@ def test_stamp_of_a_request_is_no_clock(files, layout, steps, outcome, tmp_path)
 @pytest.mark.parametrize("files", [("ab",), ("a", "b")], ids=len)
 @pytest.mark.parametrize("layout", [TEXT, JSON], ids=["text", "json"])
 @pytest.mark.parametrize(("steps", "outcome"), COUNTERS.values(), ids=COUNTERS)
-def test_counter_and_logger_must_agree_on_the_verdict(files, layout, steps, outcome, tmp_path):
+def test_acceptance_by_a_counter_needs_the_logger(files, layout, steps, outcome, tmp_path):
     assert outcome_of(tmp_path, layout, steps, files) == outcome
 
 
 def test_recorded_unix_time_wins_over_a_delayed_logger(tmp_path):
     assert outcome_of(tmp_path, UNIX, HIDDEN_OVERLAP) == "accepted"
+
+
+@pytest.mark.parametrize("layout", [TEXT, TEXT.replace(" 10", "T10").replace(" INFO", ".000000123Z")])
+def test_zero_skew_does_not_make_a_counter_a_time(layout, tmp_path):
+    assert outcome_of(tmp_path, layout, HIDDEN_OVERLAP, skew=0) == "unknown"
+
+
+@pytest.mark.parametrize(("start", "outcome"), [(10, "accepted"), (40, "rejected")])
+def test_operations_that_are_logged_afterwards_keep_their_own_times(start, outcome, tmp_path):
+    steps = ["b kind=invoke f=read", "b kind=ok f=read value=1", "a kind=invoke f=write value=1", "a kind=ok f=write"]
+    lines = map("2025-03-14 10:00:0{}.000 INFO ts={} node={}\n".format, "3355", (20, 30, start, 50), steps)
+    (tmp_path / "app.log").write_text("".join(lines), "utf-8")
+    assert dscheck.verify(tmp_path / "app.log", initial=0).outcome == outcome
 
 
 def test_unit_declares_that_a_counter_is_a_time(tmp_path):

@@ -23,8 +23,7 @@ LOKI = json.dumps({"streams": [{"stream": {"env": "test"}, "values": [["17435808
 
 CASES = {
     "threads of a node": (OWNER, "@1 [Thread-1] INFO took 4 ; @2 [Thread-2] INFO took 4", "accepted"),
-    "threads with roles": (OWNER, "@1 [Thread-1] took 4 role=leader ; @2 [Thread-2] took 4 role=leader", "rejected"),
-    "threads of users": (OWNER, "@1 [Thread-1] took 4 role=admin ; @2 [Thread-2] took 4 role=admin", "accepted"),
+    "threads of a server": (OWNER, "@1 [Thread-1] took 4 role=leader ; @2 [Thread-2] took 4 role=leader", "accepted"),
     "threads of Tomcat": (OWNER, "@1 [nio-80-exec-1] INFO took 4 ; @2 [nio-80-exec-2] INFO took 4", "accepted"),
     "jobs of a node": (OWNER, "@1 INFO [job-1] took 4 ; @2 INFO [job-2] took 4", "accepted"),
     "executors are nodes": (OWNER, "@1 INFO [executor-1] took 4 ; @2 INFO [executor-2] took 4", "rejected"),

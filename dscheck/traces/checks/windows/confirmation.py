@@ -8,9 +8,9 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import isolation, linearizability, workloads
 from dscheck.traces.checks.histories import assumptions_of, built_in_words, model_of
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING, certain_parts
-from dscheck.traces.checks.windows.cut_history import CutHistory, return_of
+from dscheck.traces.checks.windows.cut_history import CutHistory
 from dscheck.traces.events.event import Event, Trace
-from dscheck.traces.events.history import ACKNOWLEDGEMENTS, HistoryError, Operation, OperationTable, history_of
+from dscheck.traces.events.history import HistoryError, Operation, OperationTable, history_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
 from dscheck.traces.histories.models.catalogue import MODEL_SPELLINGS, detect_object, object_named
 from dscheck.traces.histories.models.containers import COUNTER, ELEMENT_SET, QUEUE, SET, STACK
@@ -47,8 +47,8 @@ def confirmed(
         return rejection  # Nothing excuses a wrong total or a repeated ID.
     is_strict = rejection.check == isolation.CHECK and options.isolation in (None, STRICT)
     history = CutHistory(trace, table, begun, reads_are_fresh=is_strict or rejection.check == linearizability.CHECK)
-    if model is None and not (begun or trace.header.gaps or _may_start_in_other_state(history, rejection)):
-        return _naming_gaps(rejection)
+    if model is None and not (begun or trace.header.gaps):
+        return _naming_gaps(rejection)  # A user's model defines its own start.
     parts: Iterable[Sequence[Trace]] = ()
     if isinstance(model, Cell):
         parts = _parts_of_store(history, rejection, any_initial=not has_initial and options.isolation is None)
@@ -73,26 +73,6 @@ def _is_excused_by_gaps(history: CutHistory, decide: Decide) -> bool:
     """Whether a queue or stack may be valid if its consumers took values before their first lines."""
     part = certain_parts.of_buffer(history, has_gaps=True)
     return part is not None and part is not history.trace and decide(part).outcome is not TraceOutcome.REJECTED
-
-
-def _may_start_in_other_state(history: CutHistory, rejection: TraceFinding) -> bool:
-    """Whether the logs may begin after a user's model has left its initial state, and that may explain a violation.
-
-    Nothing is known of such a model's operations. It is taken to be in step with the logs once it has explained the
-    same call, or a query of the whole object, after every first line. One file is taken for the output of a whole test.
-    """
-    if len(history.trace.node_logs) < 2 or not history.has_several_sources or history.begins_with_start_ups:
-        return False
-    blamed = _blamed(history, rejection)
-    if blamed is None:
-        return True
-    for one in history.operations:
-        if one.outcome == "ok" and one.key == blamed.key and return_of(one) < return_of(blamed):
-            is_same_call = (one.function, one.argument) == (blamed.function, blamed.argument)
-            is_query = one.argument is None and one.result not in ACKNOWLEDGEMENTS
-            if (is_same_call or is_query) and not history.is_early(one):
-                return False
-    return True
 
 
 def _built_in_model(trace: Trace, table: OperationTable, options: VerifyOptions) -> ObjectType | None:

@@ -8,7 +8,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterable
 from typing import Any
 
-from dscheck.traces.account import Cause
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID
 from dscheck.traces.reading.detection.log_fields import Entry
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS
@@ -40,5 +40,8 @@ class SingleNodeSources:
                 self._skipped.doubt(self._first_unnamed.pop(source), problem, Cause.AMBIGUOUS)
         elif len(nodes) == 1:
             (native["node"],) = nodes.values()
-            self._first_unnamed.setdefault(source, place.line)
+            if source not in self._first_unnamed:
+                self._first_unnamed[source] = place.line
+                text = f"Events without a node, such as {place}, are of {native['node']}, the only one in their file."
+                self._skipped.assume(Assumption(AssumptionKind.IDENTITY, text, EVERY_SUBJECT), "single node")
         return entry
