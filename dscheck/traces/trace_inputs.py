@@ -12,7 +12,7 @@ from dscheck.traces.formats.header_fields import resolve_spec_path, with_specs
 from dscheck.traces.formats.logging_records import as_json_lines
 from dscheck.traces.formats.readers.json_lines import read_records
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import NamedText
+from dscheck.traces.formats.sources import CAPTURED_LOG, NamedText
 from dscheck.traces.input_files import working_directory
 from dscheck.traces.recorder import TraceRecorder
 
@@ -55,7 +55,7 @@ def trace_sources(given: TraceLike, options: ReadOptions) -> tuple[list[str | Tr
 
 
 def _captured(records: list[LogRecord]) -> str:
-    name = NamedText("<caplog>")
+    name = NamedText(CAPTURED_LOG)
     name.text = as_json_lines(records)
     return name
 

@@ -25,6 +25,7 @@ from dscheck.traces.formats.json_text import JsonCursor
 from dscheck.traces.long_runs import report_progress
 
 STANDARD_INPUT = "-"
+CAPTURED_LOG = "<caplog>"
 _BLOCK = 1 << 20
 _HEAD = 1 << 16
 MAX_LINE_BYTES = 16 << 20

@@ -144,7 +144,7 @@ def test_captured_records_are_a_log(tmp_path: Path, caplog: pytest.LogCaptureFix
     rules = tmp_path / "rules.dsc"
     formula = 'forall a, b in mail: a.level == "WARNING" and (a -> b implies (a.id, a.to) != (b.id, b.to))'
     rules.write_text(f'event mail = "sent mail {{id}}"\nrule once: {formula}', "utf-8")
-    assert not dscheck.verify(caplog, rules=rules).ok
+    assert "set_level" in dscheck.verify(caplog, rules=rules).errors[0].help
     for user in "ab":
         logging.getLogger("shop.mail").warning("sent mail %d", 7, extra={"to": user, "odd": {(1, 2): object()}})
     assert dscheck.assert_rules(caplog, rules).ok

@@ -17,7 +17,7 @@ from dscheck.traces.events.packed_events import packed
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import NO_OPTIONS, ReadOptions
-from dscheck.traces.formats.sources import Source, open_source
+from dscheck.traces.formats.sources import CAPTURED_LOG, Source, open_source
 from dscheck.traces.reading.mapping.log_pattern import compiled
 from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_entry_rule, with_mapped_settings
@@ -112,6 +112,8 @@ def choose(source: Source, name: str | None = None, options: ReadOptions = NO_OP
             file, f"no format is called `{name}`", hint(name, _BY_NAME, f"the formats are {', '.join(_BY_NAME)}")
         )
     if not source.head.strip():
+        if source.name == CAPTURED_LOG:
+            raise TraceError(file, "no record was captured", "call `caplog.set_level(logging.INFO)` first")
         raise TraceError(file, "the file is empty")
     has_options = (options.pattern, options.mapping, options.system) != (None, None, None)
     if has_options and (implied := _implied_by_options(source, options)) is not None:
