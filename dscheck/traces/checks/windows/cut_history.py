@@ -12,6 +12,7 @@ from dscheck.traces.events.event import Event, EventKind, Trace
 from dscheck.traces.events.history import NEVER, OPEN, OPERATION_KINDS, Operation, OperationTable
 from dscheck.traces.events.packed_events import EventList, nodes_in, packed
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER
+from dscheck.traces.services import service_of
 
 Changes = dict[int, Sequence[Event]]  # the events that replace the one at each position
 
@@ -93,12 +94,20 @@ class CutHistory:
 
     @cached_property
     def _last_starts(self) -> list[tuple[float, str]]:
-        clients = {row.node for row in packed(self.trace.events).rows() if row.kind in OPERATION_KINDS}
-        servers = set(nodes_in(self.trace.events)) - clients
+        servers = self._servers()
         starts = [(start, node) for node, start in self._starts().items() if node not in servers]
         # An operation whose argument is unknown may write anything until it completes, or at any time if it times out.
         starts += [(inf if event.kind == "info" else self._moment_of(event), "") for event in self.begun]
         return sorted(starts)[-2:]
+
+    def _servers(self) -> set[str]:
+        """Return the nodes with events that are no clients. A pattern makes events of an idle client's lines."""
+        rows = packed(self.trace.events).rows()
+        clients = {row.node for row in rows if row.kind in OPERATION_KINDS}
+        services = set(map(service_of, clients))
+        active = {row.node for row in rows if row.role or row.kind != "internal"}
+        others = set(nodes_in(self.trace.events)) - clients
+        return {node for node in others if node in active or service_of(node) not in services}
 
     def _starts(self) -> Mapping[str, float]:
         """Return the time of each first line, or its number if there are no times."""
