@@ -6,6 +6,7 @@ unless the log shows that it is no clock. If it may be a logical clock, `runner.
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain, islice, pairwise
+from math import isclose
 from typing import Any
 
 from dscheck.traces.events.event import Fact
@@ -103,10 +104,26 @@ def _is_logged_afterwards(entries: Sequence[Entry]) -> bool:
     for start, end in pairwise(entries):
         if start.native.get("kind") == "invoke":
             invocations += 1
-            first, last = (parse_time(str(one.logged.get(_line_time_key(one.logged) or TIME))) for one in (start, end))
+            first, last = map(_line_time, (start, end))
             if first and last and end.native.get("kind") in ("ok", "fail", "info"):
-                together += abs(last.time - first.time) <= _MAX_LOGGING_TIME
-    return 2 * together > invocations
+                together += abs(last - first) <= _MAX_LOGGING_TIME
+    return 2 * together > invocations and _keeps_pace([one for one in entries if one.native.get("kind") == "ok"])
+
+
+def _keeps_pace(entries: Sequence[Entry]) -> bool:
+    """Return whether a counter advances like the logger's time, in milliseconds or a finer unit."""
+    timed = [(time, int(one.native["ts"])) for one in filter(_has_counter, entries) if (time := _line_time(one))]
+    if len(timed) < 2:
+        return False
+    elapsed = timed[-1][0] - timed[0][0]
+    ticks = timed[-1][1] - timed[0][1]
+    return ticks > 0 and any(isclose(elapsed, ticks * unit, rel_tol=0.1) for unit in (1, 10**3, 10**6))
+
+
+def _line_time(entry: Entry) -> int | None:
+    """Return the logger's time in nanoseconds."""
+    found = parse_time(str(entry.logged.get(_line_time_key(entry.logged) or TIME)))
+    return found.time if found else None
 
 
 def _stands_still(entries: Iterable[Entry]) -> bool:

@@ -20,7 +20,7 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.timestamps import TimeDefaults
 from dscheck.traces.rules.bounds import Column
 from dscheck.traces.rules.dates import DateReader, Dates
-from dscheck.traces.rules.levels import KEYS_OF_LOGGERS, LevelTest, Scale, level_named, possible_scales
+from dscheck.traces.rules.levels import KEYS_OF_LOGGERS, UNIX_TIME, LevelTest, Scale, level_named, possible_scales
 from dscheck.traces.rules.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT
 from dscheck.traces.rules.shared_outputs import OWN_NODE
 from dscheck.traces.rules.values import (
@@ -307,7 +307,10 @@ class Log:
         indices = self.index[numeric]
         keys = defaultdict(set)  # by file, since only its first record with some keys is sure to keep them
         for key in KEYS_OF_LOGGERS:
-            for place in self._events.places_at(indices[self._events.with_other_fields([key])[indices]]):
+            having = indices[self._events.with_other_fields([key])[indices]]
+            for at, place in zip(having.tolist(), self._events.places_at(having), strict=True):
+                if key == "time" and key not in keys[place.file] and isinstance(self._events[at].other.get(key), int):
+                    keys[place.file].add(UNIX_TIME)
                 keys[place.file].add(key)
         nodes = self.column(Order.NODE)[numeric]
         found = []

@@ -28,8 +28,9 @@ _GELF = dict(zip("76543210", _OF_SYSLOG, strict=True))
 _MONOLOG = dict(zip(("100", "200", "250", "300", "400", "500", "550", "600"), _OF_SYSLOG, strict=True))
 _BY_KEYS = (({"short_message"}, _GELF), ({"level_name", "channel"}, _MONOLOG), ({"pid", "hostname"}, _PINO))
 _MESSAGE_KEYS = frozenset({"msg", "message", "err"})
-_OF_ANY_PINO = frozenset({"time", "msg"})  # Its option `base` replaces `pid` and `hostname`.
-KEYS_OF_LOGGERS = _MESSAGE_KEYS.union(_OF_ANY_PINO, *(keys for keys, _ in _BY_KEYS))
+KEYS_OF_LOGGERS = _MESSAGE_KEYS.union({"time", "event"}, *(keys for keys, _ in _BY_KEYS))
+UNIX_TIME = "time as an integer"  # among the keys; pino writes it even if `base` replaces `pid` and `hostname`
+_PINO_OR_PYTHON = (_PINO, _PINO | {"40": "error"})
 _ROUND_LEVELS = frozenset(map(str, range(5, 65, 5)))  # Custom levels lie between the standard ones.
 
 
@@ -62,10 +63,9 @@ def possible_scales(numbers: set[str], keys: set[str]) -> list[Scale]:
     for signature, scale in _BY_KEYS:
         if signature <= keys and not numbers.isdisjoint(scale):
             return [scale]
+    is_like_pino = keys >= {UNIX_TIME, "msg"}
     if not numbers <= _ROUND_LEVELS and 2 * len(numbers & _PINO.keys()) <= len(numbers):
-        return []
-    if keys.isdisjoint(_MESSAGE_KEYS):  # pino can log an object without a message.
-        return [_PINO, {}] if "time" in keys else []
-    if keys >= _OF_ANY_PINO and "30" in numbers:
-        return [_PINO]
-    return [_PINO, _PINO | {"40": "error"}]  # 40 is an error in Python.
+        return [_PINO, {}] if is_like_pino else []
+    if keys.isdisjoint(_MESSAGE_KEYS):  # A logger can write an object without a message.
+        return [] if keys.isdisjoint(("time", "event")) else [*_PINO_OR_PYTHON, {}]
+    return [_PINO] if is_like_pino else [*_PINO_OR_PYTHON]

@@ -71,7 +71,7 @@ def test_zero_skew_does_not_make_a_counter_a_time(layout, tmp_path):
 @pytest.mark.parametrize(("start", "outcome"), [(10, "accepted"), (40, "rejected")])
 def test_operations_that_are_logged_afterwards_keep_their_own_times(start, outcome, tmp_path):
     steps = ["b kind=invoke f=read", "b kind=ok f=read value=1", "a kind=invoke f=write value=1", "a kind=ok f=write"]
-    lines = map("2025-03-14 10:00:0{}.000 INFO ts={} node={}\n".format, "3355", (20, 30, start, 50), steps)
+    lines = map("2025-03-14 10:00:0{}.000 INFO ts={} node={}\n".format, "3355", (20, 30, start, 2030), steps)
     (tmp_path / "app.log").write_text("".join(lines), "utf-8")
     assert dscheck.verify(tmp_path / "app.log", initial=0).outcome == outcome
 
@@ -90,8 +90,8 @@ def test_mapping_chooses_the_time(rule, outcome, tmp_path):
 
 @pytest.mark.parametrize(
     ("seconds", "stamps", "outcome"),
-    [("0369", "2413", "unknown"), ("0000", "1234", "rejected")],
-    ids=["Lamport", "ticks"],
+    [("0369", "2413", "unknown"), ("0055", "1414", "unknown"), ("0000", "1234", "rejected")],
+    ids=["Lamport", "fast calls", "ticks"],
 )
 def test_stale_read_is_not_accepted(seconds, stamps, outcome, tmp_path):
     steps = ["a kind=invoke f=write value=1", "a kind=ok f=write", "b kind=invoke f=read", "b kind=ok f=read value=0"]
