@@ -40,13 +40,13 @@ _UNIT = r"(?:(?:[KMGTk]i?)?B|[nuµm]?s|sec|min)\b"
 _AMOUNT = rf"(?:<?\{{_\}} {_UNIT}|\{{_\}}|\.\.\.)"
 _RUN = re.compile(rf"({_AMOUNT}(?:(?:[,;] ?| ){_AMOUNT})*+)")
 _ITEM = r"[^\s,]++ \(\{_\}[^()]*+\)"  # as in `curl (8.5, automatic)`
-_ITEMS = re.compile(rf"(?<!\S)({_ITEM}(?:, {_ITEM}){{2,}}+(?:,(?: [^,]*+,?)?$)?)")  # The last one may be cut off.
+_CUT_ITEM = r",(?: [^\s,]++(?: \([^()]*+)?)?$"
+_ITEMS = re.compile(rf"(?<!\S)({_ITEM}(?:, {_ITEM}){{2,}}+(?:{_CUT_ITEM})?)")
 _SPACE_OR_ASIDE = re.compile(rf"( (?:\(\{{_\}} (?:{_UNIT}|\{{_\}})\) )?)")  # as in `2048 bytes (2 KiB) copied`
 _NAME = r"[^\W\d_](?:[.-]?\w|\+\+)*+"
 _HOST = r"[a-z][a-z-]*+(?:\.[a-z][a-z-]*+)++"
 _LIKELY_VALUE = re.compile(
     rf"(\{{_\}}(?::\{{_\}})*+|(?<==){_NAME}|(?<='){_NAME}(?=')|(?<=^\[){_NAME}(?=\])|(?<=\}} ){_UNIT}"
-    r"|(?<=[a-z]:)[A-Z][A-Z_]++(?=[,;]|$)"
     rf"|(?<![\w.-])(?:null|nil|None|(?:{_HOST}|localhost):\{{_\}}|(?<=.){_HOST})(?![\w-]|\.\w| ?=))"
 )
 _WORD_OR_HOLE = re.compile(rf"(\{{_\}}|(?<![\w.-]){_NAME})(?! ?=)")  # The key of a pair is no value.
