@@ -340,6 +340,15 @@ static bool is_finished(struct liveness *liveness)
     return is_cancelled(liveness) || (liveness->only_decides && liveness->fair.count > 0);
 }
 
+static bool has_successor_in(const struct liveness *liveness, uint32_t state, uint32_t part)
+{
+    const struct edge *edges = liveness->graph.edges + liveness->graph.first[state];
+    for (uint32_t i = 0; i < liveness->graph.degree[state]; i++)
+        if (liveness->part[edges[i].target] == part)
+            return true;
+    return false;
+}
+
 /* Decompose a set of states with Tarjan's algorithm, and check each component as soon as it is complete. The result of
  * `sweep` is not listed in `states`. It is taken from the last position on, so that most successors are already done. */
 static void split_component(struct liveness *liveness, struct component within)
@@ -361,6 +370,12 @@ static void split_component(struct liveness *liveness, struct component within)
         const uint32_t root = is_swept ? within.end - 1 - at : liveness->states[at];
         if (liveness->part[root] != within.number)
             continue; /* already in a component, which may be queued under another label */
+        if (is_cancelled(liveness))
+            return;
+        if (is_swept && !has_successor_in(liveness, root, REACHED)) {
+            liveness->part[root] = 0; /* it lies on no cycle, and `sweep` has shown that it may not stutter */
+            continue;
+        }
         components_enter(&search, root);
         for (uint32_t count; (count = components_next(&search, liveness->closed + closed)) > 0;) {
             struct component found = {.begin = closed, .end = closed + count, .number = ++liveness->last};
@@ -375,9 +390,9 @@ static void split_component(struct liveness *liveness, struct component within)
             if (is_finished(liveness))
                 return;
         }
-        if (is_cancelled(liveness))
-            return;
     }
+    if (is_cancelled(liveness))
+        return;
     memcpy(liveness->states + within.begin, liveness->closed + within.begin,
            (size_t)(closed - within.begin) * sizeof *liveness->states);
 }
