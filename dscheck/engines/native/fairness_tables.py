@@ -6,13 +6,13 @@ This is the native counterpart of `search.graph_recording`.
 import ctypes
 from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal
 
 from dscheck.base.property_kinds import Method
 from dscheck.engines.native.ffi import (
     FAIR_COLUMNS,
     FAIR_PERMUTATION,
-    FAIR_TRUNCATED,
     IMAGE,
     FairnessStruct,
     ListTableStruct,
@@ -84,31 +84,30 @@ class FairnessTables:
             self._taken.append(sets.of(map(self._numbers.of, self.lists[number])))
             self._moved.append(moved if permutations is None else permutation_numbers[moved])
         self._words = -(-len(self._formulas) // 32)
-        self._truths = array("I")  # `_words` per mark, with a bit for each formula
-        self._is_truncated = bytearray()  # per mark
-        self._enabled = array("I")  # per mark
-        self._read_marks(tables.marks, sets)
-        self._sets = sets.listed
-        self._set_table = _list_table(self._sets)
+        self._truths, self._is_truncated = search.mark_truths(self._words)
+        enabling = _list_table(map(self._enabled_by, self.lists))
+        self._set_table = search.with_enabled_sets(_list_table(sets.listed), enabling)
+        self._enabled = array("I", range(len(sets.listed), self._set_table.count))  # per mark
 
-    def _read_marks(self, marks: ListTableStruct, sets: ObligationSets) -> None:
-        enabling: dict[int, list[int]] = {
-            number: [self._numbers.of(keyed) for keyed in taken if self._obligations[keyed[0]].enables]
-            for number, taken in enumerate(self.lists)
-        } | {FAIR_TRUNCATED: []}
-        for items in self._lists(marks):
-            lists = items[self._words :]
-            self._truths.extend(items[: self._words] or [0] * self._words)  # The first mark is empty.
-            self._is_truncated.append(FAIR_TRUNCATED in lists)
-            self._enabled.append(sets.of([number for index in lists for number in enabling[index]]))
+    def _enabled_by(self, taken: Sequence[KeyedObligation]) -> tuple[int, ...]:
+        return tuple(self._numbers.of(keyed) for keyed in taken if self._obligations[keyed[0]].enables)
+
+    @cached_property
+    def _distinct_sets(self) -> tuple[list[tuple[int, ...]], list[int]]:
+        """The sets without repetitions, and the one that each mark enables, for queries that add obligations.
+
+        The taken sets come first and are distinct, so they keep their numbers.
+        """
+        sets = ObligationSets()
+        numbers = list(map(sets.of, self._lists(self._set_table)))
+        return sets.listed, [numbers[number] for number in self._enabled]
 
     def _column(self, formulas: Sequence[int]) -> bytearray:
         """Return the truth of each formula in each mark as a byte, with those of one mark side by side."""
-        truths = memoryview(self._truths).cast("B")  # Like the runtime, this requires a little-endian CPU.
         column = bytearray(len(self._enabled) * len(formulas))
         for place, formula in enumerate(formulas):
-            byte, bit = divmod(self._formulas.index(formula), 8)
-            column[place :: len(formulas)] = truths[byte :: 4 * self._words].tobytes().translate(_BITS[bit])
+            byte, bit = divmod(self._formulas.index(formula), 8)  # Like the runtime, this needs little-endian.
+            column[place :: len(formulas)] = self._truths[byte :: 4 * self._words].translate(_BITS[bit])
         return column
 
     def _sort_key(self, keyed: KeyedObligation) -> tuple[int, list[str]]:
@@ -126,15 +125,15 @@ class FairnessTables:
         is_trap = query.property.method is Method.TRAPS
         at_goal = self._column([one.right for one in instances])
         if is_trap:  # The omitted steps of a state may lead to the goal.
-            at_goal = bytearray(map(max, at_goal, (is_cut for is_cut in self._is_truncated for _ in instances)))
+            at_goal = bytearray(map(max, at_goal, _repeated(self._is_truncated, len(instances))))
         triggers = self._column([one.left for one in instances])
-        enabled = self._enabled if len(instances) == 1 else [one for one in self._enabled for _ in instances]
         if query.lasting:
-            sets, with_goal = with_exit(self._sets, enabled, at_goal, self._count)
+            sets, enabled = self._distinct_sets
+            sets, with_goal = with_exit(sets, _repeated(enabled, len(instances)), at_goal, self._count)
             fairness = self._struct(_list_table(sets), with_goal, more=1)
             allowed = bytearray([True]) * len(at_goal)
         else:
-            fairness = self._struct(self._set_table, enabled, more=0)
+            fairness = self._struct(self._set_table, _repeated(self._enabled, len(instances)), more=0)
             allowed = at_goal.translate(_NOT)
         return fairness, LivenessQueryStruct(
             _pointer(allowed, ctypes.c_uint8),
@@ -149,14 +148,15 @@ class FairnessTables:
         """Return the graph for the product with the automaton of a general formula."""
         assert self.permutations is None, "symmetry does not preserve general formulas"
         right, left, *atoms = (self._column([number]) for number in query.recorded)
+        distinct_sets, set_of_mark = self._distinct_sets
         return MarkedGraph(
             [
                 None if is_right else sum(truth << place for place, truth in enumerate(truths))
                 for is_right, *truths in zip(right, *atoms, strict=True)
             ],
             list(map(bool, left)),
-            self._enabled.tolist(),
-            self._sets,
+            set_of_mark,
+            distinct_sets,
             self._count,
             lambda sets, enabled, more: self._struct(_list_table(sets), enabled, more),
         )
@@ -201,6 +201,11 @@ class FairnessTables:
         """Raise the exception, if any, that occurred while the runtime called back. Its result is then invalid."""
         if self._problem is not None:
             raise self._problem
+
+
+def _repeated(numbers: Sequence[int], times: int) -> Sequence[int]:
+    """Return each number that many times in a row."""
+    return numbers if times == 1 else [number for number in numbers for _ in range(times)]
 
 
 def _list_table(lists: Iterable[tuple[int, ...]]) -> ListTableStruct:

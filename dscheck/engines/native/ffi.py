@@ -18,7 +18,6 @@ NO_PARENT = 2**32 - 1
 QUIET = 2**31  # Added to an entry of `NativeQueries.pending` to suppress reports that the formula is undefined.
 MAX_PARTS = 16
 PROGRAM_PARTS = ("pool", "codes")
-FAIR_TRUNCATED = 2**32 - 1
 FAIR_PERMUTATION = 2**32 - 1
 FAIR_COLUMNS = 2  # After a weight's counters: the fairness list taken, and the clocks shifted or the permutation.
 NO_LABEL = 2**32 - 1
@@ -477,6 +476,9 @@ FUNCTIONS: dict[str, tuple[Any, tuple[Any, ...]]] = {
     ),
     "search_bound_status": (ctypes.c_uint32, (_SEARCH, ctypes.c_uint32)),
     "search_fair_tables": (None, (_SEARCH, ctypes.POINTER(FairTablesStruct))),
+    "search_mark_truths": (None, (_SEARCH, ctypes.c_void_p, ctypes.c_void_p)),
+    "search_enabled_sets": (None, (_SEARCH, ctypes.POINTER(ListTableStruct), ctypes.c_void_p, ctypes.c_void_p)),
+    "search_enabled_room": (ctypes.c_uint64, (_SEARCH, ctypes.POINTER(ListTableStruct))),
     "search_lasso": (
         ctypes.c_int,
         (

@@ -28,6 +28,7 @@ from dscheck.engines.native.ffi import (
     ImageStruct,
     LassoStepStruct,
     LassoStruct,
+    ListTableStruct,
     LivenessQueryStruct,
     ModelStruct,
     NativeQueries,
@@ -319,6 +320,25 @@ class NativeSearch:
         tables = FairTablesStruct()
         self._c.search_fair_tables(self._open(), tables)
         return tables
+
+    def mark_truths(self, words: int) -> tuple[bytes, bytes]:
+        """Return the `words` of truths of each mark, and for each a byte that says whether its edges are omitted."""
+        marks = self.fair_tables().marks.count
+        truths = (ctypes.c_uint32 * (marks * words))()
+        is_truncated = (ctypes.c_uint8 * marks)()
+        self._c.search_mark_truths(self._open(), truths, is_truncated)
+        return bytes(truths), bytes(is_truncated)
+
+    def with_enabled_sets(self, sets: ListTableStruct, enabling: ListTableStruct) -> ListTableStruct:
+        """Return `sets`, followed for each mark by the union of what its obligation lists are `enabling`."""
+        count = sets.count + self.fair_tables().marks.count
+        used = sets.begins[sets.count]
+        room = self._c.search_enabled_room(self._open(), enabling)
+        items = (ctypes.c_uint32 * (used + room))(*sets.items[:used])
+        begins = (ctypes.c_uint64 * (count + 1))(*sets.begins[: sets.count + 1])
+        first_added = ctypes.byref(begins, sets.count * ctypes.sizeof(ctypes.c_uint64))
+        self._c.search_enabled_sets(self._open(), enabling, items, first_added)
+        return ListTableStruct(items, begins, count)
 
     def graph(self) -> GraphStruct:
         """Return the recorded state graph. Its pointers are valid until the search is closed."""

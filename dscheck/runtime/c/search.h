@@ -169,6 +169,12 @@ struct fair_tables {
     uint32_t weights, columns;
 };
 void search_fair_tables(struct search *, struct fair_tables *);
+/* Write for each mark but the first, which is empty, its words of truths, and whether it has FAIR_TRUNCATED. */
+void search_mark_truths(struct search *, uint32_t *truths, uint8_t *is_truncated);
+/* Write for each mark the sorted union of what its obligation lists are `enabling`, as rows of a list table. The caller sets
+ * `begins[0]`, and leaves room from there on for as many items as `search_enabled_room` returns. */
+void search_enabled_sets(struct search *, const struct list_table *enabling, uint32_t *items, uint64_t *begins);
+uint64_t search_enabled_room(struct search *, const struct list_table *enabling);
 
 /* The recorded graph (see graph/graph.h). Its arrays are valid until the search continues or is freed. */
 struct graph;

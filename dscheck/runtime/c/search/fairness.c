@@ -166,6 +166,50 @@ void search_fair_tables(struct search *search, struct fair_tables *tables)
     };
 }
 
+/* Return the first obligation list of a mark, and store the end of these lists in `*end`. Mark 0 is empty. */
+static const uint32_t *lists_of_mark(const struct search *search, uint32_t mark, const uint32_t **end)
+{
+    uint32_t length;
+    const uint32_t *items = lists_items(&search->marked, mark, &length);
+    *end = items + length;
+    return mark == 0 ? items : items + words_of_truths(search);
+}
+
+void search_mark_truths(struct search *search, uint32_t *truths, uint8_t *is_truncated)
+{
+    const size_t words = words_of_truths(search);
+    for (uint32_t mark = 1; mark < search->marked.count; mark++) {
+        uint32_t length;
+        const uint32_t *items = lists_items(&search->marked, mark, &length);
+        memcpy(truths + mark * words, items, words * sizeof *items);
+        is_truncated[mark] = length > words && items[length - 1] == FAIR_TRUNCATED; /* the lists are sorted */
+    }
+}
+
+uint64_t search_enabled_room(struct search *search, const struct list_table *enabling)
+{
+    uint64_t room = 0;
+    for (uint32_t mark = 0; mark < search->marked.count; mark++) {
+        const uint32_t *end;
+        for (const uint32_t *list = lists_of_mark(search, mark, &end); list < end && *list != FAIR_TRUNCATED; list++)
+            room += enabling->begins[*list + 1] - enabling->begins[*list];
+    }
+    return room;
+}
+
+void search_enabled_sets(struct search *search, const struct list_table *enabling, uint32_t *items, uint64_t *begins)
+{
+    for (uint32_t mark = 0; mark < search->marked.count; mark++) {
+        uint32_t *set = items + begins[mark];
+        uint32_t count = 0;
+        const uint32_t *end;
+        for (const uint32_t *list = lists_of_mark(search, mark, &end); list < end && *list != FAIR_TRUNCATED; list++)
+            for (uint64_t at = enabling->begins[*list]; at < enabling->begins[*list + 1]; at++)
+                set[count++] = enabling->items[at];
+        begins[mark + 1] = begins[mark] + distinct(set, count);
+    }
+}
+
 /* Treat the states of an unfinished level as unexpanded, because some of their edges are missing. */
 static void forget_unfinished(struct search *search)
 {
