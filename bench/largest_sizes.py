@@ -3,7 +3,7 @@
     python bench/largest_sizes.py [SPEC ...] [--seconds 60]
 
 Each size is one command with default options, one thread and a filled cache. The budget is CPU time, which the kernel
-enforces. A size is skipped if the one before it took so long that the same growth in states would exceed the budget.
+enforces. The next size is always tried, because a reduction that only it earns may leave it with fewer states.
 """
 
 import argparse
@@ -18,7 +18,6 @@ from versions import SHIPPED, Row, check_arguments
 
 MAX_NODES = 16
 MAX_STATES = 100_000_000
-START_UP = 1.0  # seconds of a command that do not grow with its states
 SPECS = (
     "centralized_lock",
     "lamport_mutex",
@@ -62,20 +61,12 @@ def finished(spec: str, nodes: int, seconds: int) -> Finished | str:
     return Finished(nodes, report["states"], cost.cpu, cost.peak)
 
 
-def is_hopeless(sizes: list[Finished], seconds: int) -> bool:
-    """Return whether the next size would exceed the budget if the states grew as they last did."""
-    if len(sizes) < 2:
-        return False
-    growth = sizes[-1].states / sizes[-2].states
-    return (sizes[-1].seconds - START_UP) * growth > seconds
-
-
 def row_of(spec: str, seconds: int) -> str:
     """Return the line of the table for one spec."""
     sizes: list[Finished] = []
     next_size = "not tried"
     for nodes in range(3, MAX_NODES + 1):
-        result = "skipped" if is_hopeless(sizes, seconds) else finished(spec, nodes, seconds)
+        result = finished(spec, nodes, seconds)
         print(spec, nodes, result, file=sys.stderr)
         if isinstance(result, str):
             next_size = result
