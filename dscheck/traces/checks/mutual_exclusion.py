@@ -9,6 +9,7 @@ or unknown with `gaps`.
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from operator import attrgetter
 
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
@@ -23,7 +24,7 @@ from dscheck.traces.checks.windows.holds import before_releases, with_cut_holds
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import NOTHING, Event, Trace
 from dscheck.traces.events.history import HistoryError, history_of, operation_names
-from dscheck.traces.events.packed_events import column_of, marks_of
+from dscheck.traces.events.packed_events import marks_of, packed
 from dscheck.traces.exclusion.checker import EXCLUDED, Exclusion, exclusion, undecided, worst_of
 from dscheck.traces.exclusion.sections import (
     LockUse,
@@ -70,8 +71,8 @@ def check(trace: Trace, words: Mapping[str, str] = NOTHING) -> TraceFinding:
 
 def _first_of_each_use(trace: Trace, indices: Sequence[int]) -> list[Event]:
     """Return the first of these events for each combination of node, lock and `hold`."""
-    uses = list(zip(*(column_of(trace.events, name) for name in ("node", "lock", "holds")), strict=True))
-    first: dict[tuple[object, ...], int] = {}
+    uses = packed(trace.events).row_codes(attrgetter("node", "lock", "holds")).tolist()
+    first: dict[int, int] = {}
     for index in indices:
         first.setdefault(uses[index], index)
     return [trace.events[index] for index in first.values()]

@@ -432,6 +432,8 @@ class _Ambiguities:
 
         Prose often follows a name, so only a number counts as its continuation, as in `node=worker 2`.
         """
+        if self._value_keys.isdisjoint(logged) and not any(logged.following.values()):
+            return ""
         keys = () if logged.following and isinstance(logged, TextRecord) else self._value_keys
         whole = [(key, "") for key in keys if logged.get(key).__class__ is str and key not in logged.following]
         for key, following in (*logged.following.items(), *whole):

@@ -66,7 +66,7 @@ class ReadingSummary:
     def _sources(self, node_key: str) -> dict[str, list[str]]:
         """Return the keys of each field that no rule of the mapping gives."""
         sources: dict[str, dict[str, None]] = {field: {} for field in _SHOWN_FIELDS}
-        for logged, fields in self._examples.values() if self._mapping.is_partial else ():
+        for logged, fields in self._examples.values():
             keys = {"node": node_key, **aliases_in(logged)}
             keys["ts"] = keys.pop("timestamp", "timestamp" if "ts" not in fields else "ts")
             for field in ("ts" if name == "timestamp" else name for name in fields):

@@ -460,7 +460,7 @@ class MappedReader:
             entries = with_carried_nodes(list(entries), self.skipped, self._carried_among_several, self._named)
         for entry in entries:
             if entry.native.get("node") is not None:
-                if self._has_chatter:
+                if self._has_chatter and self.mapping.is_partial:
                     self._reading.add(entry.logged, entry.native)
                 if self._has_chatter or self._groups:
                     self._node_logs.add_event(entry)

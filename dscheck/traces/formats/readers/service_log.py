@@ -221,7 +221,7 @@ class _GuardedRecords:
         prefilter = Prefilter(
             lambda: relevance_under(self._mapping, has_spec=skipped.has_spec),
             skipped,
-            lambda: entries.needs_next_line() or self._events.needs_next_line(),
+            self._needs_next_line if self._mapping.header_rules else entries.needs_next_line,
         )
         for number, envelope, written, _, is_exception in entries.lines(prefilter.lines):
             container = envelope.get(CONTAINER, "")
@@ -246,6 +246,9 @@ class _GuardedRecords:
                 entries.skip_damaged(number, text)
             else:
                 yield number, self._record(entry, envelope)
+
+    def _needs_next_line(self) -> bool:
+        return self._entries.needs_next_line() or self._events.needs_next_line()
 
     def _follows_plan(self, entry: LogEntry) -> bool:
         """Return whether an earlier line of the same shape has shown that there is nothing to unwrap or to doubt."""

@@ -350,6 +350,8 @@ def parse_line(line: str) -> LogRecord:
             return record
         if _OBJECT_START.match(line):
             raise DamagedLine
+    if _FIRST_KEY.match(line) and "]: " not in line:  # logfmt has no preamble
+        return _record({}, line)
     return _record(*_split_head(line))
 
 

@@ -257,7 +257,7 @@ class FieldMapping:
         """
         if not self.rules:
             return defaults
-        native = {name: value for name, value in defaults.items() if name not in self.replaced}
+        native = {name: value for name, value in defaults.items() if name not in self.replaced} if defaults else {}
         if ENTRY in self.names and ENTRY in native.get("other", ()):  # The log's own key means something else.
             native["other"] = {name: value for name, value in native["other"].items() if name != ENTRY}
         for name in ("call", "f") if "call" in defaults else ():
