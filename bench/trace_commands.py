@@ -3,11 +3,13 @@
 import argparse
 import sys
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from processes import Cost, ProgramFailed, measured
 
 ROOT = Path(__file__).resolve().parents[1]
+TOGETHER = "run beside the baseline simultaneously; under `taskset -c 0` both then see the same noise"
 
 
 def comparison_parser(description: str | None) -> argparse.ArgumentParser:
@@ -15,6 +17,7 @@ def comparison_parser(description: str | None) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--baseline", type=Path, help="the `dscheck` command of another installation")
     parser.add_argument("--runs", type=int, default=3, help="report the fastest of this many runs")
+    parser.add_argument("--together", action="store_true", help=TOGETHER)
     return parser
 
 
@@ -42,15 +45,17 @@ def formatted(costs: Sequence[Cost]) -> str:
 def compare(
     name: str, arguments: Sequence[str | Path], options: argparse.Namespace, status: int = 0, command: str = "verify"
 ) -> None:
-    """Print one row. The two installations take turns, so that both see the same load."""
+    """Print one row. The two installations take turns or run together, so that both see the same load."""
     own = []
     other = []
     for _ in range(options.runs):
-        own.append(dscheck_cost([command, *arguments], None, status))
-        if options.baseline is not None:
-            other.append(dscheck_cost([command, *arguments], options.baseline, status))
+        with ThreadPoolExecutor(2 if options.together else 1) as pool:
+            running = pool.submit(dscheck_cost, [command, *arguments], None, status)
+            if options.baseline is not None:
+                other.append(pool.submit(dscheck_cost, [command, *arguments], options.baseline, status).result())
+            own.append(running.result())
     row = f"{name:40}{formatted(own)}"
     if other:
         ratio = min(cost.cpu for cost in other) / min(cost.cpu for cost in own)
-        row += f"   baseline {formatted(other)}   {ratio:.1f} times faster"
+        row += f"   baseline {formatted(other)}   {ratio:.2f} times faster"
     print(row, flush=True)

@@ -12,8 +12,11 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from time import process_time
+
+from trace_commands import TOGETHER
 
 import dscheck
 from dscheck.base.source import SourceFile
@@ -165,7 +168,8 @@ def measured(python: str, case: str, call: str) -> float:
 def cell(options: argparse.Namespace, case: str, call: str) -> str:
     """Return the best result of a call, and that of the baseline with their ratio."""
     pythons = [sys.executable, *filter(None, [options.baseline])]
-    runs = [[measured(python, case, call) for python in pythons] for _ in range(options.runs)]
+    with ThreadPoolExecutor(2 if options.together else 1) as pool:
+        runs = [list(pool.map(lambda python: measured(python, case, call), pythons)) for _ in range(options.runs)]
     own, *others = map(min, zip(*runs, strict=True))
     comparisons = (f" (baseline {other:5.2f}, {other / own:.2f}x)" for other in others if not math.isnan(other))
     return f"{own:5.2f}{''.join(comparisons)}"
@@ -177,6 +181,7 @@ def main() -> None:
     parser.add_argument("--only", choices=CASES, action="append")
     parser.add_argument("--baseline", help="the absolute path of another installation's `python`")
     parser.add_argument("--runs", type=int, default=1)
+    parser.add_argument("--together", action="store_true", help=TOGETHER)
     options = parser.parse_args()
     for name in options.only or CASES:
         for events in options.events:
