@@ -305,7 +305,8 @@ class Log:
         if not len(numeric):
             return []
         indices = self.index[numeric]
-        keys = defaultdict(set)  # by file, since only its first record with some keys is sure to keep them
+        # By file, since only its first record with some keys is sure to keep them.
+        keys: defaultdict[str, set[str]] = defaultdict(set)
         for key in KEYS_OF_LOGGERS:
             having = indices[self._events.with_other_fields([key])[indices]]
             for at, place in zip(having.tolist(), self._events.places_at(having), strict=True):
