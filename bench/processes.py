@@ -45,12 +45,14 @@ def measured(
 
     The figures are the kernel's own (wait4), so they exclude the measuring process and miss no peak.
     """
+    # An installed baseline has its bytecode, so a checkout must be allowed to keep its own.
+    variables = {**os.environ, "PYTHONDONTWRITEBYTECODE": "", **(environment or {})}
     with tempfile.TemporaryFile() as printed, tempfile.TemporaryFile() as errors:
         started = time.perf_counter()
         process = subprocess.Popen(
             [str(part) for part in command],
             cwd=folder,
-            env={**os.environ, **(environment or {})},
+            env=variables,
             stdin=subprocess.DEVNULL,
             stdout=printed,
             stderr=errors,
