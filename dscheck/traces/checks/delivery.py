@@ -188,7 +188,7 @@ def _check(trace: Trace, guarantees: Sequence[DeliveryWord]) -> TraceFinding:
         "causal": orders.causal is None and not orders.undecided and not unordered,
     }
     if fault is not None:
-        if fault.kind == UNSENT and trace.node_logs:
+        if fault.kind in (UNSENT, LOST) and trace.node_logs:
             fault = replace(fault, reason=f"{fault.reason}\n{IF_LINES_ARE_MISSING}")
         return rejected(CHECK, fault, counts, kept | ({"by_timestamps": True} if fault is too_early else {}))
     omissions = [*_unmatched(messages, unsent, lost, lossless=lossless), *(unordered if fifo or causal else ())]

@@ -214,9 +214,10 @@ def _with_remedy(trace: Trace, use: LockUse, result: Exclusion) -> Exclusion:
     unreleased = [one.start for one in use.sections if one.end is None] + [first for first, _ in use.again]
     places = {trace.events[at].place for at in unreleased if at is not None}
     lines = [result.reason]
-    if any(one.place in places for one in result.core[1:]):
+    lacks_release = any(one.place in places for one in result.core[1:])
+    if lacks_release:
         lines.append("If the holder was killed and the lock expires, pass --lease.")
-    if result.kind in (ACQUIRED_TWICE, NOT_HELD):
+    if result.kind in (ACQUIRED_TWICE, NOT_HELD) or (lacks_release and trace.node_logs):
         lines.append(IF_LINES_ARE_MISSING)
     return replace(result, reason="\n".join(lines))
 

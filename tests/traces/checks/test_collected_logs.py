@@ -202,6 +202,22 @@ def test_hold_without_release_names_the_lease(tmp_path):
     assert "--lease" in str(dscheck.verify(path))
 
 
+@pytest.mark.parametrize(
+    ("steps", "options"),
+    [
+        ([("a", TAKE), *hold("b")], {}),
+        ([*message(1), message(2)[0]], {"delivery": ["lossless"]}),
+        ([*message(2), UNSENT], {}),
+        (OVERLAP, {}),
+    ],
+)
+def test_rejection_names_gaps_if_they_change_the_result(tmp_path, steps, options):
+    (path := tmp_path / "all.log").write_text(compose(steps))
+    report = dscheck.verify(path, **options)
+    assert report.outcome == "rejected"
+    assert ("--gaps" in str(report)) == (dscheck.verify(path, gaps=True, **options).outcome != "rejected")
+
+
 @pytest.mark.parametrize(("later", "outcome"), [(TURNS, "accepted"), (OVERLAP, "rejected")])
 @pytest.mark.parametrize(
     ("old", "new", "text"),
