@@ -17,6 +17,7 @@ from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.services import service_of
 
 ONLY_START_UP = frozenset({"@start-up"})  # the layout of a log that has no other lines
+OF_KNOWN_SYSTEM = frozenset({"@system"})  # that of a log with a named mapping, which doubts the events it does not know
 
 
 def logger_layout(records: Iterable[Mapping[str, Any]]) -> frozenset[str]:

@@ -136,7 +136,7 @@ def joined(
     unread |= _compared_readings(traces, spellings, doubts)
     if mentions := [trace.mentioned for trace in traces if trace.mentioned is not None]:
         unread["mentioned"] = frozenset().union(*mentions)
-        unread["unparsed"] += tuple(_not_recognized(trace.name) for trace in traces if trace.is_guessed)
+        unread["unparsed"] += tuple(_not_recognized(one.name, unread["system"]) for one in traces if one.is_guessed)
     if all(trace.spans for trace in traces):  # messages connect spans of different files
         coarser = "jaeger" if len(formats) > 1 else None
         spans = [in_nanoseconds(span) if trace.format == coarser else span for trace in traces for span in trace.spans]
@@ -204,9 +204,10 @@ def joined(
     return doubts.attach_to(with_recounted_messages(whole) if rotated else whole)
 
 
-def _not_recognized(file: str) -> Doubt:
+def _not_recognized(file: str, system: str) -> Doubt:
     problem = f"{file} was not read with the named mapping of the other files, so its elections may have been skipped."
-    return Doubt(Cause.SETUP, problem, "Pass --mapping with that name, or check the file separately.", Place(file, 0))
+    remedy = f"Pass --mapping {system or 'with that name'}, or check the file separately."
+    return Doubt(Cause.SETUP, problem, remedy, Place(file, 0))
 
 
 def _order_of(trace: Trace) -> OrderKind:

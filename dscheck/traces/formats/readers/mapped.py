@@ -77,7 +77,13 @@ from dscheck.traces.reading.mapping.whole_operations import (
 from dscheck.traces.reading.mixed_layouts import with_comparable_times
 from dscheck.traces.reading.node_logs import NodeLogs
 from dscheck.traces.reading.plans import Plan
-from dscheck.traces.reading.quiet_sources import have_structure, logger_layout, settle_prose, unrelated_containers
+from dscheck.traces.reading.quiet_sources import (
+    OF_KNOWN_SYSTEM,
+    have_structure,
+    logger_layout,
+    settle_prose,
+    unrelated_containers,
+)
 from dscheck.traces.reading.signals import may_change_lock, resembles_event
 from dscheck.traces.reading.skipped_lines import OUTCOME, Outcome, SkippedLines
 from dscheck.traces.reading.summary import ReadingSummary, source_name
@@ -267,9 +273,8 @@ class MappedReader:
             edges = replace(edges, file_node=self._file_node, file_names=(name,))
         if self._has_chatter or self.mapping.detect is not None or self.skipped.permitted:
             lines = self.skipped.line_counts(self._event_count, (event.place.line for event in events))
-            edges = replace(
-                edges, lines=lines, layout=logger_layout(self._sample.records), time_key=self._line_times.key
-            )
+            layout = logger_layout(self._sample.records) if self.mapping.detect is None else OF_KNOWN_SYSTEM
+            edges = replace(edges, lines=lines, layout=layout, time_key=self._line_times.key)
         edges = replace(edges, reading=self._reading.phrase(self._node_key), numbered=self._builder.numbered_nodes)
         return replace(edges, is_mapped=is_mapped, times=tuple(times), messages=self._message_counts)
 

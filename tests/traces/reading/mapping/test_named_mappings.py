@@ -500,3 +500,30 @@ def test_the_end_of_another_kubernetes_lease_ends_no_leadership(layout, message,
     for lease, outcome in (("x", "accepted"), ("y", "rejected")):
         last = [in_layout("klog", 2, layout.format(message, lease)), in_layout("klog", 6, "Working")]
         assert verify(as_files({"a": a + last, "b": b}), tmp_path).outcome == outcome
+
+
+QUIET_ETCD = "2025-03-14 10:00:01.729641 I | rafthttp: peer 464758dbf5024b7f became active"
+QUIET_ZOOKEEPER = "2025-03-14 10:00:01,378 - INFO [QuorumPeer[myid=4]:Learner@551] - Getting a diff"
+
+
+@pytest.mark.parametrize(
+    ("name", "line", "is_named", "outcome"),
+    [
+        ("etcd", QUIET_ETCD, True, "accepted"),
+        ("etcd", QUIET_ETCD, False, "unknown"),
+        ("etcd", "2025-03-14 10:00:01.729641 I | raft: 464758dbf5024b7f became leader", True, "unknown"),
+        ("zookeeper", QUIET_ZOOKEEPER, False, "accepted"),
+        ("zookeeper", QUIET_ZOOKEEPER.replace("Getting a diff", "Won the election"), False, "unknown"),
+    ],
+)
+def test_quiet_member_is_listed_if_the_named_mapping_has_read_it(name, line, is_named, outcome, tmp_path):
+    logs = logs_in(FAILOVERS / name)
+    options = {"mapping": name} if is_named else {}
+    report = verify(as_files(logs | {"n4": [line]}), tmp_path, **options)
+    assert (report.outcome, "n4.log" in str(report)) == (outcome, True), str(report)
+    assert verify(as_files(with_second_leader(name, logs) | {"n4": [line]}), tmp_path, **options).outcome == "rejected"
+
+
+def test_unrecognized_member_is_advised_the_mapping_of_the_others(tmp_path):
+    report = verify(as_files(logs_in(FAILOVERS / "etcd") | {"n4": [QUIET_ETCD]}), tmp_path)
+    assert "--mapping etcd" in " ".join(str(report).split())
