@@ -22,7 +22,7 @@ from dscheck.traces.reading.skipped_lines import SkippedLines
 _DATE = lazy_pattern(r"\d{1,4}[-/.]\d\d?[-/.]\d{1,4}[T, ]+\d\d?:\d\d\S*(?: \S+)?")
 _TIME_OF_DAY = lazy_pattern(r"\d\d?:\d\d|\d{6}\Z")
 _PARTS_OF_DAY = ("year", "month", "date", "day")
-_MESSAGE_COLUMNS = (*MESSAGE_KEYS, "content", "line", "_raw")
+_MESSAGE_COLUMNS = (*MESSAGE_KEYS, "content", "line", "_raw", "textpayload")
 _SAMPLE = 100  # rows
 
 

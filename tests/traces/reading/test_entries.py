@@ -106,6 +106,8 @@ LAYOUTS = {
     "Fluent Bit file": f'app.log: [UNIX.%f, {{"log": "{PAIRS} node=NODE"}}]',
     "OTLP": otlp({"body": {"stringValue": "elected"}, "attributes": ATTRIBUTES}),
     "OTLP line": otlp({"body": {"stringValue": PAIRS}}),
+    "stern": {"message": f"{ISO} {PAIRS}", "nodeName": "h", "namespace": "a", "podName": "NODE", "containerName": "c"},
+    "flattened pod": {"@timestamp": ISO, "host.name": "h", "kubernetes.pod.name": "NODE", "level": "info", **MEMBERS},
     "table": f"time,host,role,term,note\n{ISO},NODE,leader,2,elected",
 }
 
@@ -191,6 +193,9 @@ PREAMBLES = {
     "%Y-%m-%d %H:%M:%S,204 shop MainThread ERROR ": "ERROR",
     f"{ISO} [shop] error: ": "error",
     "%Y-%m-%d %H:%M:%S INFO raft.NODE: ": "INFO",
+    "%Y-%m-%d %H:%M:%S laptop shop[71] ERROR ": "ERROR",
+    "%Y-%m-%dT%H:%M:%S.%f+00:00 app[worker.1]: ERROR ": "ERROR",
+    f"{ISO} pid=7 tid=2ab class=Mail ERROR: ": "ERROR",
 }
 MESSAGES = [
     *["job {} done", "job {} taken", "polled the queue {} times"] * 8,
@@ -335,3 +340,15 @@ def test_plain_pairs_agree_with_the_tokenizer():
             written = {}
             assert (list(pairs_in(text, written)), written) == ([(*pair, False, "") for pair in found.items()], {})
     assert plain > 200
+
+
+@pytest.mark.parametrize(("second", "outcome"), [("n1", "accepted"), ("n2", "rejected")])
+@pytest.mark.parametrize(
+    "header", ["@timestamp,kubernetes.pod.name,message", "timestamp,resource.labels.pod_name,textPayload"]
+)
+def test_table_from_a_log_console_has_pods_and_messages(header, second, outcome, tmp_path):
+    rows = [f"2025-03-14T10:00:0{at}Z,{node},won term 2" for at, node in enumerate(["n1", second])]
+    (tmp_path / "download.csv").write_text("\n".join([header, *rows]), "utf-8")
+    rule = 'rule r: forall a, b in won: a.message == "won term 2" and a.node == b.node'
+    (tmp_path / "rules.dsc").write_text(f'event won = "won term"\n{rule}\n', "utf-8")
+    assert dscheck.verify(tmp_path / "download.csv", rules=tmp_path / "rules.dsc").outcome == outcome

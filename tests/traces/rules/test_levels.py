@@ -57,6 +57,13 @@ CASES = {
     "name beside a number": (CLEAN + " and e.level > 10", records(50, msg="lost"), "rejected"),
     "warning or error": (CLEAN, records(20, 40, message="lost"), "setup"),
     "Monolog": (CLEAN, records(400, message="lost", level_name="ERROR", channel="app"), "rejected"),
+    "failure of .NET": (CLEAN, "info: Shop.Pay[0] ;       paid ; fail: Shop.Pay[0] ;       lost", "rejected"),
+    "debugging of .NET": (CLEAN, "info: Shop.Pay[0] ;       paid ; dbug: Shop.Pay[0] ;       idle", "accepted"),
+    "failure in prose": (CLEAN, "fail: try again", "incomplete"),
+    "ClickHouse": (HARMLESS, "@1 [ 48 ] {} <Information> Application: ready", "accepted"),
+    "error of ClickHouse": (HARMLESS, "@1 [ 48 ] {} <Error> Application: lost", "rejected"),
+    "level after pairs": (HARMLESS, "@1 pid=7 tid=2ab INFO: done", "accepted"),
+    "value that is a level": (CLEAN, "@1 pid=7 status=ERROR done", "incomplete"),
     "GELF": (CLEAN, records(6, 3, short_message="lost"), "rejected"),
 }
 

@@ -6,11 +6,14 @@ from dscheck.traces.formats.service_logs.log_lines import LEVEL_WORDS, syslog_he
 from dscheck.traces.lazy_pattern import lazy_pattern
 
 _LETTERS = {"V": "VERBOSE", "D": "DEBUG", "I": "INFO", "W": "WARNING", "E": "ERROR", "F": "FATAL", "C": "CRITICAL"}
+_OF_DOTNET = {"trce": "TRACE", "dbug": "DEBUG", "fail": "ERROR"}  # before the category, as in `fail: Shop.Pay[0]`
+_SPELLED_OUT = _LETTERS | _OF_DOTNET
 _CAPITALS = f"{LEVEL_WORDS.upper()}|TRAC|DEBU|ERRO|FATA|LOG|FINE|FINER|FINEST|SUCCESS|ALERT|EMERG|VERBOSE"
 _BRACKETED = r"\[(?:[^\[\]]|\[[^\[\]]*+\])*+\]|\([^()]*+\)"
 # A part of a preamble that is no word of prose.
 _PART = (
     rf"(?:{_BRACKETED}|[-|:>,\]]++|Main(?:Thread|Process)\b"
+    r"|[\w.-]++\[[\w.-]++\]:?(?=\s)"  # a program and its process
     r"|[^\sa-z|=\[]++(?![a-z=])"  # without lower case
     r"|[A-Za-z]*+[^\sA-Za-z|=\[][^\s|=\[]*+(?!=)"  # with a digit or punctuation
     r"|[A-Za-z]++(?= ++[-|] |\|))\s*+"  # before a separator
@@ -20,8 +23,10 @@ _LEVEL = lazy_pattern(
     rf"[-|:>,\]\s]*+(?P<first>(?i:{LEVEL_WORDS}))(?![^\s:|\]])"
     r"|\s*+(?:\d++ ++\d++ (?=. )|(?=./[^\s(:]++ *+[(:]))(?P<letter>[VDIWEF])[ /]"  # logcat
     rf"| \[(?!(?i:{_CAPITALS})\])[\w.-]++\] (?P<labelled>{LEVEL_WORDS})(?=: )"  # winston
+    rf"|\s*+(?P<dotnet>{'|'.join(_OF_DOTNET)})(?=: \S+\[\d++\])"
+    rf"| pid=\d++(?: \w++=\S++)++ (?P<after_pairs>{_CAPITALS})(?=: )"  # Sidekiq
     rf"|\s*+{_PARTS}(?:[A-Za-z]++[\s|]++{_PARTS})??(?:(?:\w++\.)?(?P<capitals>{_CAPITALS})(?![^\s:|/\[\]])"
-    rf"|[\[<] *+(?:\w++:)?(?P<bracketed>(?i:{LEVEL_WORDS})|{_CAPITALS}) *+[\]>])"
+    rf"|[\[<] *+(?:\w++:)?(?P<bracketed>(?i:{LEVEL_WORDS}|information)|{_CAPITALS}) *+[\]>])"
 )
 _LEVEL_BEFORE_TIME = lazy_pattern(rf"\b(?P<word>{_CAPITALS}|{LEVEL_WORDS})\b|\A\[(?P<letter>[DIWEC]) \Z")
 _KLOG = lazy_pattern(r"(?P<letter>[IWEF])\d")
@@ -70,7 +75,7 @@ def preamble_of(line: str, time: str | None) -> Preamble:
         if rest := pattern.match(line, end):
             end = rest.end()
     level = found[found.lastgroup or 0] if found else None
-    return Preamble(level and _LETTERS.get(level, level), end)
+    return Preamble(level and _SPELLED_OUT.get(level, level), end)
 
 
 def message_after(line: str, preamble_end: int, *, keeps_label: bool = True) -> str:
