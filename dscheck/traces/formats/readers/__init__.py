@@ -130,7 +130,7 @@ def choose(source: Source, name: str | None = None, options: ReadOptions = NO_OP
     return _BY_NAME["log"], "log, since no other format matches"
 
 
-def _require_lines_of_text(source: Source) -> None:
+def _require_lines_of_text(source: Source, *, allows_any_json: bool = False) -> None:
     """Refuse a file of unknown format that cannot be a service log either."""
     head = source.head
     if head.startswith("PK\x03\x04"):
@@ -142,7 +142,7 @@ def _require_lines_of_text(source: Source) -> None:
             "decompress it (only gzip, bzip2 and xz are read directly); OpenTelemetry's collector writes text with "
             "`format: json` and no `compression`"
         )
-    elif _MULTILINE_JSON.match(head):
+    elif not allows_any_json and _MULTILINE_JSON.match(head):
         content = "JSON, but not one object per line"
         remedy = f"write one object per line, as `jq -c` does, or pass --from with one of {', '.join(_BY_NAME)}"
     else:
@@ -169,6 +169,7 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
         if (evidence := _BY_NAME[name].looks_like(source.head, source.name)) is not None:
             return _BY_NAME[name], f"{name}, since {evidence}"
     if mapping.detect is not None:
+        _require_lines_of_text(source, allows_any_json=True)  # Its pattern matches any line.
         return _BY_NAME["text"], f"text, as {mapping.file} says"
     if pattern is not None:
         groups = compiled(pattern, Place(source.name, 0), ()).groupindex

@@ -3,7 +3,7 @@
 One key is chosen for the whole file. Choosing per line could give one node two names, or two nodes the same name.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from dscheck.traces.events.history import OPERATION_KINDS
@@ -15,10 +15,8 @@ Records = Sequence[Mapping[str, Any]]
 
 NODE_KEYS = ("node", "nodeid", "nodename", "localmemberid", "memberid", "serverid", "replicaid", "myid")
 _CLIENT_KEYS = ("client", "clientid", "process")
-# The last three are nested names, as the tables of Kibana and Cloud Logging and the attributes of OTLP spell them.
-_POD_KEYS = ("pod", "podname", "kubernetespodname", "resourcelabelspodname", "k8spodname")
 # Nodes may share these, as when they run on one host.
-HOST_KEYS = (*_POD_KEYS, "instance", "instanceid", "hostname", HOST, "host")
+HOST_KEYS = ("pod", "podname", "instance", "instanceid", "hostname", HOST, "host")
 IDENTIFYING_KEYS = frozenset({*NODE_KEYS, *_CLIENT_KEYS})
 LOGGER_KEYS = ("logger", "name", LOGGER)
 SHARED_KEYS = (CONTAINER, FILE, *HOST_KEYS, *LOGGER_KEYS)  # Several threads or processes may write under one of these.
@@ -39,8 +37,6 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
         among_others: the log is one of several files, each of which may belong to one node.
     """
     spelling = {normalized(key): key for record in events for key in record}
-    if names_machine(spelling):
-        spelling["nodename"] = spelling["podname"]
     explicit = [spelling[key] for key in (*NODE_KEYS, CONTAINER) if key in spelling]
     clients = [spelling[key] for key in _CLIENT_KEYS if key in spelling and "node" not in spelling]
     if all("f" in record or "lock" in record for record in events):
@@ -63,11 +59,6 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
             return key
     # A file may mix nodes and name them in an unknown way. Taking it for one node would hide conflicts among them.
     return FILE if among_others and not candidates else None
-
-
-def names_machine(keys: Collection[str]) -> bool:
-    """Return whether `nodename` among some normalized keys is a machine of Kubernetes, as in the JSON of stern."""
-    return all(key in keys for key in ("nodename", "podname", "containername"))
 
 
 def node_candidates(events: Records) -> list[str]:

@@ -527,3 +527,9 @@ def test_quiet_member_is_listed_if_the_named_mapping_has_read_it(name, line, is_
 def test_unrecognized_member_is_advised_the_mapping_of_the_others(tmp_path):
     report = verify(as_files(logs_in(FAILOVERS / "etcd") | {"n4": [QUIET_ETCD]}), tmp_path)
     assert "--mapping etcd" in " ".join(str(report).split())
+
+
+def test_archive_is_no_quiet_member(tmp_path):
+    verify(as_files(logs_in(FAILOVERS / "etcd")), tmp_path)
+    archive = shutil.make_archive(tmp_path / "n4.log", "zip", FAILOVERS / "etcd")
+    assert dscheck.verify([*tmp_path.glob("*.log"), archive], mapping="etcd").exit_code() == 2
