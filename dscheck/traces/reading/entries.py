@@ -35,6 +35,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
     LogRecord,
     StackTraces,
     TextRecord,
+    leading_time,
     parse_line,
     parse_prose,
 )
@@ -448,16 +449,27 @@ def _read_message(entry: LogEntry, envelope: Mapping[str, Any]) -> None:
     record = entry.record
     entry.texts = entry.texts or _texts(entry.text, record)
     entry.heading = (entry.text, record.get(TIME))
+    if entry.inner and _is_whole_line(record[entry.inner[0]], entry.inner[1]):
+        _merge_message(entry, *entry.inner)
+        return
+    if TEXT not in record and TIME not in envelope and not layout_of_keys(tuple(record)).times:
+        _read_preamble_of_message(entry)
     if entry.inner is None:
         return
-    key, inner = entry.inner
-    if _is_whole_line(record[key], inner):
-        _merge_message(entry, key, inner)
-        return
+    _, inner = entry.inner
     # Pairs in prose neither date nor order the entry, and may name another node than its writer.
     entry.wrapper = {**inner, **entry.wrapper}
     if not any(map(names_writer, (*record, *envelope))):
         record.update((name, inner[name]) for name in inner if normalized(name) in NODE_KEYS)
+
+
+def _read_preamble_of_message(entry: LogEntry) -> None:
+    """Date a record that only wraps a line of text, as those of stern do, and give it the level of that line."""
+    message = entry.texts[0]
+    if message is not entry.text and (time := leading_time(message)):
+        entry.record[TIME] = time
+        if level := preamble_of(message, time).level:
+            entry.wrapper = {"level": level, **entry.wrapper}
 
 
 def _continue_entry(entry: LogEntry, heading: str) -> None:

@@ -5,11 +5,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain, islice, tee
 
 from dscheck.traces.durations import NANOSECONDS
+from dscheck.traces.formats.exports.origins import origin_of
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.readers.csv_table import Table, table_in
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import date_text
-from dscheck.traces.formats.service_logs.log_lines import TIME, LogRecord, TextRecord
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, LogRecord, TextRecord
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source
 from dscheck.traces.formats.spans.record import Span
 from dscheck.traces.formats.timestamps import UTC, Timestamp
@@ -23,6 +24,15 @@ _DATE = lazy_pattern(r"\d{1,4}[-/.]\d\d?[-/.]\d{1,4}[T, ]+\d\d?:\d\d\S*(?: \S+)?
 _TIME_OF_DAY = lazy_pattern(r"\d\d?:\d\d|\d{6}\Z")
 _PARTS_OF_DAY = ("year", "month", "date", "day")
 _MESSAGE_COLUMNS = (*MESSAGE_KEYS, "content", "line", "_raw", "textpayload")
+# The nested fields in the downloads of Kibana and Cloud Logging, by their labels for `origin_of`.
+_LABELS = {
+    "kubernetes.pod.name": "pod",
+    "kubernetes.pod_name": "pod",
+    "resource.labels.pod_name": "pod",
+    "resource.labels.instance_id": "instance",
+    "container.name": "container",
+    "host.name": "host",
+}
 _SAMPLE = 100  # rows
 
 
@@ -60,6 +70,7 @@ def _row_entries(source: Source, reader: EntryReader, skipped: SkippedLines) -> 
     """Yield an entry for each row. Its texts are the message, the other cells, and the whole row."""
     table = _table_of(source)
     node = dict(zip(table.fields, table.names, strict=True)).get("node")
+    labels = _label_columns(table)
     limit = csv.field_size_limit(MAX_LINE_BYTES)  # This setting is shared by the whole process.
     try:
         rows = _rows(source, table, skipped)
@@ -73,6 +84,8 @@ def _row_entries(source: Source, reader: EntryReader, skipped: SkippedLines) -> 
             entry.has_message = message in row
             if times and all(name in row for name in times):
                 row[TIME] = " ".join(row[name] for name in times)
+            if labels and (origin := origin_of({label: row.get(name) for label, name in labels.items()}).name):
+                row[CONTAINER] = origin
             reader.complete(entry)
             if entry.time_key == TIME:
                 entry.time_key = "` and `".join(times)
@@ -81,6 +94,12 @@ def _row_entries(source: Source, reader: EntryReader, skipped: SkippedLines) -> 
             yield entry
     finally:
         csv.field_size_limit(limit)
+
+
+def _label_columns(table: Table) -> dict[str, str]:
+    """Return the column of each label of a collector. A host alone is no container."""
+    columns = {_LABELS[field]: name for name in table.names if (field := name.removesuffix(".keyword")) in _LABELS}
+    return {} if columns.keys() == {"host"} else columns
 
 
 def _rows(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tuple[int, TextRecord, str]]:

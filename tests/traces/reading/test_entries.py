@@ -107,7 +107,6 @@ LAYOUTS = {
     "OTLP": otlp({"body": {"stringValue": "elected"}, "attributes": ATTRIBUTES}),
     "OTLP line": otlp({"body": {"stringValue": PAIRS}}),
     "stern": {"message": f"{ISO} {PAIRS}", "nodeName": "h", "namespace": "a", "podName": "NODE", "containerName": "c"},
-    "flattened pod": {"@timestamp": ISO, "host.name": "h", "kubernetes.pod.name": "NODE", "level": "info", **MEMBERS},
     "table": f"time,host,role,term,note\n{ISO},NODE,leader,2,elected",
 }
 
@@ -342,13 +341,71 @@ def test_plain_pairs_agree_with_the_tokenizer():
     assert plain > 200
 
 
+LEADERS = 'event won = "won term {term}" as "role=leader term={term}"\n'
+
+
 @pytest.mark.parametrize(("second", "outcome"), [("n1", "accepted"), ("n2", "rejected")])
 @pytest.mark.parametrize(
-    "header", ["@timestamp,kubernetes.pod.name,message", "timestamp,resource.labels.pod_name,textPayload"]
+    "header",
+    [
+        "@timestamp,host.name,kubernetes.pod.name,message",
+        "@timestamp,host.name,kubernetes.pod_name.keyword,message",
+        "@timestamp,host.name,container.name,message",
+        "timestamp,resource.labels.zone,resource.labels.pod_name,textPayload",
+        "timestamp,resource.labels.zone,resource.labels.instance_id,textPayload",
+        "Time,node_name,pod,Line,namespace",
+    ],
 )
-def test_table_from_a_log_console_has_pods_and_messages(header, second, outcome, tmp_path):
-    rows = [f"2025-03-14T10:00:0{at}Z,{node},won term 2" for at, node in enumerate(["n1", second])]
-    (tmp_path / "download.csv").write_text("\n".join([header, *rows]), "utf-8")
-    rule = 'rule r: forall a, b in won: a.message == "won term 2" and a.node == b.node'
-    (tmp_path / "rules.dsc").write_text(f'event won = "won term"\n{rule}\n', "utf-8")
-    assert dscheck.verify(tmp_path / "download.csv", rules=tmp_path / "rules.dsc").outcome == outcome
+@pytest.mark.parametrize("pages", [1, 2])
+def test_downloaded_table_names_the_pod_and_not_its_machine(header, pages, second, outcome, tmp_path):
+    steps = [("h", "n3", 1), ("g", "n1", 2), ("g", second, 2)]
+    rows = [f"2025-03-14T10:00:0{at}Z,{host},{pod},won term {term}" for at, (host, pod, term) in enumerate(steps)]
+    files = [tmp_path / name for name in ("first.csv", "later.csv")[:pages]]
+    for file, own in zip(files, [rows] if pages == 1 else [rows[:2], rows[2:]], strict=True):
+        file.write_text("".join([f"{header}\n", *(row + ",shop" * ("namespace" in header) + "\n" for row in own)]))
+    rule = 'rule r: forall e in won: e.message != "" and e.term > 0\n'
+    (tmp_path / "rules.dsc").write_text(LEADERS + rule, "utf-8")
+    assert dscheck.verify(files, rules=tmp_path / "rules.dsc").outcome == outcome
+
+
+def stern(*steps: tuple[str, str, str, str]) -> str:
+    keys = ("nodeName", "namespace", "podName", "message")
+    return "".join(json.dumps(dict(zip(keys, step, strict=True), containerName="db")) + "\n" for step in steps)
+
+
+@pytest.mark.parametrize("rules", ["", 'event won = "term={term}" as "role=leader term={term}"\n'])
+@pytest.mark.parametrize(
+    ("first", "second", "outcome"),
+    [
+        (("h", "shop", "db-0", ""), ("h", "shop", "db-1", ""), "rejected"),
+        (("h", "shop", "db-0", ""), ("g", "shop", "db-0", ""), "accepted"),
+        (("h", "east", "db-0", ""), ("g", "west", "db-0", ""), "rejected"),
+        (("h", "shop", "db-0", " replica_id=1"), ("h", "shop", "db-0", " replica_id=2"), "rejected"),
+    ],
+)
+def test_pod_replaces_the_machine_of_kubernetes(first, second, outcome, rules, tmp_path):
+    steps = [(("f", "shop", "db-2", first[3].replace("1", "3")), 1), (first, 2), (second, 2)]
+    (tmp_path / "all.json").write_text(stern(*((*one[:3], f"role=leader term={term}{one[3]}") for one, term in steps)))
+    (tmp_path / "rules.dsc").write_text(rules, "utf-8")
+    options = {"rules": tmp_path / "rules.dsc"} if rules else {}
+    assert dscheck.verify(tmp_path / "all.json", **options).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("formula", "outcome"),
+    [
+        ('forall a in taken: a.node == "db-0"', "accepted"),
+        ("forall a in taken, b in done: a -> b and b.ts - a.ts < 5s", "accepted"),
+        ("forall a in taken, b in done: b.ts - a.ts < 3s", "rejected"),
+        ('forall e in lines: e.level != "ERROR"', "rejected"),
+        ('forall e in taken: e.level != "ERROR"', "accepted"),
+    ],
+)
+def test_record_without_a_time_has_that_of_its_message(formula, outcome, tmp_path):
+    messages = {
+        "db-0": "2025-03-14T10:00:01.000Z INFO job 7 taken",
+        "db-1": "2025-03-14T10:00:05.000Z ERROR job 7 done",
+    }
+    (tmp_path / "all.json").write_text(stern(*(("h", "shop", *item) for item in messages.items())))
+    (tmp_path / "rules.dsc").write_text(f"{JOBS}rule r: {formula}\n", "utf-8")
+    assert dscheck.verify(tmp_path / "all.json", rules=tmp_path / "rules.dsc").outcome == outcome

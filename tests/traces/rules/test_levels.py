@@ -59,6 +59,7 @@ CASES = {
     "Monolog": (CLEAN, records(400, message="lost", level_name="ERROR", channel="app"), "rejected"),
     "failure of .NET": (CLEAN, "info: Shop.Pay[0] ;       paid ; fail: Shop.Pay[0] ;       lost", "rejected"),
     "debugging of .NET": (CLEAN, "info: Shop.Pay[0] ;       paid ; dbug: Shop.Pay[0] ;       idle", "accepted"),
+    "dated failure of .NET": (CLEAN, "[@1] fail: Shop.Pay[0] lost", "rejected"),
     "failure in prose": (CLEAN, "fail: try again", "incomplete"),
     "ClickHouse": (HARMLESS, "@1 [ 48 ] {} <Information> Application: ready", "accepted"),
     "error of ClickHouse": (HARMLESS, "@1 [ 48 ] {} <Error> Application: lost", "rejected"),

@@ -23,7 +23,7 @@ _LEVEL = lazy_pattern(
     rf"[-|:>,\]\s]*+(?P<first>(?i:{LEVEL_WORDS}))(?![^\s:|\]])"
     r"|\s*+(?:\d++ ++\d++ (?=. )|(?=./[^\s(:]++ *+[(:]))(?P<letter>[VDIWEF])[ /]"  # logcat
     rf"| \[(?!(?i:{_CAPITALS})\])[\w.-]++\] (?P<labelled>{LEVEL_WORDS})(?=: )"  # winston
-    rf"|\s*+(?P<dotnet>{'|'.join(_OF_DOTNET)})(?=: \S+\[\d++\])"
+    rf"|[\]\s]*+(?P<dotnet>{'|'.join(_OF_DOTNET)})(?=: \S+\[\d++\])"
     rf"| pid=\d++(?: \w++=\S++)++ (?P<after_pairs>{_CAPITALS})(?=: )"  # Sidekiq
     rf"|\s*+{_PARTS}(?:[A-Za-z]++[\s|]++{_PARTS})??(?:(?:\w++\.)?(?P<capitals>{_CAPITALS})(?![^\s:|/\[\]])"
     rf"|[\[<] *+(?:\w++:)?(?P<bracketed>(?i:{LEVEL_WORDS}|information)|{_CAPITALS}) *+[\]>])"

@@ -3,7 +3,7 @@
 One key is chosen for the whole file. Choosing per line could give one node two names, or two nodes the same name.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from dscheck.traces.events.history import OPERATION_KINDS
@@ -15,8 +15,11 @@ Records = Sequence[Mapping[str, Any]]
 
 NODE_KEYS = ("node", "nodeid", "nodename", "localmemberid", "memberid", "serverid", "replicaid", "myid")
 _CLIENT_KEYS = ("client", "clientid", "process")
+POD_KEYS = ("pod", "podname")
+MACHINE = "nodename"  # in the labels of a pod
+NAMESPACE = "namespace"
 # Nodes may share these, as when they run on one host.
-HOST_KEYS = ("pod", "podname", "instance", "instanceid", "hostname", HOST, "host")
+HOST_KEYS = (*POD_KEYS, "instance", "instanceid", "hostname", HOST, "host")
 IDENTIFYING_KEYS = frozenset({*NODE_KEYS, *_CLIENT_KEYS})
 LOGGER_KEYS = ("logger", "name", LOGGER)
 SHARED_KEYS = (CONTAINER, FILE, *HOST_KEYS, *LOGGER_KEYS)  # Several threads or processes may write under one of these.
@@ -38,6 +41,9 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
     """
     spelling = {normalized(key): key for record in events for key in record}
     explicit = [spelling[key] for key in (*NODE_KEYS, CONTAINER) if key in spelling]
+    if pod := _pod_on_machine(events, spelling):
+        explicit.remove(spelling[MACHINE])
+        explicit.append(pod)
     clients = [spelling[key] for key in _CLIENT_KEYS if key in spelling and "node" not in spelling]
     if all("f" in record or "lock" in record for record in events):
         explicit = clients + explicit
@@ -59,6 +65,20 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
             return key
     # A file may mix nodes and name them in an unknown way. Taking it for one node would hide conflicts among them.
     return FILE if among_others and not candidates else None
+
+
+def has_pod_labels(keys: Collection[str]) -> bool:
+    """Return whether some normalized keys are labels of a Kubernetes pod, as stern and Promtail write them."""
+    return MACHINE in keys and NAMESPACE in keys and any(key in keys for key in POD_KEYS)
+
+
+def _pod_on_machine(events: Records, spelling: Mapping[str, str]) -> str | None:
+    """Return the key of the pod among such labels, unless two namespaces have a pod of one name."""
+    if not has_pod_labels(spelling):
+        return None
+    key = next(spelling[name] for name in POD_KEYS if name in spelling)
+    pods = {(str(event.get(spelling[NAMESPACE])), str(event.get(key))) for event in events}
+    return key if len(pods) == len({name for _, name in pods}) else None
 
 
 def node_candidates(events: Records) -> list[str]:

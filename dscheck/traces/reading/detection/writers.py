@@ -4,14 +4,24 @@ A *writer* is all that may name the node of an entry, as pairs of a key and a va
 """
 
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from dscheck.traces.events.history import OPERATION_KINDS
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, TEXT
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import normalized
-from dscheck.traces.reading.detection.node_keys import HOST_KEYS, IDENTIFYING_KEYS, LOGGER_KEYS, NODE_KEYS, node_key
+from dscheck.traces.reading.detection.node_keys import (
+    HOST_KEYS,
+    IDENTIFYING_KEYS,
+    LOGGER_KEYS,
+    MACHINE,
+    NAMESPACE,
+    NODE_KEYS,
+    POD_KEYS,
+    has_pod_labels,
+    node_key,
+)
 
 Writer = tuple[tuple[str, str], ...]
 GIVEN = "@given"  # the key of a node or a time that a template or a mapping gives
@@ -34,9 +44,10 @@ class Nodes(NamedTuple):
     keys: list[str]
 
 
-def writer_keys(keys: Iterable[str]) -> tuple[str, ...]:
+def writer_keys(keys: Collection[str]) -> tuple[str, ...]:
     """Return the keys of a record that `node_key` may depend on."""
-    return tuple(key for key in keys if normalized(key) in _NAMES or key in LOGGER_KEYS or key in _OF_CLIENTS)
+    names = _NAMES | {NAMESPACE} if has_pod_labels(set(map(normalized, keys))) else _NAMES
+    return tuple(key for key in keys if normalized(key) in names or key in LOGGER_KEYS or key in _OF_CLIENTS)
 
 
 def writer_of(record: Mapping[str, Any], keys: Iterable[str]) -> Writer:
@@ -134,4 +145,6 @@ def _own_name(record: Mapping[str, str], chosen: str) -> str:
     if chosen in record and normalized(chosen) in IDENTIFYING_KEYS:
         return chosen
     keys = [key for key in record if normalized(key) in NODE_KEYS]
+    if chosen in record and normalized(chosen) in POD_KEYS:
+        keys = [key for key in keys if normalized(key) != MACHINE]
     return min(keys, key=lambda key: NODE_KEYS.index(normalized(key)), default="")
