@@ -137,7 +137,7 @@ def in_order_of_time(
     A node that records `seq` keeps it. A log is not reversed if all events do, or if it declares an order.
 
     Args:
-        keeps_direction: the reader has already put the oldest line first.
+        keeps_direction: the reader has already put the oldest line first, or the times cannot show the direction.
 
     Raises:
         TraceError: the header asks for sorting, and an event has no timestamp.

@@ -60,6 +60,11 @@ class Timing:
     is_mixed: bool = False
     facts: tuple[Fact, ...] = ()
 
+    @property
+    def mixes_periods(self) -> bool:
+        """Whether a node omits the year or the day on some lines only, as klog does beside zap. Those seem older."""
+        return any(base.period and MIXED_AT in base.scale for base in self.bases.values())
+
 
 @record
 class _Source:

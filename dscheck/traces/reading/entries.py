@@ -54,7 +54,7 @@ from dscheck.traces.reading.detection.log_fields import (
     normalized,
     prefer_date_to_duration,
 )
-from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS
+from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, has_pod_labels
 from dscheck.traces.reading.detection.writers import GIVEN, Writer, writer_keys, writer_of
 from dscheck.traces.reading.inner_lines import add_nested_host, inner_line, is_event_within, merged
 from dscheck.traces.reading.line_times import leading_time_key
@@ -83,6 +83,7 @@ class Layout(NamedTuple):
 
     Attributes:
         needs_native: a key may order events, or affect the time.
+        is_of_pod: a collector has added the labels of a pod.
     """
 
     messages: tuple[str, ...]
@@ -91,6 +92,7 @@ class Layout(NamedTuple):
     writer: tuple[str, ...]
     fields: tuple[str, ...]
     needs_native: bool
+    is_of_pod: bool
 
 
 @lru_cache(maxsize=4096)
@@ -106,6 +108,7 @@ def layout_of_keys(keys: tuple[str, ...]) -> Layout:
         writer=writer_keys(keys),
         fields=tuple(key for key in keys if not key.startswith("@")),
         needs_native=affects_time or any(key.partition(".")[0] in ORDER_KEYS for key in keys),
+        is_of_pod=has_pod_labels(set(map(normalized, keys))),
     )
 
 
@@ -452,8 +455,10 @@ def _read_message(entry: LogEntry, envelope: Mapping[str, Any]) -> None:
     if entry.inner and _is_whole_line(record[entry.inner[0]], entry.inner[1]):
         _merge_message(entry, *entry.inner)
         return
-    if TEXT not in record and TIME not in envelope and not layout_of_keys(tuple(record)).times:
-        _read_preamble_of_message(entry)
+    if TEXT not in record and TIME not in envelope:
+        layout = layout_of_keys(tuple(record))
+        if layout.is_of_pod and not layout.times:
+            _read_preamble_of_message(entry)
     if entry.inner is None:
         return
     _, inner = entry.inner
@@ -466,7 +471,8 @@ def _read_message(entry: LogEntry, envelope: Mapping[str, Any]) -> None:
 def _read_preamble_of_message(entry: LogEntry) -> None:
     """Date a record that only wraps a line of text, as those of stern do, and give it the level of that line."""
     message = entry.texts[0]
-    if message is not entry.text and (time := leading_time(message)):
+    time = None if message is entry.text else leading_time(message)
+    if time and ":" in time:  # A bare number may be an id.
         entry.record[TIME] = time
         if level := preamble_of(message, time).level:
             entry.wrapper = {"level": level, **entry.wrapper}

@@ -28,11 +28,15 @@ _MESSAGE_COLUMNS = (*MESSAGE_KEYS, "content", "line", "_raw", "textpayload")
 _LABELS = {
     "kubernetes.pod.name": "pod",
     "kubernetes.pod_name": "pod",
+    "k8s.pod.name": "pod",
     "resource.labels.pod_name": "pod",
     "resource.labels.instance_id": "instance",
     "container.name": "container",
     "host.name": "host",
+    "host": "host",
+    "hostname": "host",
 }
+_ABSENT = "-"  # in a cell of Kibana
 _SAMPLE = 100  # rows
 
 
@@ -84,7 +88,8 @@ def _row_entries(source: Source, reader: EntryReader, skipped: SkippedLines) -> 
             entry.has_message = message in row
             if times and all(name in row for name in times):
                 row[TIME] = " ".join(row[name] for name in times)
-            if labels and (origin := origin_of({label: row.get(name) for label, name in labels.items()}).name):
+            given = {label: row[name] for label, name in labels.items() if row.get(name, _ABSENT) != _ABSENT}
+            if given and (origin := origin_of(given).name):
                 row[CONTAINER] = origin
             reader.complete(entry)
             if entry.time_key == TIME:

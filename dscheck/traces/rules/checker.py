@@ -27,7 +27,7 @@ from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, as_
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import Numbers, np
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import TimeBase, Trace
 from dscheck.traces.events.packed_events import marks_of, packed, times_of
 from dscheck.traces.finding import (
     OFFENDERS,
@@ -43,7 +43,7 @@ from dscheck.traces.finding import (
 )
 from dscheck.traces.formats.readers import SPANS
 from dscheck.traces.formats.time_bases import MIXED_AT, has_plain_times, scale_name, time_bases_of
-from dscheck.traces.formats.timestamps import TimeDefaults
+from dscheck.traces.formats.timestamps import NO_YEAR, TimeDefaults
 from dscheck.traces.rules.absent_strings import absent_strings
 from dscheck.traces.rules.bounds import Truth
 from dscheck.traces.rules.columns import Log, Order
@@ -174,6 +174,10 @@ class RuleChecker:
         event = self.trace.events[at]
         problem = f"The time runs backwards at {event.place}, so the file may mix several nodes."
         remedy = "Capture `{node}` in the templates, log a `node` field, or pass --order total to trust the lines."
+        scale = self.trace.time_bases.get(event.node, TimeBase()).scale
+        if MIXED_AT in scale and NO_YEAR in scale:
+            problem = f"The time seems to run backwards at {event.place}, since only some timestamps have a year."
+            remedy = "Pass --year."
         if _ClaimCheck(self, log, name, claim).finding().outcome is finding.outcome:
             note = f"{problem} The order of the lines and that of the timestamps give the same result."
             return assuming(finding, Assumption(AssumptionKind.ORDER, note))

@@ -29,7 +29,7 @@ from dscheck.traces.formats.sources import Source, open_source
 from dscheck.traces.formats.time_bases import timing_of
 from dscheck.traces.input_files import group_rotations, has_several_logs
 from dscheck.traces.reading.detection.log_fields import normalized
-from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, SHARED_KEYS
+from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, SHARED_KEYS, has_pod_labels
 from dscheck.traces.reading.detection.system_logs import recognized_mappings
 from dscheck.traces.reading.detection.writers import FIRST_WORD, GIVEN, nodes_of
 from dscheck.traces.reading.log_formats import LOG_FORMATS
@@ -189,7 +189,8 @@ class RuleReader:
             note = f"The field `seq` is taken to order events, against the lines at {Place(source.name, line)}."
             skipped.assume(Assumption(AssumptionKind.READING, note, EVERY_SUBJECT))
         header = mapping.header(TraceHeader(options.order or "per-node", unit=timing.unit), None, options.order)
-        ordered, facts = in_order_of_time(timing.events, table.builder, header, keeps_direction=form == "journald")
+        keeps_direction = form == "journald" or timing.mixes_periods
+        ordered, facts = in_order_of_time(timing.events, table.builder, header, keeps_direction=keeps_direction)
         ordered, notes = with_names(ordered, header.nodes, source.name, among_others=options.among_others)
         header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(ordered)))))
         trace = Trace(source.name, form, why, header, packed(ordered), (*timing.notes, *notes), time_bases=timing.bases)
@@ -222,8 +223,9 @@ class RuleReader:
         keys = list(dict.fromkeys(nodes.keys))
         if FILE in keys:
             self.file_nodes.add(file_node)
-        for node, key in zip(nodes.names, nodes.keys, strict=True):
-            if normalized(key) not in _OF_SEPARATE_OUTPUTS or (form in ("csv", "export") and key != GIVEN):
+        for writer, node, key in zip(writers, nodes.names, nodes.keys, strict=True):
+            is_collected = form in ("csv", "export") or has_pod_labels({normalized(name) for name, _ in writer})
+            if normalized(key) not in _OF_SEPARATE_OUTPUTS or (is_collected and key != GIVEN):
                 self.shared_outputs[file, node] = file_node
         sources = {"node": keys, "time": list(filter(None, found.time_keys))}
         sources |= {part: list(own) for part, own in found.part_keys.items()}

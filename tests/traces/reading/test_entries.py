@@ -353,7 +353,8 @@ LEADERS = 'event won = "won term {term}" as "role=leader term={term}"\n'
         "@timestamp,host.name,container.name,message",
         "timestamp,resource.labels.zone,resource.labels.pod_name,textPayload",
         "timestamp,resource.labels.zone,resource.labels.instance_id,textPayload",
-        "Time,node_name,pod,Line,namespace",
+        "@timestamp,host.name,k8s.pod.name,message",
+        "Time,node_name,pod,Line,namespace,container",
     ],
 )
 @pytest.mark.parametrize("pages", [1, 2])
@@ -362,7 +363,7 @@ def test_downloaded_table_names_the_pod_and_not_its_machine(header, pages, secon
     rows = [f"2025-03-14T10:00:0{at}Z,{host},{pod},won term {term}" for at, (host, pod, term) in enumerate(steps)]
     files = [tmp_path / name for name in ("first.csv", "later.csv")[:pages]]
     for file, own in zip(files, [rows] if pages == 1 else [rows[:2], rows[2:]], strict=True):
-        file.write_text("".join([f"{header}\n", *(row + ",shop" * ("namespace" in header) + "\n" for row in own)]))
+        file.write_text("".join([f"{header}\n", *(row + ",shop,db" * ("namespace" in header) + "\n" for row in own)]))
     rule = 'rule r: forall e in won: e.message != "" and e.term > 0\n'
     (tmp_path / "rules.dsc").write_text(LEADERS + rule, "utf-8")
     assert dscheck.verify(files, rules=tmp_path / "rules.dsc").outcome == outcome
@@ -409,3 +410,48 @@ def test_record_without_a_time_has_that_of_its_message(formula, outcome, tmp_pat
     (tmp_path / "all.json").write_text(stern(*(("h", "shop", *item) for item in messages.items())))
     (tmp_path / "rules.dsc").write_text(f"{JOBS}rule r: {formula}\n", "utf-8")
     assert dscheck.verify(tmp_path / "all.json", rules=tmp_path / "rules.dsc").outcome == outcome
+
+
+TAKEN_FIRST = "forall b in done: exists a in taken: a.id == b.id and a -> b"
+ONE_WRITER = "forall a, b in taken: a.node == b.node"
+MIXED = "2025-03-14T10:00:01Z job 7 {}\nI0314 10:00:02.204000       1 main.go:12] job 7 {}\n"
+ROWS = "2025-03-14T10:00:01Z,{},vm1,job 7 taken\n2025-03-14T10:00:02Z,{},vm2,job 7 taken\n"
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "formula", "outcome"),
+    [
+        ("app.log", MIXED.format("taken node=a", "done node=a"), TAKEN_FIRST, "accepted"),
+        ("app.log", MIXED.format("done node=a", "taken node=a"), TAKEN_FIRST, "rejected"),
+        ("app.log", stern(("h", "a", "p", "job 7 taken"), ("h", "a", "q", "job 7 done")), TAKEN_FIRST, "accepted"),
+        ("app.log", stern(("h", "a", "p", "job 7 done"), ("h", "a", "q", "job 7 taken")), TAKEN_FIRST, "rejected"),
+        *(
+            ("app.log", text, "forall a in taken, b in done: b.ts - a.ts < 9s", "unknown")
+            for messages in [("job 1741946401000 taken", "job 1741946401000 done")]
+            for text in (
+                "".join(json.dumps({"level": "info", "message": one}) + "\n" for one in messages),
+                stern(*(("h", "a", "p", one) for one in messages)),
+            )
+        ),
+        ("app.log", "".join(f"job 7 taken nodeName={at} namespace=a pod=p\n" for at in "gh"), ONE_WRITER, "rejected"),
+        ("a.csv", "@timestamp,kubernetes.pod.name,host.name,message\n" + ROWS.format("-", "-"), ONE_WRITER, "rejected"),
+        ("a.csv", "@timestamp,container.name,host,message\n" + ROWS.format("db", "db"), ONE_WRITER, "rejected"),
+    ],
+    ids=[
+        *(f"{case} {order}" for case in ("klog after a date", "pods without times") for order in ("in order", "late")),
+        *("id like a time", "id like a time in a pod", "pod as a subject", "empty pod", "container on two hosts"),
+    ],
+)
+def test_node_time_and_direction_are_not_guessed_from_data(name, text, formula, outcome, tmp_path):
+    (tmp_path / name).write_text(text, "utf-8")
+    (tmp_path / "rules.dsc").write_text(f"{JOBS}rule r: {formula}\n", "utf-8")
+    report = dscheck.verify(tmp_path / name, rules=tmp_path / "rules.dsc")
+    assert report.outcome == outcome, str(report)
+
+
+def test_klog_beside_dates_is_decided_by_the_advised_year(tmp_path):
+    (log := tmp_path / "app.log").write_text(MIXED.format("taken", "done"), "utf-8")
+    (rules := tmp_path / "rules.dsc").write_text(f"{JOBS}rule r: {TAKEN_FIRST}\n", "utf-8")
+    report = dscheck.verify(log, rules=rules)
+    assert (report.outcome, "--year" in str(report)) == ("unknown", True)
+    assert dscheck.verify(log, rules=rules, year=2025).outcome == "accepted"

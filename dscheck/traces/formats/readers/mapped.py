@@ -209,7 +209,7 @@ class MappedReader:
                 self.skipped.doubt(place.line, problem, Cause.ORDER)
         declared = self._header(TraceHeader(order, unit=timing.unit))
         events, order_facts = in_order_of_time(
-            timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL
+            timing.events, self._builder, declared, keeps_direction=format_name == JOURNAL or timing.mixes_periods
         )
         events, clock_notes = with_names(events, declared.nodes, self._file, among_others=options.among_others)
         inferred = replace(header_of(events, declared.order, options), unit=timing.unit)

@@ -18,6 +18,8 @@ _CLIENT_KEYS = ("client", "clientid", "process")
 POD_KEYS = ("pod", "podname")
 MACHINE = "nodename"  # in the labels of a pod
 NAMESPACE = "namespace"
+_CONTAINER_KEYS = ("container", "containername")
+LABELS_OF_POD = frozenset({NAMESPACE, *_CONTAINER_KEYS})  # beside those that may name a node
 # Nodes may share these, as when they run on one host.
 HOST_KEYS = (*POD_KEYS, "instance", "instanceid", "hostname", HOST, "host")
 IDENTIFYING_KEYS = frozenset({*NODE_KEYS, *_CLIENT_KEYS})
@@ -68,8 +70,13 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
 
 
 def has_pod_labels(keys: Collection[str]) -> bool:
-    """Return whether some normalized keys are labels of a Kubernetes pod, as stern and Promtail write them."""
-    return MACHINE in keys and NAMESPACE in keys and any(key in keys for key in POD_KEYS)
+    """Return whether some normalized keys are all the labels that stern and Promtail add to the line of a pod.
+
+    An agent on a machine logs fewer of them about the pod that it handles.
+    """
+    if MACHINE not in keys or NAMESPACE not in keys:
+        return False
+    return any(key in keys for key in POD_KEYS) and any(key in keys for key in _CONTAINER_KEYS)
 
 
 def _pod_on_machine(events: Records, spelling: Mapping[str, str]) -> str | None:

@@ -14,9 +14,9 @@ from dscheck.traces.reading.detection.log_fields import normalized
 from dscheck.traces.reading.detection.node_keys import (
     HOST_KEYS,
     IDENTIFYING_KEYS,
+    LABELS_OF_POD,
     LOGGER_KEYS,
     MACHINE,
-    NAMESPACE,
     NODE_KEYS,
     POD_KEYS,
     has_pod_labels,
@@ -46,7 +46,7 @@ class Nodes(NamedTuple):
 
 def writer_keys(keys: Collection[str]) -> tuple[str, ...]:
     """Return the keys of a record that `node_key` may depend on."""
-    names = _NAMES | {NAMESPACE} if has_pod_labels(set(map(normalized, keys))) else _NAMES
+    names = _NAMES | LABELS_OF_POD if has_pod_labels(set(map(normalized, keys))) else _NAMES
     return tuple(key for key in keys if normalized(key) in names or key in LOGGER_KEYS or key in _OF_CLIENTS)
 
 
