@@ -177,6 +177,10 @@ def verify(
     ignore_results: str | Iterable[str] = (),
     delivery: Iterable[str] = (),
     gaps: bool = False,
+    complete: bool = False,
+    finished: bool = False,
+    durations: bool = False,
+    slack: Duration | None = None,
     skew: Duration | None = None,
     drift_ppm: int | None = None,
     delay_min: Duration | None = None,
@@ -232,6 +236,10 @@ def verify(
         delivery: guarantees to require (`fifo`, `causal`, `lossless`, `single-consumer`), or `duplicates` to allow
             those.
         gaps: events may be missing anywhere, as in a sampled log.
+        complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
+        finished: the run came to rest, and the logs hold all of it, so its end is checked. It implies `complete`.
+        durations: the timestamps must fit the durations of the spec.
+        slack: with `durations`, how much a logged interval may differ from the spec's; by default `"100ms"`.
         skew: the maximum offset of a clock from real time. Like the delays and the lease, it is a `timedelta`, a string
             such as `"50ms"`, or an integer in the unit of the trace.
         drift_ppm: the maximum drift of a clock, in parts per million.
@@ -285,6 +293,10 @@ def verify(
         workload=workload,
         initial=initial,
         gaps=gaps,
+        complete=complete,
+        finished=finished,
+        check_durations=durations,
+        slack=slack,
         strict_null=strict_null,
         ignored_results=names_in(ignore_results),
         delivery=names_in(delivery),

@@ -105,7 +105,6 @@ _CHECK_OPTIONS = (
         type=click.Choice(DELIVERY_WORDS),
         help="Require FIFO, causal or lossless delivery or a single consumer, or allow duplicates.",
     ),
-    click.option("--gaps", is_flag=True, help="Events may be missing anywhere, as in a sampled log."),
     _duration_option("--skew", "Maximum offset of a clock from real time."),
     click.option(
         "--drift-ppm", type=click.IntRange(0, 999_999), metavar="N", help="Maximum clock drift, in parts per million."
@@ -119,6 +118,17 @@ _CHECK_OPTIONS = (
         metavar="EVENT EVENT",
         help="Only check whether the first event can precede the second. An event is :LINE, NODE#NUMBER or its action.",
     ),
+)
+_RUN_OPTIONS = (
+    click.option("--gaps", is_flag=True, help="Events may be missing anywhere, as in a sampled log."),
+    click.option("--complete", is_flag=True, help="No log was cut at its start."),
+    click.option(
+        "--finished",
+        is_flag=True,
+        help="The run came to rest, and the logs hold all of it: check its end, with the spec's `final`.",
+    ),
+    click.option("--durations", is_flag=True, help="The program uses the spec's durations: check its timestamps."),
+    _duration_option("--slack", "With --durations, how much an interval may differ from the spec's.  [default: 100ms]"),
 )
 _LIMIT_OPTIONS = (
     timeout_option("Stop after S seconds in total, including reading. Undecided checks are unknown."),
@@ -144,13 +154,14 @@ _BOUNDS = ("skew", "drift_ppm", "delay_min", "delay_max", "lease")
     headings={
         "--spec": "Conformance to a spec",
         "--rules": "Checks",
+        "--gaps": "What you know about the run",
         "--from": "Reading",
         "--timeout": "Limits",
         "--format": "Output",
     },
 )
 @click.argument("traces", nargs=-1, metavar="TRACE...", type=click.Path())
-@with_options(*_SPEC_OPTIONS, *_CHECK_OPTIONS, *READING_OPTIONS, *_LIMIT_OPTIONS, *_OUTPUT_OPTIONS)
+@with_options(*_SPEC_OPTIONS, *_CHECK_OPTIONS, *_RUN_OPTIONS, *READING_OPTIONS, *_LIMIT_OPTIONS, *_OUTPUT_OPTIONS)
 def verify(traces: tuple[str, ...], **flags: Any) -> int:
     """\b
     dscheck examples centralized_lock
@@ -232,6 +243,10 @@ def _verify_options(flags: Mapping[str, Any]) -> VerifyOptions:
         initial=UNSET if flags["initial"] is None else initial_value(flags["initial"]),
         delivery=flags["delivery"],
         gaps=flags["gaps"],
+        complete=flags["complete"],
+        finished=flags["finished"],
+        check_durations=flags["durations"],
+        slack=flags["slack"],
         strict_null=flags["strict_null"],
         ignored_results=flags["ignored_results"],
         max_memory=flags["max_memory"],

@@ -1,6 +1,7 @@
 """Test assertions about specs, traces and histories. Failure messages match the command line's output."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from os import PathLike, fspath
 from pathlib import Path
@@ -21,7 +22,11 @@ from dscheck.results.counterexample import Counterexample
 from dscheck.results.verdict import EXIT_INTERRUPTED, CheckResult, FileResult, Outcome, Report
 from dscheck.testing.assumption_log import log_assumptions
 from dscheck.traces.durations import Duration
+from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceOutcome
+from dscheck.traces.formats.header_fields import resolve_spec_path
+from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.input_files import trace_files
 from dscheck.traces.options import UNSET, IsolationLevel, VerifyOptions
 from dscheck.traces.runner import verification as trace_verification
 from dscheck.traces.trace_inputs import TraceLike, trace_sources
@@ -221,6 +226,11 @@ def assert_conforms(
     words: Mapping[str, str] | None = None,
     processes: Mapping[str, str] | None = None,
     rules: str | PathLike[str] | Setting | None = None,
+    complete: Setting | None = None,
+    finished: Setting | None = None,
+    durations: Setting | None = None,
+    slack: Duration | None = None,
+    skew: Duration | None = None,
     timeout: float | None = None,
     **constants: Setting,
 ) -> TraceReport:
@@ -240,8 +250,14 @@ def assert_conforms(
         processes: maps node names in the trace to process names in the spec.
         rules: a rule file that the trace must satisfy, or whose events say with `as` what its lines mean. Without
             `spec`, this is `assert_rules`.
+        complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
+        finished: the run came to rest, and the logs hold all of it, so its end is checked. It implies `complete`.
+        durations: the timestamps must fit the durations of the spec.
+        slack: with `durations`, how much a logged interval may differ from the spec's; by default `"100ms"`.
+        skew: the maximum offset of a clock from real time, such as `"50ms"`.
         timeout: time limit in seconds. Reaching it fails the assertion.
-        constants: overrides of the spec's constants.
+        constants: overrides of the spec's constants. If the spec has a constant named `complete`, `finished`,
+            `durations`, `slack` or `skew`, that keyword sets the constant; `verify` takes both.
 
     Raises:
         AssertionError: the trace is rejected or the result is unknown.
@@ -250,6 +266,12 @@ def assert_conforms(
     # A spec may have a constant named `rules`, whose value is never a path.
     if isinstance(rules, int) or (isinstance(rules, str) and not {".", "/"} & {*rules} and not Path(rules).is_file()):
         constants, rules = {**constants, "rules": rules}, None
+    sources, _ = trace_sources(trace, ReadOptions())
+    keywords = {"complete": complete, "finished": finished, "durations": durations, "slack": slack, "skew": skew}
+    given: dict[str, Any] = {name: value for name, value in keywords.items() if value is not None}
+    if given:
+        for name in sorted(given.keys() & _constant_names(spec, sources)):
+            constants[name] = given.pop(name)
     options = VerifyOptions(
         checks=("conformance",) if rules is None or spec is not None else (),
         rules=None if rules is None else fspath(rules),
@@ -261,13 +283,45 @@ def assert_conforms(
         ignored=names_in(ignored),
         words=words or {},
         processes=processes or {},
+        complete=bool(given.get("complete")),
+        finished=bool(given.get("finished")),
+        check_durations=bool(given.get("durations")),
+        slack=given.get("slack"),
+        skew=given.get("skew"),
         timeout=timeout,
     )
-    return _assert_accepted(trace, options)
+    return _assert_sources_accepted(sources, options)
+
+
+def _constant_names(spec: str | PathLike[str] | None, sources: Sequence[str | Trace]) -> set[str]:
+    """Return the names of the constants of `spec`, or else of the specs that the headers name."""
+    names: set[str] = set()
+    paths = set(_specs_in_headers(sources)) if spec is None else {fspath(spec)}
+    for path in paths:
+        with suppress(SpecError, OSError):  # The verification reports it.
+            names.update(read_spec(SourceFile.read(Path(path))).constants)
+    return names
+
+
+def _specs_in_headers(sources: Sequence[str | Trace]) -> Iterator[str]:
+    from dscheck.testing.pytest_support.expected_trace import WrongSidecar, headers_in
+
+    headers = [(source.name, source.header) for source in sources if isinstance(source, Trace)]
+    for file in trace_files([source for source in sources if isinstance(source, str)]):
+        if Path(file).is_file():  # A pipe can be read only once.
+            with suppress(WrongSidecar):
+                headers += [(file, header) for header in headers_in(file, None, ReadOptions())]
+    return (resolve_spec_path(file, header.spec) for file, header in headers if header.spec)
 
 
 def assert_rules(
-    trace: TraceLike, rules: str | PathLike[str], *, skew: Duration | None = None, timeout: float | None = None
+    trace: TraceLike,
+    rules: str | PathLike[str],
+    *,
+    complete: bool = False,
+    finished: bool = False,
+    skew: Duration | None = None,
+    timeout: float | None = None,
 ) -> TraceReport:
     """Assert that a log or a recorded trace satisfies the rules of a rule file.
 
@@ -277,6 +331,8 @@ def assert_rules(
         trace: a file, trace or recorder; a list of those, which are one run; event records; or pytest's `caplog`,
             or a list of `logging.LogRecord`.
         rules: the rule file. If its events have an `as`, the built-in checks that apply to them must accept too.
+        complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
+        finished: the run came to rest, and the logs hold all of it, so its end is checked. It implies `complete`.
         skew: the maximum offset of a clock from real time, such as `"50ms"`.
         timeout: time limit in seconds. Reaching it fails the assertion.
 
@@ -284,24 +340,31 @@ def assert_rules(
         AssertionError: a rule is violated or its result is unknown.
     """
     __tracebackhide__ = True
-    return _assert_accepted(trace, VerifyOptions(rules=fspath(rules), skew=skew, timeout=timeout))
+    options = VerifyOptions(rules=fspath(rules), complete=complete, finished=finished, skew=skew, timeout=timeout)
+    return _assert_accepted(trace, options)
 
 
-def assert_causal(trace: TraceLike) -> TraceReport:
+def assert_causal(trace: TraceLike, *, complete: bool = False) -> TraceReport:
     """Assert that the logical clocks and messages of a trace are consistent with causality.
 
     Args:
         trace: a file, trace or recorder, or event records.
+        complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
 
     Raises:
         AssertionError: they are inconsistent, or the trace has neither clocks nor messages.
     """
     __tracebackhide__ = True
-    return _assert_accepted(trace, VerifyOptions(checks=("causality",)))
+    return _assert_accepted(trace, VerifyOptions(checks=("causality",), complete=complete))
 
 
 def assert_linearizable(
-    history: TraceLike, model: str | type | None = None, *, initial: Any = UNSET, timeout: float | None = None
+    history: TraceLike,
+    model: str | type | None = None,
+    *,
+    initial: Any = UNSET,
+    complete: bool = False,
+    timeout: float | None = None,
 ) -> TraceReport:
     """Assert that a history of operations is linearizable.
 
@@ -312,13 +375,14 @@ def assert_linearizable(
         model: the sequential specification: a name such as `cas-register`, a spec file, or a class whose methods are
             the operations. None infers it from the operations.
         initial: the initial value of every object.
+        complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
         timeout: time limit in seconds. Reaching it fails the assertion.
 
     Raises:
         AssertionError: the history is not linearizable or the result is unknown.
     """
     __tracebackhide__ = True
-    options = VerifyOptions(checks=("linearizability",), initial=initial, timeout=timeout)
+    options = VerifyOptions(checks=("linearizability",), initial=initial, complete=complete, timeout=timeout)
     options = replace(options, object=model) if isinstance(model, type) else replace(options, model=model)
     return _assert_accepted(history, options)
 
@@ -329,6 +393,7 @@ def assert_isolated(
     *,
     session_order: bool = False,
     initial: Any = UNSET,
+    complete: bool = False,
     timeout: float | None = None,
 ) -> TraceReport:
     """Assert that a history of transactions satisfies an isolation level.
@@ -340,6 +405,7 @@ def assert_isolated(
         level: `read-committed`, `read-atomic`, `causal`, `snapshot-isolation`, `serializable` or `strict-serializable`.
         session_order: the level must also respect the order of the transactions of each process.
         initial: the initial value of each key, such as `{"x": 0}`. Other keys start as null or as an empty list.
+        complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
         timeout: time limit in seconds. Reaching it fails the assertion.
 
     Raises:
@@ -351,6 +417,7 @@ def assert_isolated(
         isolation=level,
         session_order=session_order,
         initial=initial,
+        complete=complete,
         timeout=timeout,
         with_order=False,
     )
@@ -360,6 +427,11 @@ def assert_isolated(
 def _assert_accepted(trace: TraceLike, options: VerifyOptions) -> TraceReport:
     __tracebackhide__ = True
     sources, _ = trace_sources(trace, options.reading)
+    return _assert_sources_accepted(sources, options)
+
+
+def _assert_sources_accepted(sources: Sequence[str | Trace], options: VerifyOptions) -> TraceReport:
+    __tracebackhide__ = True
     options = replace(options, reading=replace(options.reading, presumes_one_run=len(sources) > 1))
     report = trace_verification.verify(sources, options)
     if report.interrupted:

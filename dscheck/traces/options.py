@@ -48,6 +48,10 @@ class VerifyOptions:
         delivery: guarantees to require (`fifo`, `causal`, `lossless`, `single-consumer`), or `duplicates` to allow
             those.
         gaps: events may be missing, as if the header said so.
+        complete: no log was cut at its start, so nothing before a node's first line excuses a violation.
+        finished: the run came to rest, and the logs hold all of it, so its end is checked. It implies `complete`.
+        check_durations: the timestamps must fit the durations of the spec.
+        slack: how much a logged interval may differ from a duration of the spec; None for the default.
         skew: the maximum offset of a clock from real time.
         drift_ppm: the maximum rate error of a clock, in parts per million.
         delay_min: the minimum message delay.
@@ -84,6 +88,10 @@ class VerifyOptions:
     ignored_results: tuple[str, ...] = ()
     delivery: tuple[str, ...] = ()
     gaps: bool = False
+    complete: bool = False
+    finished: bool = False
+    check_durations: bool = False
+    slack: Duration | None = None
     skew: Duration | None = None
     drift_ppm: int | None = None
     delay_min: Duration | None = None
@@ -94,6 +102,10 @@ class VerifyOptions:
     max_memory: int | None = None
     drawn_from: int | None = None
     with_order: bool = True
+
+    def __post_init__(self) -> None:
+        if self.finished:
+            object.__setattr__(self, "complete", True)
 
     def is_set(self, name: str) -> bool:
         """Whether a field differs from its default."""

@@ -139,7 +139,7 @@ def expected_of(path: Path, shown: Path, timeout: float | None = None) -> Expect
             )
     traces = tuple(file for file in matches if not file.is_dir())
     reading = replace(_parsed(table, shown).reading, presumes_one_run=len(traces) > 1)
-    found = [(file, header) for file in map(str, traces) for header in _headers_in(file, table.get("format"), reading)]
+    found = [(file, header) for file in map(str, traces) for header in headers_in(file, table.get("format"), reading)]
     specs = {resolve_spec_path(file, header.spec) for file, header in found if header.spec}
     _refuse_renamed_check(table, specs, shown)
     headers = [header.other for _, header in found]
@@ -353,7 +353,7 @@ def _ignored_in(headers: list[Mapping[str, Any]], shown: Path) -> list[str]:
     return list(_checked({"ignored": headers[0]["ignored"]}, shown)["ignored"])
 
 
-def _headers_in(file: str, form: str | None, reading: ReadOptions) -> Iterator[TraceHeader]:
+def headers_in(file: str, form: str | None, reading: ReadOptions) -> Iterator[TraceHeader]:
     """Yield the headers of a trace, if possible without building its events. Damage is left for the check to report."""
     with suppress(TraceError):
         source = open_source(file)

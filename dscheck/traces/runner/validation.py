@@ -56,7 +56,7 @@ _MAX_LISTED = 6
 
 
 def require_valid_options(options: VerifyOptions) -> None:
-    """Check the options that the command line restricts by their types, since a program may pass anything.
+    """Refuse options that conflict, and values that only a program can pass, since the command line has types.
 
     Raises:
         WrongQuestion: an option is invalid.
@@ -66,6 +66,11 @@ def require_valid_options(options: VerifyOptions) -> None:
         raise WrongQuestion(f"`{order}` is not an order of the lines", _suggestion(order, ORDERS))
     if (wanted := expected("drift_ppm", options.drift_ppm)) is not None:
         raise WrongQuestion(f"the drift is {options.drift_ppm!r} ppm", f"it must be an integer, {wanted}")
+    if options.gaps and options.complete:
+        flag = "--finished" if options.finished else "--complete"
+        raise WrongQuestion(f"{flag} and --gaps contradict each other", "keep --gaps only if events may be missing")
+    if options.slack is not None and not options.check_durations:
+        raise WrongQuestion("--slack has no effect without --durations", "add --durations")
 
 
 def require_valid_header(trace: Trace, file: str, options: VerifyOptions) -> None:
