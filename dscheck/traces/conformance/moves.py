@@ -4,7 +4,7 @@ Configurations are created once and cache their successors, so a step that recur
 compared with the spec only the first time.
 """
 
-from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import lru_cache
 
@@ -26,6 +26,8 @@ from dscheck.traces.conformance.steps import Actor, Steps
 _Sent = tuple[SentMessage, ...]
 # A successor, and the state after each transition that leads there. An observation or a lone send takes none.
 Move = tuple["Configuration", tuple[State, ...]]
+# Whether an actor may take a transition without an event.
+StepFilter = Callable[[Actor, Transition], bool]
 
 _MAX_CACHED_STATES = 50_000  # states whose hidden transitions are cached
 
@@ -124,6 +126,11 @@ class Moves:
     ) -> Configuration:
         parts = (state, unrecorded, tags, votes, ledger)
         return self._configurations.setdefault(parts, Configuration(*parts))
+
+    @property
+    def comparisons(self) -> int:
+        """How often a recorded step has been compared with the spec. It measures the work that no cache has saved."""
+        return len(self._matches)
 
     # Initial configurations
 
@@ -448,19 +455,17 @@ class Moves:
         enabled = (rules[step.rule] for _, step in self._hidden_in(state))
         return any(not rule.is_fault and rule.kind != "discard" for rule in enabled)
 
-    def hidden_successors(self, source: Configuration) -> Iterator[Configuration]:
+    def hidden_successors(self, source: Configuration, allows: StepFilter | None = None) -> Iterator[Configuration]:
         """Yield the configurations after one hidden step that changes the state."""
         state = source.state
         for actor, step in self._hidden_in(state):
             if step.successor is None or step.successor == state:
                 continue
-            if source.ledger is None:
+            if allows is None or allows(actor, step):
                 yield from self._after_hidden(source, actor, step)
-            elif (ledger := source.ledger.after_step(self.steps, self.matcher, state, step)) is not None:
-                yield self._configuration(step.successor, ledger=ledger)
 
     def crashed_successors(
-        self, source: Configuration, upcoming: Mapping[Actor, RecordedStep]
+        self, source: Configuration, upcoming: Mapping[Actor, RecordedStep], allows: StepFilter | None = None
     ) -> Iterator[Configuration]:
         """Yield the configurations after the crash of a process whose `upcoming` step is a recovery, or missing."""
         for actor in self.steps.actors:
@@ -469,17 +474,22 @@ class Moves:
             else:
                 may_crash = self.ends_are_crashes
             if may_crash:
-                yield from self.unrecorded_successors(source, actor, self.silent_crashes)
+                yield from self.unrecorded_successors(source, actor, self.silent_crashes, allows)
 
     def unrecorded_successors(
-        self, source: Configuration, actor: Actor, rules: frozenset[int]
+        self, source: Configuration, actor: Actor, rules: frozenset[int], allows: StepFilter | None = None
     ) -> Iterator[Configuration]:
         """Yield the configurations after a process takes one of some rules without an event."""
         for step in self.steps.of(actor, source.state, rules):
-            yield from self._after_hidden(source, actor, step)
+            if allows is None or allows(actor, step):
+                yield from self._after_hidden(source, actor, step)
 
     def _after_hidden(self, source: Configuration, actor: Actor, step: Transition) -> Iterator[Configuration]:
         if step.successor is None:
+            return
+        if source.ledger is not None:
+            if (ledger := source.ledger.after_step(self.steps, self.matcher, source.state, step)) is not None:
+                yield self._configuration(step.successor, ledger=ledger)
             return
         unrecorded = source.unrecorded
         tags = source.tags

@@ -15,11 +15,12 @@ from dataclasses import field, replace
 from functools import cache, partial
 from heapq import heappop, heappush
 from itertools import count
+from typing import Protocol
 
 from dscheck.base.record import mutable, record
 from dscheck.model.layout import State
 from dscheck.traces.conformance.constraints import RecordedStep
-from dscheck.traces.conformance.moves import Configuration, Moves
+from dscheck.traces.conformance.moves import Configuration, Moves, StepFilter
 from dscheck.traces.conformance.properties import Properties, PropertyViolation
 from dscheck.traces.conformance.step_order import Cut, StepOrder
 from dscheck.traces.conformance.steps import Actor
@@ -66,19 +67,34 @@ class Explanation:
         return backwards[::-1]
 
 
+class Goal(Protocol):
+    """A condition on how an execution ends."""
+
+    def visit(self) -> None:
+        """Account for one search state. Raises `SearchLimitExceeded` if the goal has a budget, and it is spent."""
+
+    def step_filter(self, source: Explanation) -> StepFilter:
+        """Return which hidden steps and silent crashes may follow an explanation."""
+
+    def is_met(self, end: Explanation) -> bool:
+        """Return whether an explanation of the whole trace ends as it must."""
+
+
 @record
 class SearchResult:
     """The result of a search.
 
     Attributes:
         steps: the length of the longest matched prefix.
-        furthest: the explanations of that length; just one if the whole trace was matched.
+        furthest: the explanations of that length; just one if the search has succeeded.
         widest: the largest number of explanations of any one length.
+        misses_goal: the whole trace was matched, but none of its explanations meets the goal.
     """
 
     steps: int
     furthest: list[Explanation]
     widest: int
+    misses_goal: bool = False
 
 
 @record
@@ -88,6 +104,7 @@ class ConformanceSearch:
     Attributes:
         overtaken: for some deliveries and observations, a later send whose action may precede them.
         crash_sensitive: the steps that may depend on whether another process has crashed.
+        goal: how the execution must end; None if it may stop anywhere.
     """
 
     moves: Moves
@@ -95,6 +112,7 @@ class ConformanceSearch:
     properties: Properties
     overtaken: Mapping[int, RecordedStep] = field(default_factory=dict)
     crash_sensitive: Collection[int] = ()
+    goal: Goal | None = None
 
     def run(self, initial: list[State], most: int) -> SearchResult:
         """Find a matching execution that satisfies the properties, or else the one that violates them latest.
@@ -138,7 +156,11 @@ class ConformanceSearch:
             seen.add(key)
             by_rest[rest].append(explanation)
             if rest == 0:
-                break
+                if self.goal is None or self.goal.is_met(explanation):
+                    return SearchResult(length, [explanation], max(map(len, by_rest.values())))
+                continue
+            if self.goal is not None:
+                self.goal.visit()
             if len(seen) > most:
                 raise SearchLimitExceeded(f"{most:,}")
             if len(seen) % _STATES_BETWEEN_REPORTS == 0:
@@ -153,16 +175,17 @@ class ConformanceSearch:
             if moves.hidden or self.crash_sensitive or self.overtaken:
                 add(rank, rest, explanation, only_hidden=True)
         rest = min(by_rest)
-        return SearchResult(length - rest, by_rest[rest], max(map(len, by_rest.values())))
+        return SearchResult(length - rest, by_rest[rest], max(map(len, by_rest.values())), misses_goal=rest == 0)
 
     def _unrecorded_successors(self, source: Explanation) -> Iterator[Explanation]:
         """Yield the states after a hidden step, or after a crash or an action that one of the next steps may need."""
         moves = self.moves
         configuration = source.configuration
         following = {index: item for item, index, _ in self._following(source)}
-        successors = list(moves.hidden_successors(configuration)) if moves.hidden else []
+        allows = self.goal.step_filter(source) if self.goal else None
+        successors = list(moves.hidden_successors(configuration, allows)) if moves.hidden else []
         if any(index in self.crash_sensitive for index in following):
-            successors += moves.crashed_successors(configuration, self.step_order.upcoming(source.read))
+            successors += moves.crashed_successors(configuration, self.step_order.upcoming(source.read), allows)
         for successor in successors:
             yield Explanation(source.read, successor, source, (successor.state,))
         # The receiver of a late send may also log its delivery before the sender logs anything.
