@@ -4,15 +4,16 @@ Recorded arguments, senders and message fields fix parameter values, so the sear
 """
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
 from dscheck.model.analysis.traversal import effects_in, parts_of
-from dscheck.model.domains import Value
+from dscheck.model.domains import Id, Value, element_of
 from dscheck.model.effects import Choose, ForEach, LetIn
 from dscheck.model.expressions import Apply, Bound, Expression, Literal, Narrow, Read
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, Rule, System
 from dscheck.traces.conformance.constraints import MessagePattern, RecordedStep
-from dscheck.traces.conformance.step_matcher import StepMatcher
+from dscheck.traces.conformance.step_matcher import Multicasts, StepMatcher
 from dscheck.traces.conformance.steps import process_set
 
 Choices = Mapping[int, frozenset[Value]]  # candidate values by parameter position
@@ -23,15 +24,18 @@ def kinds_sent(system: System) -> tuple[frozenset[str], ...]:
     return tuple(frozenset(kind for kind, _ in _messages_sent(rule)) for rule in system.rules)
 
 
-def multicasts(system: System) -> frozenset[tuple[int, str]]:
-    """Return the pairs of a rule and a kind of message that it sends to a set of processes."""
-    found = set()
+def multicasts(system: System) -> Multicasts:
+    """Return the messages that each rule sends to a set of processes."""
+    to_sets = set()
+    in_loops: set[tuple[int, str]] = set()
     for at, rule in enumerate(system.rules):
         for effect in effects_in(rule.body):
             match effect:
                 case LetIn(_, Apply("message", (Literal(kind), *_)), (ForEach(),)):
-                    found.add((at, kind))
-    return frozenset(found)
+                    to_sets.add((at, kind))
+                case ForEach(over=over, body=body) if isinstance(element_of(over.domain), Id):
+                    in_loops.update((at, kind) for kind, _ in _messages_sent(replace(rule, body=body)))
+    return Multicasts(to_sets, to_sets | in_loops)
 
 
 def _messages_sent(rule: Rule) -> Iterator[tuple[str, tuple[Expression, ...]]]:

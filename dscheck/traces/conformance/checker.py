@@ -18,7 +18,7 @@ from dscheck.host.interpreter import gc_paused
 from dscheck.model.system import UNOBSERVED_KINDS, System
 from dscheck.semantics.step import initial_states
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
-from dscheck.traces.causality.happens_before import matching_of
+from dscheck.traces.causality.happens_before import is_program_log, matching_of
 from dscheck.traces.causality.known_order import is_declared_total
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.conformance.absences import Absences
@@ -50,7 +50,7 @@ from dscheck.traces.conformance.name_matching import (
 )
 from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
-from dscheck.traces.conformance.step_matcher import StepMatcher
+from dscheck.traces.conformance.step_matcher import NO_MULTICASTS, StepMatcher
 from dscheck.traces.conformance.steps import Steps, channels_of, messages_between
 from dscheck.traces.conformance.validation import Validation
 from dscheck.traces.event_descriptions import listed_values
@@ -253,7 +253,7 @@ def _translator(problem: _Problem, flat_names: Sequence[str], *, observes: bool 
     nodes = dict.fromkeys((*problem.trace.header.nodes, *(event.node for event in events)))
     require_distinct(system, names, nodes, problem.nodes)
     require_known_peers(system, names, [peer for peer in peers if peer not in given], nodes)
-    matcher = StepMatcher(system, names, events, multicasts(system) if is_declared else ())
+    matcher = StepMatcher(system, names, events, multicasts(system) if is_declared else NO_MULTICASTS)
     return EventTranslator(matcher, problem.words, flat_names, observes=observes)
 
 
@@ -286,6 +286,10 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
         return doubted(replace(finding, core=()), finding.kind, _no_step_named(problem, system))
     if "event" in finding.data and (doubt := matcher.ids.doubt_about(trace.events[finding.data["event"]])):
         return doubted(replace(finding, core=()), "unbound id", doubt)
+    if "event" in finding.data and (Fact.DECLARED in trace.edges.facts or is_program_log(trace)):
+        refused = trace.events[finding.data["event"]]
+        if doubt := matcher.ids.doubt_about_processes(refused, problem.distinct, matcher.recorded):
+            return unconfirmed(finding, "unbound id", doubt)
     if finding.outcome is TraceOutcome.REJECTED and (doubt := matcher.ids.doubt_about_binding()):
         return unconfirmed(finding, "unbound id", doubt)
     readings_of_names = (f"It is assumed that {text}." for text in (*matcher.names.assumed, *matcher.ids.assumptions()))

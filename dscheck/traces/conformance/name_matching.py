@@ -272,10 +272,12 @@ def rules_named(system: System, name: str) -> frozenset[int]:
     exact = frozenset(index for index, rule in enumerate(system.rules) if name in _names_of_rule(rule.name))
     if exact:
         return exact
-    plain = _plain(name)
-    return frozenset(
-        index for index, rule in enumerate(system.rules) if plain in map(_plain, _names_of_rule(rule.name))
-    )
+    return frozenset(index for index, rule in enumerate(system.rules) if may_name_rule(name, rule.name))
+
+
+def may_name_rule(name: str, rule: str) -> bool:
+    """Return whether a recorded name is that of a rule, apart from case and punctuation."""
+    return _plain(name) in map(_plain, _names_of_rule(rule))
 
 
 def messages_named(name: str, kinds: Iterable[str]) -> frozenset[str]:

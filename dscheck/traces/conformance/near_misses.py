@@ -26,6 +26,7 @@ from dscheck.traces.conformance.steps import process_set
 from dscheck.traces.event_descriptions import counted_with, shortened
 
 _OUT_OF_ORDER = "the sends are recorded in another order than the spec puts them in the FIFO channel"
+_OTHER_SENDS = "this event does not fit the other recorded sends of its node"
 _MAX_BINDINGS = 1_000
 _MAX_NAMES = 12
 _MAX_DISABLED = 3
@@ -72,6 +73,7 @@ class NearMisses:
         self._moves, self._item, self._source = moves, item, source
         self._matcher, self._system, self._text = moves.matcher, moves.matcher.system, moves.matcher.text
         self._is_delivery = item.first.event.kind == "recv"
+        self._conflict_of_sends = _OUT_OF_ORDER if moves.tags.is_fifo else _OTHER_SENDS
         self._known = {
             at: recorded_parameters(self._matcher, item, self._system.rules[at]) for at in sorted(item.rules)
         }
@@ -82,6 +84,7 @@ class NearMisses:
         if not (misses or self._known):
             return self._no_such_step()
         misses += self._previous_sends()
+        misses += self._overtaking()
         for at, known in self._known.items():
             enabled = self._moves.steps.of_rule(at, self._source.state, known)
             misses += (self._enabled(step) for step in enabled if not self._is_bypassed(step))
@@ -113,6 +116,21 @@ class NearMisses:
             names = listed(sorted({rule.name for rule in own}), _MAX_NAMES)
             text = f"{actor} has no step called `{item.first.recorded_name()}`; it has: {names}"
         return NearMiss((_Rank.NOTHING,), (text,), "no such name")
+
+    def _overtaking(self) -> Iterator[NearMiss]:
+        """Explain a delivery whose message is in a FIFO channel, but not at its head."""
+        pattern = self._item.first.message
+        if pattern is None or not self._is_delivery:
+            return
+        for ends, channel in self._matcher.channels.items():
+            if not channel.is_fifo or ends[1] != self._item.actor:
+                continue
+            queue = self._source.state[channel.slot]
+            matches = [self._matcher.is_message(pattern, message, ends) for message in queue]
+            if any(matches) and not matches[0]:
+                text = f"{self._text.pattern(self._item.first)} overtakes {self._text.content(queue[0])}"
+                text += f", but the channels of {self._system.protocol} are FIFO"
+                yield NearMiss((_Rank.MESSAGE,), (text,))
 
     # Enabled transitions
 
@@ -154,7 +172,7 @@ class NearMisses:
             return self._other_message(delivery)
         if any(event.is_broadcast for event in (item.first, *item.sends)):
             return f"`{name}` is enabled, but a broadcast stands for all copies of a message, and it sends no more"
-        return f"`{name}` is enabled, but {_OUT_OF_ORDER}"
+        return f"`{name}` is enabled, but {self._conflict_of_sends}"
 
     def _other_message(self, delivery: Link) -> str:
         """Explain that the message with a delivery's id is not the one that would match the rest of the event."""
@@ -187,7 +205,7 @@ class NearMisses:
             if send.is_broadcast and not matcher.broadcasts(sent, mine):
                 mismatches.append(Mismatch("the other end", "a broadcast", "not every node"))
             name = "on start" if sent.rule in STARTS else self._system.rules[sent.rule].name
-            differences = self._text.differences(mismatches) or _OUT_OF_ORDER
+            differences = self._text.differences(mismatches) or self._conflict_of_sends
             step = "an earlier step" if sent.is_overtaken else "the previous step"
             text = f"{step}, `{name}`, sends {self._text.message(sent)}: {differences}"
             lines = [text]

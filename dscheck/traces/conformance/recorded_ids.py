@@ -11,7 +11,7 @@ from collections.abc import Set as AbstractSet
 from typing import Any
 
 from dscheck.model.analysis.traversal import effects_in
-from dscheck.model.domains import Bag, Domain, Int, List, Map, Optional, Record, Set, element_of
+from dscheck.model.domains import Bag, Domain, Id, Int, List, Map, Optional, Record, Set, element_of
 from dscheck.model.effects import Choose
 from dscheck.model.system import System
 from dscheck.traces.account import Cause, Doubt
@@ -19,7 +19,7 @@ from dscheck.traces.conformance.event_classes import flat_value
 from dscheck.traces.conformance.id_uses import IdUses
 from dscheck.traces.conformance.steps import messages_between
 from dscheck.traces.events.event import Event
-from dscheck.traces.events.typed_values import is_id
+from dscheck.traces.events.typed_values import TypedValues, is_id
 
 _MIN_NUMERIC_ID = 100
 
@@ -113,8 +113,31 @@ class RecordedIds:
                 return Doubt(Cause.AMBIGUOUS, problem, remedy)
         return None
 
+    def doubt_about_processes(self, refused: Event, events: Sequence[Event], typed: TypedValues) -> Doubt | None:
+        """Return a doubt if a field of a refused event holds ids that name no node, such as the UUIDs of a ring."""
+        fields = {name for name, domain, _ in self._leaves_of(refused) if isinstance(domain, Id)}
+        if not fields:
+            return None
+        for event in (refused, *events):
+            leaves = [leaf for leaf in self._leaves_of(event) if leaf[0] in fields]
+            # Two messages may have a field of one name, with different types.
+            valid = [(name, value) for name, domain, value in leaves if typed.values(value, domain) != ()]
+            for name, domain, value in leaves:
+                is_name = is_id(value) or str(value).isdecimal()  # unlike the -1 of a missing leader
+                if isinstance(domain, Id) and is_name and (name, value) not in valid:
+                    problem = f"`{name}` is `{value}` at {event.place}, which is the name of no node."
+                    remedy = (
+                        f"Assign each node and its id to one process, as in --node 'NAME={domain.process}[0]' "
+                        f"--node 'ID={domain.process}[0]', in the order of the ids; or do not record `{name}`."
+                    )
+                    return Doubt(Cause.SETUP, problem, remedy, event.place)
+        return None
+
     def _integers_of(self, event: Event) -> Iterator[tuple[str, Int, Any]]:
-        """Yield each recorded value in a place where the spec has an integer, with its field and range."""
+        return ((name, domain, value) for name, domain, value in self._leaves_of(event) if isinstance(domain, Int))
+
+    def _leaves_of(self, event: Event) -> Iterator[tuple[str, Int | Id, Any]]:
+        """Yield each recorded value for which the spec has an integer or a process, with its field and domain."""
         for recorded, declared in (
             (event.arguments, self._arguments),
             (event.before, self._variables),
@@ -123,7 +146,7 @@ class RecordedIds:
             for name, domains in declared.items():
                 value = recorded.get(name, flat_value(event, name))
                 for domain in domains if value is not None else ():
-                    yield from ((name, *leaf) for leaf in _integers_in(value, domain))
+                    yield from ((name, *leaf) for leaf in _leaves_in(value, domain))
 
 
 def _argument_domains(system: System) -> dict[str, set[Domain]]:
@@ -147,22 +170,22 @@ def _fields_beside(system: System, fields: set[str]) -> set[str]:
     return {name for names in kinds if fields & names.keys() for name in names} - fields
 
 
-def _integers_in(recorded: Any, domain: Domain) -> Iterator[tuple[Int, Any]]:
+def _leaves_in(recorded: Any, domain: Domain) -> Iterator[tuple[Int | Id, Any]]:
     match domain:
-        case Int():
+        case Int() | Id():
             yield domain, recorded
         case Optional(inner) if is_id(recorded) or not isinstance(recorded, str | None):
-            yield from _integers_in(recorded, inner)
+            yield from _leaves_in(recorded, inner)
         case Set(element) | Bag(element) | List(element, _) if isinstance(recorded, list | tuple | AbstractSet):
             for item in recorded:
-                yield from _integers_in(item, element)
+                yield from _leaves_in(item, element)
         case Map(key, inner) if isinstance(recorded, Mapping):
             for name, value in recorded.items():
-                yield from _integers_in(name, key)
-                yield from _integers_in(value, inner)
+                yield from _leaves_in(name, key)
+                yield from _leaves_in(value, inner)
         case Record(_, fields) if isinstance(recorded, Mapping):
             for name, of in fields:
-                yield from _integers_in(recorded[name], of) if name in recorded else ()
+                yield from _leaves_in(recorded[name], of) if name in recorded else ()
 
 
 def _may_be_id(recorded: Any, domain: Int) -> bool:

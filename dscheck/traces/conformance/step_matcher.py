@@ -7,7 +7,7 @@ without that field is either a step of its own or a message of the node's previo
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain
-from typing import Any
+from typing import Any, NamedTuple
 
 from dscheck.model.domains import Domain, Map, Value
 from dscheck.model.layout import State, layout_of
@@ -37,11 +37,23 @@ SENT_KINDS = {"sent", "dropped"}
 RECEIVED_KINDS = {"received", "discarded", "heard"}
 
 
+class Multicasts(NamedTuple):
+    """The rules and kinds of message for which `peer=*` means all receivers of the step, however few.
+
+    Attributes:
+        of_one_message: as in `send Reply to deferred`.
+        of_one_kind: those, and loops such as `for q in live: send Update(q) to q`.
+    """
+
+    of_one_message: Collection[tuple[int, str]] = ()
+    of_one_kind: Collection[tuple[int, str]] = ()
+
+
+NO_MULTICASTS = Multicasts()
+
+
 class StepMatcher:
     """Checks the transitions of one system against the constraints of recorded steps.
-
-    Args:
-        multicasts: the rules and kinds of message for which `peer=*` means all receivers of the step, however few.
 
     Attributes:
         ignored: descriptions of what is recorded but not compared.
@@ -51,7 +63,7 @@ class StepMatcher:
     """
 
     def __init__(
-        self, system: System, names: Naming, events: Sequence[Event] = (), multicasts: Collection[tuple[int, str]] = ()
+        self, system: System, names: Naming, events: Sequence[Event] = (), multicasts: Multicasts = NO_MULTICASTS
     ) -> None:
         self._multicasts = multicasts
         self.system = system
@@ -167,19 +179,36 @@ class StepMatcher:
                 copies.setdefault(other.receiver, other)
         return list(copies.values())
 
-    def broadcasts(self, sent: SentMessage, others: Iterable[SentMessage]) -> list[list[SentMessage]]:
-        """Return a list of the `copies` of a message if they form a broadcast, and otherwise an empty one.
+    def broadcasts(self, sent: SentMessage, others: Sequence[SentMessage]) -> list[list[SentMessage]]:
+        """Return the broadcasts that a message forms with `others`, which match the same event.
+
+        These are its `copies`, and the messages of its step that differ only in fields which the event omits.
+        """
+        kind = sent.message[0]
+        copies = self.copies(sent, others)
+        of_kind = {one.receiver: one for one in copies}
+        for other in others:
+            if (other.rule, other.step, other.message[0]) == (sent.rule, sent.step, kind):
+                of_kind.setdefault(other.receiver, other)
+        widest = list(of_kind.values())
+        found = [widest] if self._is_broadcast(widest, self._multicasts.of_one_kind) else []
+        if len(copies) < len(widest) and self._is_broadcast(copies, self._multicasts.of_one_message):
+            found.append(copies)
+        return found
+
+    def _is_broadcast(self, copies: Sequence[SentMessage], multicasts: Collection[tuple[int, str]]) -> bool:
+        """Return whether some messages of one step form a broadcast.
 
         A broadcast reaches every other process of the sets that it is sent to, or of the whole spec if it is sent
         only to singletons. A crash may cut it short.
         """
-        copies = self.copies(sent, others)
+        sent = copies[0]
         reached = {sent.sender, *(one.receiver for one in copies)}
         sizes = self.system.processes
         sets = {one.receiver[0] for one in copies} - self.system.singletons or sizes.keys()
         is_complete = all((name, index) in reached for name in sets for index in range(sizes[name]))
-        is_complete |= (sent.rule, sent.message[0]) in self._multicasts
-        return [copies] if is_complete or self.is_torn(sent) else []
+        is_complete |= (sent.rule, sent.message[0]) in multicasts
+        return is_complete or self.is_torn(sent)
 
     def is_sent(self, constraint: EventConstraint, sent: SentMessage) -> bool:
         """Return whether a send event matches a sent message, and the choices of the step that sent it."""
@@ -250,7 +279,8 @@ class StepMatcher:
         assert pattern is not None
         transfers = [(note.message, ends_of(note)) for note in step.notes if note.note.kind in kinds]
         if not transfers:
-            if constraint.is_broadcast and any((step.rule, kind) in self._multicasts for kind in pattern.kinds or ()):
+            is_multicast = any((step.rule, kind) in self._multicasts.of_one_kind for kind in pattern.kinds or ())
+            if constraint.is_broadcast and is_multicast:
                 return []
             absent = f"absent (the step {'sends' if pattern.is_send else 'receives'} nothing)"
             return [Mismatch("the message", self.text.pattern(constraint), absent)]

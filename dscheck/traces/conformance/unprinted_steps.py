@@ -20,7 +20,7 @@ _MAX_SOURCES = 20
 
 
 class UnprintedSteps:
-    """The actions, timeouts and handlers that no event of a trace can record."""
+    """The actions, timeouts, handlers and quorum steps that no event of a trace can record."""
 
     def __init__(self, search: ConformanceSearch) -> None:
         self._order = search.step_order
@@ -28,11 +28,16 @@ class UnprintedSteps:
         self._system = search.moves.steps.system
         self._steps = list({step.index: step for lane in search.step_order.lanes for step in lane.steps}.values())
         self._recorded = {at for step in self._steps for at in self._recorded_by(step)}
-        self._rules = frozenset(
-            at
-            for at, rule in enumerate(self._system.rules)
-            if rule.kind in ("action", "timeout", "arrival") and not (rule.torn or rule.only_counts)
-        ).difference(self._recorded)
+        self._rules = frozenset(self._unrecorded_rules())
+
+    def _unrecorded_rules(self) -> Iterator[int]:
+        rules = self._system.rules
+        # In a FIFO network, steps of their own deliver the votes that a quorum counts.
+        votes = {rules[at].about for at in self._moves.steps.queued_quorums - self._recorded}
+        for at, rule in enumerate(rules):
+            is_step = rule.kind in ("action", "timeout", "arrival", "quorum") and not rule.torn
+            if is_step and at not in self._recorded and (not rule.only_counts or rule.about in votes):
+                yield at
 
     def _recorded_by(self, step: RecordedStep) -> Iterator[int]:
         pattern = step.first.message

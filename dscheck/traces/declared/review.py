@@ -1,7 +1,8 @@
 """Withholds the verdicts that a set of declarations cannot support, and says which declaration to change."""
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import product
 
 from dscheck.host.terminal import shell_command
 from dscheck.language.rules.templates import Template
@@ -10,7 +11,7 @@ from dscheck.traces.checks import causality, delivery, mutual_exclusion, replica
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.declared.views import NUMBERED
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import CRASH, ENTRY, INDEX, Trace
+from dscheck.traces.events.event import ENTRY, INDEX, Trace
 from dscheck.traces.events.packed_events import kinds_of, nodes_in, packed
 from dscheck.traces.finding import MISSING_FIELD, UNPRINTED, TraceFinding, TraceOutcome, doubted, unconfirmed, unknown
 from dscheck.traces.input_files import group_rotations
@@ -102,27 +103,44 @@ def unless_clocks_are_unlinked(finding: TraceFinding, trace: Trace) -> TraceFind
 
 
 def unless_steps_are_declared(
-    finding: TraceFinding, templates: Sequence[Template], unmatched: Collection[Template]
+    finding: TraceFinding, templates: Sequence[Template], unmatched: Collection[Template], words: Mapping[str, str]
 ) -> TraceFinding:
-    """Doubt an acceptance that needs a step without an event, although some declaration would have read its line."""
-    for step in finding.data.get(UNPRINTED, ()):
-        for template in templates:
-            if _may_record(template, step, is_unmatched=template in unmatched):
-                problem = f"The run needs the step `{step}` of the spec, but `{template.event}` never records it."
-                option = shell_command(["--hidden", step])
-                remedy = f"If the program omits that step, this is its bug. If it only prints no line, pass {option}."
-                return doubted(finding, "unprinted step", Doubt(Cause.INCOMPLETE, problem, remedy))
-    return finding
+    """Doubt an acceptance that needs steps without an event, although some declaration would have read their lines."""
+    events: dict[str, str] = {}  # by step
+    for step, template in product(finding.data.get(UNPRINTED, ()), templates):
+        if _may_record(template, step, words, is_unmatched=template in unmatched):
+            events.setdefault(step, template.event)
+    if not events:
+        return finding
+    problem = " ".join(
+        f"The run needs the step `{step}` of the spec, but `{event}` never records it."
+        for step, event in events.items()
+    )
+    options = shell_command([word for step in events for word in ("--hidden", step)])
+    remedy = f"If the program omits that step, this is its bug. If it only prints no line, pass {options}."
+    return doubted(finding, "unprinted step", Doubt(Cause.INCOMPLETE, problem, remedy))
 
 
-def _may_record(template: Template, step: str, *, is_unmatched: bool) -> bool:
+def _may_record(template: Template, step: str, words: Mapping[str, str], *, is_unmatched: bool) -> bool:
+    from dscheck.traces.conformance.name_matching import may_name_rule
+
     fields = {field.key: field for field in template.fields}
     name = fields.get("action")
     if step.startswith("on ") and "kind" in fields and fields["kind"].parts != ("send",):
-        name = fields.get("message")
-    if name is None or name.parts in ((CRASH,), ("recover",)):
+        name = fields.get("message", name)
+    if name is None:
         return False
-    return bool(name.holes) or is_unmatched
+    if name.holes:
+        return True
+    word = name.filled({}).lower()
+    return is_unmatched and may_name_rule(words.get(word, word), step)
+
+
+def unless_vectors_are_guessed(finding: TraceFinding, guess: Doubt | None) -> TraceFinding:
+    """Make a rejection unknown if the order of its events rests on a guess at the owners of vector entries."""
+    if guess is None or finding.outcome is not TraceOutcome.REJECTED or finding.check == replicated_log.CHECK:
+        return finding
+    return unconfirmed(finding, "assumption", guess)
 
 
 def _undecided(finding: TraceFinding, kind: str, doubt: Doubt) -> TraceFinding:

@@ -56,6 +56,7 @@ class DeclaredRun:
         nodes = self._events.column("node")
         self._owners = vector_order or natural_order({nodes[at] for at in self._declared})
         self._by_number = _nodes_by_number(self._owners)
+        self._knows_owners = bool(vector_order) or len(self._by_number) == len(self._owners)
         self.vector_doubt = self._wrong_length()
         if self.vector_doubt is None and any(origin.counts for origin in self._origins):
             text = f"The entries of vector clocks are those of {listed(self._owners, _MAX_LISTED)}, in this order."
@@ -71,6 +72,21 @@ class DeclaredRun:
                 remedy = "Pass the logs of all nodes, and capture `{node}` in each template."
                 return Doubt(Cause.INCOMPLETE, problem, remedy, place)
         return None
+
+    def guess_at_vectors(self) -> Doubt | None:
+        """Return a doubt if neither numbers nor clocks show whose entry is whose, as for `1`, `2` and `Server`."""
+        if self._knows_owners or self.vector_doubt:
+            return None
+        clocked = [at for at, origin in enumerate(self._origins) if origin.counts]
+        by_node: defaultdict[str, list[Event]] = defaultdict(list)
+        for event in sorted(self._events.events_at(clocked), key=lambda event: event.seq):
+            by_node[event.node].append(event)
+        if all(_ticks_entry(by_node[node], entry) for entry, node in enumerate(self._owners) if node in by_node):
+            return None
+        problem = f"It is a guess that the entries of vector clocks are those of {listed(self._owners, _MAX_LISTED)}."
+        line = f"header.nodes = {', '.join(self._owners)}"
+        remedy = f"Write `{line}` to a file, in the order of the entries, and pass it with --mapping."
+        return Doubt(Cause.AMBIGUOUS, problem, remedy)
 
     def names_all_nodes(self) -> bool:
         """Return whether every event has its node from the rule file."""
@@ -149,6 +165,14 @@ class DeclaredRun:
         named, _ = with_names(collected.events(), self._owners, self._trace.name)
         header = replace(self._trace.header, nodes=nodes_in(named))
         return replace(self._trace, header=header, events=named)
+
+
+def _ticks_entry(events: Sequence[Event], entry: int) -> bool:
+    """Return whether an entry of a node's clock rises most often. Deliveries count only if it has no other events."""
+    rises = np.diff([event.other[ORIGIN].counts for event in events], axis=0, prepend=0) > 0
+    is_local = [event.kind != "recv" for event in events]
+    ticks = (rises[is_local] if any(is_local) else rises).sum(axis=0)
+    return bool(ticks[entry] == ticks.max() > 0)
 
 
 def _nodes_by_number(nodes: Sequence[str]) -> dict[str, str]:

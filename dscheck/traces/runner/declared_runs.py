@@ -21,6 +21,7 @@ from dscheck.traces.declared.review import (
     unless_entries_are_cut,
     unless_one_file_node,
     unless_steps_are_declared,
+    unless_vectors_are_guessed,
     with_hint,
     with_reading_doubts,
 )
@@ -88,6 +89,9 @@ class Declarations:
         elif not (result.answered or doubts):
             keys = {field.key.partition(".")[0] for template in self._rules.templates for field in template.fields}
             findings.append(no_check_applies(keys))
+        if any(finding.outcome is TraceOutcome.REJECTED for finding in findings):
+            guess = run.guess_at_vectors()
+            findings = [unless_vectors_are_guessed(finding, guess) for finding in findings]
         return replace(
             result,
             events=len(trace.events),
@@ -125,7 +129,8 @@ class Declarations:
         times_in = partial(self._reader.times_in, options=self._options.reading)
         with self._limited():
             finding = unless_node_survives(finding, trace, self._rules.templates, times_in)
-        return unless_steps_are_declared(finding, self._rules.templates, self._reader.unmatched)
+        words = words_of(trace, self._options)
+        return unless_steps_are_declared(finding, self._rules.templates, self._reader.unmatched, words)
 
     def _reviewed_exclusion(self, finding: TraceFinding, trace: Trace) -> TraceFinding:
         """Order the sections by counting messages where nothing else does, and allow for a leader that was killed."""
