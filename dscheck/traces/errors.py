@@ -37,3 +37,7 @@ class NothingRecognized(TraceError):
 def shortened(text: str, width: int = 60) -> str:
     """Quote text for a message, truncated to the given width."""
     return repr(text if len(text) <= width else text[: width - 1] + "…")
+
+
+class PipeNotKept(MemoryError):
+    """A pipe must be read again, but there was no space for its copy. Like any lack of memory, that gives unknown."""

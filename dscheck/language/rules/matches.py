@@ -14,11 +14,13 @@ class Match(NamedTuple):
 
     Attributes:
         process: the id of the process that wrote the line, if it shows one.
+        is_report: it says that a node has crashed or recovered, which need not be the one that wrote it.
     """
 
     template: Template
     values: Mapping[str, str]
     process: str = ""
+    is_report: bool = False
 
 
 def declared_captures(

@@ -4,13 +4,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 from itertools import count
 
-from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of, once_per_trace
-from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import CRASH, RESIGNED, Event, Trace
 from dscheck.traces.events.packed_events import packed
-from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
 
 
 def with_dated_faults(trace: Trace) -> Trace:
@@ -74,36 +71,6 @@ def with_crash_effects(trace: Trace) -> Trace:
         elif event.holds is False:
             locks.pop(event.lock, None)
     return _with_changes(trace, changed)
-
-
-def with_silent_crashes(trace: Trace) -> Trace | None:
-    """Let each node with a role resign just after its last event. Return None if the run declares its crashes.
-
-    Detecting a failure takes time, so a successor that follows within `max_lag` still overlaps.
-    """
-    events = packed(trace.events)
-    if _with_action(trace, CRASH).any() or not events.marks("time").all():
-        return None
-    columns = columns_of(trace)
-    with_role = {event.node for event in events.events_at(np.flatnonzero(events.marks("role")).tolist())}
-    last_events = {event.node: event for event in events.events_at(columns.index.tolist()) if event.node in with_role}
-    crashes = [
-        Event(node=node, seq=last.seq + 1, action=CRASH, time=(last.time or 0) + max_lag(trace), place=last.place)
-        for node, last in last_events.items()
-    ]
-    return with_crash_effects(replace(trace, events=packed([*events, *crashes])))
-
-
-def unless_leader_was_killed(overlap: TraceFinding, with_crashes: TraceFinding) -> TraceFinding:
-    """Doubt an overlap of leaders that disappears `with_silent_crashes`."""
-    if with_crashes.outcome is not TraceOutcome.ACCEPTED:
-        return overlap
-    problem = "The earlier leader has no later event, so it may have been killed."
-    remedy = (
-        'If it was, declare a line of any process that says so, as in `"leader {node} is down" as "action=crash"`. '
-        'Otherwise declare a later line of that leader `as "role=leader"`.'
-    )
-    return unconfirmed(overlap, "silent leader", Doubt(Cause.INCOMPLETE, problem, remedy))
 
 
 def _with_action(trace: Trace, *actions: str) -> Marks:

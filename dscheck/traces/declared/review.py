@@ -9,7 +9,7 @@ from dscheck.language.rules.templates import Template
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.checks import causality, delivery, mutual_exclusion, replicated_log, single_leader
 from dscheck.traces.checks.evidence import INPUT
-from dscheck.traces.declared.views import NUMBERED
+from dscheck.traces.declared.node_names import NUMBERED
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, INDEX, Trace
 from dscheck.traces.events.packed_events import kinds_of, nodes_in, packed
@@ -47,9 +47,9 @@ def with_reading_doubts(findings: Sequence[TraceFinding], doubts: Sequence[Doubt
     return (unknown(INPUT, "declarations", *doubts), *reviewed)
 
 
-def unless_one_file_node(finding: TraceFinding, trace: Trace, file_nodes: Collection[str]) -> TraceFinding:
+def unless_one_file_node(finding: TraceFinding, writers: Collection[str], file_nodes: Collection[str]) -> TraceFinding:
     """Make a finding that compares nodes unknown if all lines were taken for one node, for want of a name."""
-    nodes = nodes_in(trace.events)
+    nodes = list(writers)
     if len(nodes) != 1 or nodes[0] not in file_nodes:
         return finding
     problem = f"All events are taken for those of one node, which is named `{nodes[0]}` after its file."

@@ -55,7 +55,7 @@ class Origin(NamedTuple):
     @property
     def after_entry(self) -> str:
         """The next words of the line, if the template ends with a capture that is part of `entry`."""
-        template, values, _ = self.match
+        template, values, *_ = self.match
         if REST not in values or ENTRY not in self.declared:
             return ""
         holes = (hole for field in template.fields if field.key == ENTRY for hole in field.holes)
@@ -103,7 +103,8 @@ class Translator:
         processes = Processes()
         for matched in _in_order_of_declaration(trace.events):
             record = self._record(matched)
-            writers.setdefault(record["node"], matched.node)
+            if not matched.other[MATCH].is_report:
+                writers.setdefault(record["node"], matched.node)
             if "f" in record:
                 processes.add(record["node"], matched.place, matched.other[MATCH].process)
             record["ts"] = matched.time if keeps_times else None

@@ -11,6 +11,8 @@ from dscheck.language.rules.event_fields import REST
 from dscheck.language.rules.matches import MATCH
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, Subject
 from dscheck.traces.declared.crashes import repeated_crashes, with_dated_faults
+from dscheck.traces.declared.node_names import nodes_by_number
+from dscheck.traces.declared.subjects import with_resolved_subjects, writers_in
 from dscheck.traces.declared.translation import ORIGIN, Origin
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, REPORTED_LEADER, Event, Fact, Trace
@@ -19,7 +21,6 @@ from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
 from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_with_field
 
-NUMBERED = re.compile(r"(\D*)(\d+)(\D*)")
 _MAX_LISTED = 10
 
 
@@ -41,12 +42,16 @@ class DeclaredRun:
         vector_order: the nodes of the entries of a listed vector clock, if the user has named them.
 
     Attributes:
+        translated: all matches, with each report at the node that it is about.
+        writers: the nodes that have declared events other than such reports.
         counts: the number of matches of each event.
         vector_doubt: why the entries of the vector clocks cannot be assigned to nodes, or None.
     """
 
     def __init__(self, trace: Trace, vector_order: Sequence[str] = ()) -> None:
-        trace = with_dated_faults(trace)
+        trace = with_resolved_subjects(with_dated_faults(trace))
+        self.translated = trace
+        self.writers = writers_in(trace)
         self._trace = with_facts(trace, Fact.DECLARED)
         self._events = packed(trace.events)
         self._origins: list[Origin] = [other[ORIGIN] for other in self._events.column("other")]
@@ -55,7 +60,7 @@ class DeclaredRun:
         self.counts = Counter(origin.match.template.event for origin in self._origins)
         nodes = self._events.column("node")
         self._owners = vector_order or natural_order({nodes[at] for at in self._declared})
-        self._by_number = _nodes_by_number(self._owners)
+        self._by_number = nodes_by_number(self._owners) or nodes_by_number(self.writers)
         self._knows_owners = bool(vector_order) or len(self._by_number) == len(self._owners)
         self.vector_doubt = self._wrong_length()
         if self.vector_doubt is None and any(origin.counts for origin in self._origins):
@@ -95,12 +100,13 @@ class DeclaredRun:
     def unnamed_among_named(self, file_nodes: Collection[str]) -> Event | None:
         """Return an event whose node is named after its file, although that file has the events of several others."""
         nodes = self._events.column("node")
-        named = {nodes[at] for at in self._declared if self._origins[at].names_node or nodes[at] not in file_nodes}
-        if len(named) < 2 or all(nodes[at] in named for at in self._declared):
+        own = [at for at in self._declared if not self._origins[at].match.is_report]
+        named = {nodes[at] for at in own if self._origins[at].names_node or nodes[at] not in file_nodes}
+        if len(named) < 2 or all(nodes[at] in named for at in own):
             return None
         writers: defaultdict[str, set[str]] = defaultdict(set)
         unnamed: dict[str, Event] = {}
-        for event in self._events.events_at(self._declared):
+        for event in self._events.events_at(own):
             if event.node in named:
                 writers[event.place.file].add(event.node)
             else:
@@ -117,6 +123,17 @@ class DeclaredRun:
         if not any(origin.after_entry for origin in self._origins):
             return None
         return replace(self._trace, events=self._events.mapped(lengthened))
+
+    def without(self, dropped: Iterable[Event]) -> "DeclaredRun":
+        """Return the run in which some of the `translated` events have no `as`."""
+        keys = {(event.node, event.seq) for event in dropped}
+
+        def undeclared(event: Event) -> Event:
+            if (event.node, event.seq) not in keys:
+                return event
+            return replace(event, action=None, other={ORIGIN: event.other[ORIGIN]._replace(declared={})})
+
+        return DeclaredRun(replace(self.translated, events=self._events.mapped(undeclared)), self._owners)
 
     def for_checks(self) -> Trace:
         """Return the events that have an `as`, with only their declared fields, node and time."""
@@ -146,7 +163,7 @@ class DeclaredRun:
 
     def _for_rules(self, event: Event) -> Event:
         origin: Origin = event.other[ORIGIN]
-        template, values, _ = origin.match
+        template, values, *_ = origin.match
         captures = {name: value for name, value in values.items() if f"{{{name}}}" in template.text}
         fields = {**origin.logged, **origin.declared, **captures}
         other = {name: value for name, value in fields.items() if name not in (MATCH, REST, "node", "ts")}
@@ -173,14 +190,6 @@ def _ticks_entry(events: Sequence[Event], entry: int) -> bool:
     is_local = [event.kind != "recv" for event in events]
     ticks = (rises[is_local] if any(is_local) else rises).sum(axis=0)
     return bool(ticks[entry] == ticks.max() > 0)
-
-
-def _nodes_by_number(nodes: Sequence[str]) -> dict[str, str]:
-    """Let `2` stand for `node2`, provided that the numbered nodes differ in nothing but their numbers."""
-    names = list(filter(None, map(NUMBERED.fullmatch, nodes)))
-    if len({(name[1], name[3]) for name in names}) > 1:
-        return {}
-    return {name[2]: name[0] for name in names}
 
 
 def _renumber(events: PackedEvents) -> None:

@@ -22,6 +22,7 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.compression import decompressed
 from dscheck.traces.formats.json_text import JsonCursor
+from dscheck.traces.formats.pipe_copies import PipeCopy
 from dscheck.traces.long_runs import report_progress
 
 STANDARD_INPUT = "-"
@@ -29,8 +30,7 @@ CAPTURED_LOG = "<caplog>"
 _BLOCK = 1 << 20
 _HEAD = 1 << 16
 MAX_LINE_BYTES = 16 << 20
-_MAX_PIPE_COPY = 16 << 20
-_PIPE_COPIES: ContextVar[dict[str, list[bytes]] | None] = ContextVar("pipe_copies", default=None)
+_PIPE_COPIES: ContextVar[dict[str, PipeCopy] | None] = ContextVar("pipe_copies", default=None)
 _MAX_HEAD = 1 << 22  # a header may have the initial values of many variables
 # The first bytes of gzip, Zstandard, xz and bzip2, which `cat app.log*` puts after the text.
 _COMPRESSED = (b"\x1f\x8b\x08", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ\0", b"1AY&SY")
@@ -221,7 +221,9 @@ def open_source(path: str) -> Source:
     blocks = _blocks_of_standard_input() if path == STANDARD_INPUT else _blocks_of_file(path)
     copies = _PIPE_COPIES.get()
     if copies is not None and not is_on_disk(path):
-        blocks = iter(copies[path]) if path in copies else _copied(path, blocks, copies)
+        if path not in copies:
+            copies[path] = PipeCopy(blocks)
+        blocks = copies[path].blocks()
     return Source(path, blocks)
 
 
@@ -232,30 +234,20 @@ def is_on_disk(path: str) -> bool:
 
 def can_read_again(path: str) -> bool:
     """Return whether `open_source` would give the same text once more."""
-    return isinstance(path, NamedText) or is_on_disk(path) or path in (_PIPE_COPIES.get() or ())
+    return isinstance(path, NamedText) or is_on_disk(path) or _PIPE_COPIES.get() is not None
 
 
 @contextmanager
 def keeping_pipes() -> Iterator[None]:
-    """Keep the bytes of each pipe that is read to its end, up to 16 MiB, so that it can be opened again."""
-    token = _PIPE_COPIES.set({})
+    """Keep the bytes of each pipe, so that it can be opened again within the block."""
+    copies: dict[str, PipeCopy] = {}
+    token = _PIPE_COPIES.set(copies)
     try:
         yield
     finally:
         _PIPE_COPIES.reset(token)
-
-
-def _copied(path: str, blocks: Iterator[bytes], copies: dict[str, list[bytes]]) -> Iterator[bytes]:
-    kept = []
-    size = 0
-    for block in blocks:
-        size += len(block)
-        kept.append(block)
-        if size > _MAX_PIPE_COPY:
-            kept.clear()
-        yield block
-    if kept:
-        copies[path] = kept
+        for copy in copies.values():
+            copy.close()
 
 
 def source_of(text: str | bytes, name: str = "text") -> Source:

@@ -258,23 +258,31 @@ class NodeLogs:
             for place, written in (*self._first_lines[writer].values(), self._last_lines[writer]):
                 if near is None:
                     yield NodeLog(place)
-                elif (time := self._nanoseconds(written, base, trace.header.unit)) is not None:
-                    if base.period:  # Midnight may lie between them.
-                        time += (near - time + base.period // 2) // base.period * base.period
+                elif (time := time_of_line(written, base, trace.header.unit, self._times, near)) is not None:
                     yield NodeLog(place, time)
 
-    def _nanoseconds(self, written: Any, base: TimeBase, unit: str) -> int | None:
-        """Return the time of a line, if it can be compared with those of events. A coarser one is rounded up."""
-        parser = TimestampParser(".", self._times)
-        try:
-            time = parser.whole(written)
-        except TimestampError:
-            return None
-        if not parser.spellings:
-            of_unix_time = unix_unit(time)
-            return time * NANOSECONDS[of_unix_time or unit] if bool(of_unix_time) == bool(base.scale) else None
-        [((_, scale, _), resolution)] = parser.spellings.items()
-        return time + max(0, resolution - base.resolution * NANOSECONDS[unit]) if scale == base.scale else None
+
+def time_of_line(written: Any, base: TimeBase, unit: str, defaults: TimeDefaults, near: int) -> int | None:
+    """Return the nanoseconds of a timestamp, if it can be compared with those of events. A coarser one is rounded up.
+
+    Args:
+        near: the nanoseconds of an event, which supplies a missing day or year.
+    """
+    parser = TimestampParser(".", defaults)
+    try:
+        time = parser.whole(written)
+    except TimestampError:
+        return None
+    if not parser.spellings:
+        of_unix_time = unix_unit(time)
+        return time * NANOSECONDS[of_unix_time or unit] if bool(of_unix_time) == bool(base.scale) else None
+    [((_, scale, _), resolution)] = parser.spellings.items()
+    if scale != base.scale:
+        return None
+    time += max(0, resolution - base.resolution * NANOSECONDS[unit])
+    if base.period:  # Midnight may lie between them.
+        time += (near - time + base.period // 2) // base.period * base.period
+    return time
 
 
 @lru_cache(maxsize=1024)

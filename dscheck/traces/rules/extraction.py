@@ -6,9 +6,10 @@ Templates, or else the `action` or `event` of a record, say which entries are ev
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
+from itertools import chain
 from typing import Any
 
-from dscheck.language.rules.matches import declared_captures
+from dscheck.language.rules.matches import MATCH, declared_captures
 from dscheck.language.rules.templates import Template, template_of
 from dscheck.language.rules.terms import ALL_EVENTS, ALL_LINES, RuleFile
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
@@ -37,6 +38,8 @@ from dscheck.traces.reading.word_queries import Word, all_of, any_of
 from dscheck.traces.rules.event_table import EventTable
 from dscheck.traces.rules.matching import Matches, TemplateMatcher
 from dscheck.traces.rules.needs import ENTRY, OTHER_LINE, PARTS_OF_LINE, REPEAT, Needs
+from dscheck.traces.rules.printed_lines import PrintedLines
+from dscheck.traces.rules.reports import SUBJECT, mark_report, reported_actions
 from dscheck.traces.rules.values import at_path
 
 VARYING = str.maketrans("", "", "0123456789abcdefABCDEF")  # Without these, the lines of one shape are equal.
@@ -61,6 +64,7 @@ class Extraction:
         time_keys: where the times of the events come from.
         part_keys: the same for the level and the message, if a rule reads them.
         node_logs: where the log of each writer begins, if the rule file has an `as`.
+        printed: likewise, the lines that were examined.
     """
 
     def __init__(
@@ -85,6 +89,8 @@ class Extraction:
         self.time_keys: dict[str, None] = {}
         self.part_keys: dict[str, dict[str, None]] = {part: {} for part in sorted(PARTS_OF_LINE & self.needs.fields)}
         self.node_logs = NodeLogs(mapping_of(options), options.times)
+        self.printed = PrintedLines(rules.templates if rules.has_fields else ())
+        self._reported_actions = reported_actions(rules.templates)
         self._file = source.name
         self._templates = rules.templates
         self._has_fields = rules.has_fields
@@ -103,14 +109,14 @@ class Extraction:
 
     # --- One entry at a time ---
 
-    def read_lines(self) -> None:
-        """Read a log."""
+    def read_lines(self, *, filters: bool = True) -> None:
+        """Read a log. With `filters`, the irrelevant lines of a long one are only counted."""
         needs = self.needs
         skipped = self.skipped
         matcher = self._matcher
         parses_all = needs.ends or self._has_fields or self._reads_all()
         previous: Sequence[str] = ()
-        for line in self.reader.lines(self._selected):
+        for line in self.reader.lines(self._selected if filters else _all_lines):
             number, envelope, text, _, _ = line
             if matcher.unmatched and len(self.examples) < MAX_EXAMPLES:
                 self.examples.setdefault(text.translate(VARYING), text)
@@ -150,6 +156,10 @@ class Extraction:
             self.skipped.add(entry.line)
             return []
         found = self._matcher.in_entry(entry, templates, self._file, permitted=self.skipped.permitted)
+        if self._has_fields:
+            for captures in found.values():
+                mark_report(captures, self._reported_actions)
+            self.printed.add(entry, (captures[MATCH] for captures in found.values()))
         events: list[tuple[str | None, dict[str, Any]]] = list(found.items())
         names = list(found)
         order = self._order_fields(entry) if entry.native and not self._has_fields else {}
@@ -239,10 +249,11 @@ class Extraction:
                 for part, keys in self.part_keys.items():
                     if own[part] is not None:
                         keys[GIVEN if part in captures else entry.key_of(part, own[part])] = None
-                record = {key: value for key, value in own.items() if key not in ("node", "ts")}
+                record = {key: value for key, value in own.items() if key not in ("node", "ts", SUBJECT)}
             else:
                 columns = {key: own[key] if key in own else at_path(own, key) for key in wanted} | marks
-            self.table.add(entry.line, name, writer, time, columns)
+            own_writer = (*entry.writer, (SUBJECT, captures[SUBJECT])) if SUBJECT in captures else writer
+            self.table.add(entry.line, name, own_writer, time, columns)
             if record or order or entry.repeats:
                 self.table.amend(record, order if at == carrier else {}, is_repeat=entry.repeats > 0)
 
@@ -341,6 +352,10 @@ def _is_harmless(key: str, wanted: frozenset[str]) -> bool:
     is_part = layout.messages or layout.levels or layout.times or layout.writer or layout.needs_native
     is_nested = has_nested_fields((key,)) or key in HOST_OBJECTS or key.startswith("@")
     return not (is_part or is_nested or any(name.endswith(key) or name.startswith(f"{key}.") for name in wanted))
+
+
+def _all_lines(blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
+    return chain.from_iterable(block.lines() for block in blocks)
 
 
 def _may_order(text: str) -> bool:

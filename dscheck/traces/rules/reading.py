@@ -4,19 +4,18 @@ Without templates, other formats and mapped logs are left to their usual readers
 """
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import cache
 from itertools import islice
-from pathlib import Path
 
 from dscheck.host.interpreter import gc_paused
 from dscheck.language.rules.templates import HOLE
 from dscheck.language.rules.terms import ALL_LINES, RuleFile
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Doubt
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import FileOrigins, Place, Trace, TraceHeader
+from dscheck.traces.events.event import FileOrigins, NodeLog, Place, Trace, TraceHeader
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
@@ -25,7 +24,7 @@ from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.readers import SPANS, choose, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, split_prefix, syslog_header
-from dscheck.traces.formats.sources import Source, open_source
+from dscheck.traces.formats.sources import Source, can_read_again, open_source
 from dscheck.traces.formats.time_bases import timing_of
 from dscheck.traces.input_files import group_rotations, has_several_logs
 from dscheck.traces.reading.detection.log_fields import normalized
@@ -40,6 +39,8 @@ from dscheck.traces.reading.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.rules.extraction import MAX_EXAMPLES, VARYING, Extraction
 from dscheck.traces.rules.matching import TemplateMatcher
 from dscheck.traces.rules.needs import Needs
+from dscheck.traces.rules.printed_lines import PrintedLines
+from dscheck.traces.rules.reports import subject_of
 
 _MAX_WORDS = 3  # of a template, to look for similar lines by
 _MAX_SEARCHED = 500_000  # lines of a file
@@ -69,6 +70,8 @@ class RuleReader:
         self._ends: dict[str, list[tuple[str, int]]] = {}  # the scale and the first and last time of each clock
         self._examples: dict[str, str] = {}
         self._filtered: set[str] = set()  # the files of which the examples omit lines
+        self._printed: dict[str, PrintedLines] = {}
+        self._partly_printed: dict[str, tuple[str, ReadOptions]] = {}  # how each long log was read
         self._has_several_hosts = cache(_has_several_hosts)
         self.unmatched = self._matcher.unmatched
         self.file_nodes: set[str] = set()
@@ -90,23 +93,27 @@ class RuleReader:
         scales = {base.scale for base in trace.time_bases.values()}
         return [end for name in trace.files or (file,) for scale, end in self._ends.get(name, ()) if scale in scales]
 
-    def times_in(self, file: str, options: ReadOptions) -> list[int]:
-        """Read a log again for the first and last times of all its lines, in nanoseconds."""
-        options = with_mapped_settings(options)
-        found = Extraction(
-            open_source(file), "log", options, self._rules, TemplateMatcher(self._rules), keeps_all=False
-        )
-        found.needs.ends = True
-        found.read_lines()
-        found.table.flush()
-        return [time for _, time in found.table.ends(options.times.unit)]
+    def printed_lines(self, file: str) -> PrintedLines:
+        """Return all lines of a file, for a rule file with an `as`.
+
+        Most lines of a long log were only counted, so that one is read again.
+        """
+        if file in self._partly_printed:
+            form, options = self._partly_printed[file]
+            matcher = TemplateMatcher(self._rules)
+            found = Extraction(open_source(file), form, options, self._rules, matcher, keeps_all=True)
+            found.read_lines(filters=False)
+            self._nodes(found, file, form, options)
+            self._printed[file] = found.printed
+            del self._partly_printed[file]
+        return self._printed[file]
 
     def lines_like(self, template: str) -> Iterable[str]:
         """Return a line of each shape, including those that were only counted and that resemble a template."""
         words = sorted(re.findall(r"[A-Za-z]+", HOLE.sub(" ", template)), key=len)[-_MAX_WORDS:]
         examples = dict(self._examples)
         has_word = re.compile("|".join(words)).search
-        for file in filter(lambda name: Path(name).is_file(), sorted(self._filtered)):
+        for file in filter(can_read_again, sorted(self._filtered)):
             for _, line in islice(open_source(file).lines("backslashreplace"), _MAX_SEARCHED):
                 if len(examples) < 2 * MAX_EXAMPLES and has_word(line):
                     examples.setdefault(line.translate(VARYING), line)
@@ -127,7 +134,7 @@ class RuleReader:
         try:
             traces = read_source(source, form, options)
         except TraceError:
-            if reader.name != "csv" or options.mapping or not Path(path).is_file():
+            if reader.name != "csv" or options.mapping or not can_read_again(path):
                 raise
             # Columns such as `host` and `type` need not hold native fields.
             return (self._trace(open_source(path), reader.name, why, options),)
@@ -136,7 +143,7 @@ class RuleReader:
             self._matcher.doubt(
                 ALL_LINES, Place(path, 1), problem, "Put the rules about `lines` in a file of their own."
             )
-        if reader.name in LOG_FORMATS and self._needs.ends and Path(path).is_file():
+        if reader.name in LOG_FORMATS and self._needs.ends and can_read_again(path):
             of_lines = RuleReader(self._rules)
             with suppress(TraceError):
                 of_lines._trace(open_source(path), reader.name, why, with_mapped_settings(options))
@@ -170,6 +177,8 @@ class RuleReader:
         self._examples.update(islice(found.examples.items(), MAX_EXAMPLES - len(self._examples)))
         if found.is_filtered:
             self._filtered.add(source.name)
+            self._partly_printed[source.name] = (form, options)
+        self._printed[source.name] = found.printed
         self.has_text_log |= 2 * found.prose_count > found.event_count and not found.reader.has_mapping
         return found
 
@@ -195,9 +204,8 @@ class RuleReader:
         header = replace(header, nodes=tuple(dict.fromkeys((*header.nodes, *nodes_in(ordered)))))
         trace = Trace(source.name, form, why, header, packed(ordered), (*timing.notes, *notes), time_bases=timing.bases)
         if self._rules.has_fields and form in LOG_FORMATS:
-            writers = [(dict(table.writers.known[number]), node) for number, node in nodes.items()]
             service = service_of_file(source.name, options.files)
-            trace = replace(trace, node_logs=found.node_logs.of_declared(trace, writers, service))
+            trace = replace(trace, node_logs=_node_logs(found, trace, nodes, service))
         edges = replace(edges, is_mapped=True, numbered=table.builder.numbered_nodes, lines=counts)
         trace = skipped.attach_to(with_facts(replace(trace, edges=edges), *timing.facts, *facts))
         return with_doubts_of_source([trace], source, permitted=skipped.permitted)[0]
@@ -211,15 +219,22 @@ class RuleReader:
         used = table.used_writers(only_events=False)
         named = set(table.used_writers(only_events=True))
         writers = [table.writers.known[number] for number in used]
+        subjects = list(map(subject_of, writers))
         nodes = nodes_of(
-            writers,
-            [at for at, number in enumerate(used) if number in named],
+            [*writers, *found.printed.writers],
+            [at for at, number in enumerate(used) if number in named and subjects[at] is None],
             file_node,
             among_others=has_several_logs(options.files),
             reads_first_word=self._needs.reads_first_word,
             separates_threads=self._rules.has_fields,
             has_several_hosts=lambda: self._has_several_hosts(options.files or (file,)),
         )
+        found.printed.sources = nodes.names[len(writers) :]
+        del nodes.names[len(writers) :], nodes.keys[len(writers) :]
+        for at, subject in enumerate(subjects):
+            if subject is not None:
+                nodes.names[at] = subject
+                nodes.keys[at] = GIVEN
         keys = list(dict.fromkeys(nodes.keys))
         if FILE in keys:
             self.file_nodes.add(file_node)
@@ -238,11 +253,23 @@ class RuleReader:
         return dict(zip(used, nodes.names, strict=True)), edges
 
 
+def _node_logs(found: Extraction, trace: Trace, nodes: Mapping[int, str], service: str) -> dict[str, NodeLog]:
+    """Return the logs of the writers of a file. A report about a node is no part of that node's log."""
+    known = found.table.writers.known
+    writers = [(dict(known[number]), node) for number, node in nodes.items() if subject_of(known[number]) is None]
+    if len(writers) < len(nodes):
+        if not writers:
+            return {}
+        own = {node for _, node in writers}
+        trace = replace(trace, events=packed([event for event in trace.events if event.node in own]))
+    return found.node_logs.of_declared(trace, writers, service)
+
+
 def _has_several_hosts(files: tuple[str, ...]) -> bool:
     """Return whether the starts of the rotations of some syslog name different hosts."""
     for rotations in group_rotations(files):
         hosts = set()
-        for file in (files[at] for at in rotations if Path(files[at]).is_file()):
+        for file in (files[at] for at in rotations if can_read_again(files[at])):
             with suppress(TraceError):  # Reading the file reports it.
                 headers = map(syslog_header, open_source(file).head.split("\n"))
                 hosts |= {header["host"] for header in headers if header}

@@ -1,6 +1,6 @@
 """Connects a rule file that has an `as` to the runner: one reading serves its rules, the built-in checks and a spec."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import AbstractContextManager
 from dataclasses import replace
 from functools import partial
@@ -13,7 +13,8 @@ from dscheck.traces.checks import causality, mutual_exclusion, replicated_log, s
 from dscheck.traces.checks.definition import words_of
 from dscheck.traces.checks.evidence import require_evidence
 from dscheck.traces.declared.counted_messages import BY_COUNTING, with_counted_messages
-from dscheck.traces.declared.crashes import unless_leader_was_killed, with_crash_effects, with_silent_crashes
+from dscheck.traces.declared.crashes import with_crash_effects
+from dscheck.traces.declared.node_output import NodeOutput
 from dscheck.traces.declared.review import (
     no_check_applies,
     order_between_files,
@@ -25,13 +26,15 @@ from dscheck.traces.declared.review import (
     with_hint,
     with_reading_doubts,
 )
+from dscheck.traces.declared.silences import unless_leader_was_killed, unless_node_was_paused
 from dscheck.traces.declared.survivors import unless_node_survives
 from dscheck.traces.declared.translation import ORIGIN, Translator
 from dscheck.traces.declared.views import DeclaredRun
-from dscheck.traces.events.event import Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
 from dscheck.traces.options import VerifyOptions
-from dscheck.traces.reading.mapping.mapping_parser import mapping_of
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
+from dscheck.traces.runner.preparation import with_clock_options
 from dscheck.traces.runner.rule_runs import RuleRun, unmatched_note
 from dscheck.traces.verdict import TraceResult
 
@@ -80,7 +83,9 @@ class Declarations:
             remarks = [*self._remarks(run, trace, file), *order_between_files(checked)]
         doubts = [remark for remark in remarks if isinstance(remark, Doubt)]
         result = self._verify_checks(checked, file)
-        findings = [self._reviewed(finding, run, checked, result) for finding in result.findings]
+        times = with_mapped_settings(self._options.reading).times
+        output = NodeOutput(run.translated, trace.files or (file,), self._reader.printed_lines, times)
+        findings = [self._reviewed(finding, run, checked, result, output) for finding in result.findings]
         notes = [*(remark for remark in remarks if not isinstance(remark, Doubt)), *result.notes]
         if of_rules is not None:
             by_rules = self._verify_rules(of_rules, file)
@@ -95,7 +100,7 @@ class Declarations:
         return replace(
             result,
             events=len(trace.events),
-            nodes=len(trace.header.nodes),
+            nodes=len(run.translated.header.nodes),
             findings=with_reading_doubts(findings, doubts),
             notes=tuple(notes),
             reading=self._reading(run, result.reading),
@@ -111,11 +116,13 @@ class Declarations:
             sources = [source for source in sources if not source.startswith("node ")]
         return "; ".join(filter(None, (counts, *sources)))
 
-    def _reviewed(self, finding: TraceFinding, run: DeclaredRun, trace: Trace, result: TraceResult) -> TraceFinding:
+    def _reviewed(
+        self, finding: TraceFinding, run: DeclaredRun, trace: Trace, result: TraceResult, output: NodeOutput
+    ) -> TraceFinding:
         if finding.check in _OF_EXCLUSION:
             with self._limited():
-                finding = self._reviewed_exclusion(finding, trace)
-        finding = unless_one_file_node(finding, trace, self._reader.file_nodes)
+                finding = self._reviewed_exclusion(finding, run, trace, output)
+        finding = unless_one_file_node(finding, run.writers, self._reader.file_nodes)
         if finding.outcome is not TraceOutcome.ACCEPTED:
             return with_hint(finding, trace)
         # Beside another check, the clocks are incidental, and the assumption in the finding suffices.
@@ -126,26 +133,35 @@ class Declarations:
                 if (longer := run.with_longer_entries()) is not None:
                     longer = replace(longer, header=trace.header)
                     return unless_entries_are_cut(finding, replicated_log.check(longer, self._options))
-        times_in = partial(self._reader.times_in, options=self._options.reading)
         with self._limited():
-            finding = unless_node_survives(finding, trace, self._rules.templates, times_in)
+            finding = unless_node_survives(finding, trace, output)
         words = words_of(trace, self._options)
         return unless_steps_are_declared(finding, self._rules.templates, self._reader.unmatched, words)
 
-    def _reviewed_exclusion(self, finding: TraceFinding, trace: Trace) -> TraceFinding:
-        """Order the sections by counting messages where nothing else does, and allow for a leader that was killed."""
+    def _reviewed_exclusion(
+        self, finding: TraceFinding, run: DeclaredRun, trace: Trace, output: NodeOutput
+    ) -> TraceFinding:
+        """Order the sections by counting messages where nothing else does, and allow for killed and paused nodes."""
+        check = partial(_OF_EXCLUSION[finding.check], words=words_of(trace, self._options))
 
-        def repeated(changed: Trace) -> TraceFinding:
-            return _OF_EXCLUSION[finding.check](changed, words_of(trace, self._options))
+        def with_counting(found: TraceFinding, checked: Trace) -> TraceFinding:
+            if found.cause is Cause.ORDER and (counted := with_counted_messages(checked)) is not None:
+                ordered = check(with_crash_effects(counted))
+                if ordered.outcome is TraceOutcome.ACCEPTED:
+                    reviewed = require_evidence(checked, (assuming(ordered, BY_COUNTING),), ())
+                    return next(one for one in reviewed if one.check == found.check)
+            return found
 
-        if finding.cause is Cause.ORDER and (counted := with_counted_messages(trace)) is not None:
-            ordered = repeated(with_crash_effects(counted))
-            if ordered.outcome is TraceOutcome.ACCEPTED:
-                reviewed = require_evidence(trace, (assuming(ordered, BY_COUNTING),), ())
-                return next(one for one in reviewed if one.check == finding.check)
+        def check_without(crashes: Collection[Event]) -> TraceFinding:
+            checked = with_timely_sends(with_clock_options(run.without(crashes).for_checks(), self._options))
+            return with_counting(check(with_crash_effects(checked)), checked)
+
+        finding = with_counting(finding, trace)
+        if finding.outcome is TraceOutcome.ACCEPTED:
+            return unless_node_was_paused(finding, run.translated, output, check_without)
         has_two_leaders = finding.check == single_leader.CHECK and finding.outcome is TraceOutcome.REJECTED
-        if has_two_leaders and (with_crashes := with_silent_crashes(trace)) is not None:
-            return unless_leader_was_killed(finding, repeated(with_crashes))
+        if has_two_leaders and finding.kind not in (single_leader.TWO_LEADERS, single_leader.TERM_FALLS):
+            return unless_leader_was_killed(finding, trace, output, check)
         return finding
 
     def _remarks(self, run: DeclaredRun, trace: Trace, file: str) -> Iterator[Doubt | Assumption | str]:

@@ -8,6 +8,7 @@ from dscheck.base.limits import OutOfMemory, OutOfTime, alarm, guarded, memory_l
 from dscheck.base.options import Limits
 from dscheck.host.memory import resident_bytes
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.errors import PipeNotKept
 from dscheck.traces.finding import TraceFinding, unknown
 
 
@@ -44,7 +45,10 @@ class VerificationLimits:
         if isinstance(cause, OutOfTime):
             doubt = Doubt(Cause.UNFINISHED, f"not decided in {self._limits.timeout:g} s;", "raise --timeout")
             return unknown(check, "timeout", doubt)
-        if isinstance(cause, MemoryError):
+        if isinstance(cause, PipeNotKept):
+            problem = f"not decided, because a pipe could not be kept for a second reading ({cause});"
+            remedy = "save the log to a file, or set TMPDIR"
+        elif isinstance(cause, MemoryError):
             problem, remedy = "not decided, because the system ran out of memory;", "verify a shorter trace"
         else:
             problem = f"not decided within {memory_limit(self._limits.max_memory) / 2**20:,.0f} MiB;"

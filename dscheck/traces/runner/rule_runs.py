@@ -14,7 +14,6 @@ from dscheck.traces.checks.definition import WrongQuestion
 from dscheck.traces.declared.fields import read_rule_file
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import TraceFinding, is_of_rule
-from dscheck.traces.formats.sources import STANDARD_INPUT
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.reading.mapping.mapping_parser import with_mapped_settings
 from dscheck.traces.rules.checker import RuleChecker
@@ -38,7 +37,7 @@ def verify_with_rules(
     """Check the rules on all sources as one run. Unless an event has an `as`, other checks read the sources again.
 
     Raises:
-        WrongQuestion: there is nothing to check, a pipe would be read twice, or templates would match a recording.
+        WrongQuestion: there is nothing to check, or templates would match a recording.
     """
     options = replace(options, reading=replace(options.reading, presumes_one_run=True))
     try:
@@ -56,10 +55,6 @@ def verify_with_rules(
         remedy = 'add one, as in `rule never: count(e in lost) == 0`, or give an event its meaning with `as "FIELDS"`'
         raise WrongQuestion(f"{options.rules} has no rule", remedy)
     asks_for_more = any(map(options.is_set, _OF_OTHER_CHECKS))
-    if asks_for_more and any(
-        isinstance(one, str) and (one == STANDARD_INPUT or Path(one).is_fifo()) for one in sources
-    ):
-        raise WrongQuestion("rules and other checks cannot share a pipe", "save the log to a file")
     start_time = perf_counter()
     report = verify(replace(options, checks=(), spec=None, model=None), RuleRun(rules, options))
     if not asks_for_more:

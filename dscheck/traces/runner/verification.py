@@ -40,7 +40,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_value, header_with_field, resolve_spec_path
 from dscheck.traces.formats.readers import read_traces
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import STANDARD_INPUT, can_read_again, is_on_disk, keeping_pipes
+from dscheck.traces.formats.sources import STANDARD_INPUT, is_on_disk, keeping_pipes
 from dscheck.traces.histories.models.object_type import ModelError
 from dscheck.traces.input_files import is_directory, trace_files
 from dscheck.traces.long_runs import progress_to
@@ -91,6 +91,7 @@ _READ_WITHOUT_SPEC = (
 )
 
 
+@keeping_pipes()
 def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: Observer = quiet) -> TraceReport:
     """Verify recorded traces.
 
@@ -115,8 +116,7 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
             expanded, options, lambda given, rules: _Verification(given, observer, rules).run(expanded)
         )
     else:
-        with keeping_pipes():
-            report = _Verification(options, observer).run(expanded)
+        report = _Verification(options, observer).run(expanded)
     if not expanded:
         report = replace(
             report,
@@ -241,11 +241,9 @@ class _Verification:
         return again or replace(trace, notes=(*trace.notes, _READ_WITHOUT_SPEC))
 
     def _read_again(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
-        """Read a run with other options. Return None if its input is gone, or is then no longer one run."""
+        """Read a run with other options. Return None if it is then no longer one run."""
         files = {file for one in (trace, *trace.companions) for file in one.files or (one.name,)}
         own = [source for source in sources if not files.isdisjoint((name_of(source), *files_of(source)))]
-        if not all(isinstance(source, Trace) or can_read_again(source) for source in own):
-            return None
         runs = self._runs_in(own, reading, merge=reading.merge)
         return runs[0].trace if len(runs) == 1 else None
 

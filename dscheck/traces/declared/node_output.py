@@ -1,0 +1,203 @@
+"""What each node of a declared run has printed, events or not, and where that shows a restart."""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Sequence
+from functools import cached_property
+from typing import NamedTuple
+
+from dscheck.traces.declared.node_names import nodes_by_number
+from dscheck.traces.declared.translation import ORIGIN
+from dscheck.traces.durations import NANOSECONDS
+from dscheck.traces.events.event import Event, Fact, Place, TimeBase, Trace
+from dscheck.traces.formats.timestamps import SECOND, TimeDefaults
+from dscheck.traces.input_files import group_rotations, restart_number
+from dscheck.traces.reading.node_logs import time_of_line
+from dscheck.traces.rules.needs import OTHER_LINE
+from dscheck.traces.rules.printed_lines import PrintedLine, PrintedLines
+from dscheck.traces.rules.reports import RECOVER
+
+_BANNER_TIME = 2 * SECOND  # A process may print `loading config` for this long before its start-up line.
+
+
+class Line(NamedTuple):
+    """A line of a node, or a report of its recovery.
+
+    Attributes:
+        time: in the unit of the trace, or None.
+        process: its process id, or an empty string.
+        is_declared: it is an event with an `as`.
+        is_start_up: it is a start-up line or a recovery.
+    """
+
+    place: Place
+    time: int | None
+    process: str = ""
+    is_declared: bool = False
+    is_start_up: bool = False
+
+
+def is_later(trace: Trace, one: Line | Event, other: Line | Event) -> bool:
+    """Return whether the timestamps, or else the lines of one file, show that `one` follows `other`."""
+    if one.time is not None and other.time is not None and one.time != other.time:
+        return one.time > other.time
+    return one.place.file == other.place.file and (one.place.line - other.place.line) * direction_of(trace) > 0
+
+
+def direction_of(trace: Trace) -> int:
+    """Return -1 if the newest line is first, and otherwise 1."""
+    return -1 if Fact.NEWEST_FIRST in trace.edges.facts else 1
+
+
+class NodeOutput:
+    """Assigns the lines of a run to its nodes, when they are first needed.
+
+    A line belongs to the only node of its file or container. If several share that, it belongs to the node that it
+    names as the templates do.
+
+    Args:
+        trace: the translated events.
+        printed: returns the lines of one of the `files`.
+    """
+
+    def __init__(
+        self, trace: Trace, files: Sequence[str], printed: Callable[[str], PrintedLines], times: TimeDefaults
+    ) -> None:
+        self._trace = trace
+        self._files = files
+        self._printed = printed
+        self._times = times
+        self._lines: dict[str, list[Line]] = {}
+
+    def names(self) -> list[str]:
+        """Return the nodes with lines, and the names in or of the lines that belong to no node with events."""
+        return list(self._by_node)
+
+    def lines_of(self, node: str) -> list[Line]:
+        """Return the lines of a node, oldest first."""
+        if node not in self._lines:
+            ranked: list[tuple[int, Line]] = []
+            for file, printed in self._by_node.get(node, {}).items():
+                lines = list(self._dated(node, file, printed))
+                latest = next((line.time for line in lines if line.time is not None), 0)
+                for line in lines:
+                    latest = latest if line.time is None else line.time
+                    ranked.append((latest, line))
+            self._lines[node] = [line for _, line in sorted(ranked, key=lambda pair: pair[0])]
+        return self._lines[node]
+
+    def lives_of(self, node: str) -> list[list[Line]]:
+        """Split the lines of a node at each restart: a start-up line, a recovery, a new process id or a new file."""
+        lines = self.lines_of(node)
+        logs = ["" if line.place in self._reports else self._logs[line.place.file] for line in lines]
+        successors = {*_successions([line.process for line in lines]), *_successions(logs)}
+        lives: list[list[Line]] = [[]]
+        for at, line in enumerate(lines):
+            if at in successors:
+                lives.append([])
+            elif line.is_start_up:
+                lives.append(self._take_banner(lives[-1], line))
+            lives[-1].append(line)
+        return list(filter(None, lives))
+
+    def is_soon_after(self, line: Line, earlier: Line) -> bool:
+        """Return whether two lines are close enough in time to belong to one start of a process."""
+        if line.time is None or earlier.time is None:
+            return False
+        return (line.time - earlier.time) * NANOSECONDS[self._trace.header.unit] <= _BANNER_TIME
+
+    def _take_banner(self, life: list[Line], start_up: Line) -> list[Line]:
+        """Remove and return the last lines of a life that lead up to a start-up line."""
+        banner = []
+        while life and not (life[-1].is_declared or life[-1].is_start_up):
+            precedes_logger = life[-1].time is None and start_up.time is not None
+            if not (precedes_logger or self.is_soon_after(start_up, life[-1])):
+                break
+            banner.append(life.pop())
+        return banner[::-1]
+
+    @cached_property
+    def _logs(self) -> dict[str, str]:
+        """The log of each file. A rotation continues its log, but a pod's `1.log` does not continue `0.log`."""
+        files = self._files
+        logs = {files[at]: files[log[0]] for log in group_rotations(files) for at in log}
+        return {file: f"{logs[file]} {restart_number(file)}" for file in files}
+
+    @cached_property
+    def _events(self) -> dict[Place, list[Event]]:
+        events = defaultdict(list)
+        for event in self._trace.events:
+            if event.other[ORIGIN].match.template.event != OTHER_LINE:
+                events[event.place].append(event)
+        return dict(events)
+
+    @cached_property
+    def _reports(self) -> set[Place]:
+        return {place for place, events in self._events.items() if all(map(is_report, events))}
+
+    @cached_property
+    def _by_node(self) -> dict[str, dict[str, list[PrintedLine]]]:
+        """The lines of each node in each file."""
+        nodes = {event.node for events in self._events.values() for event in events}
+        writers = {event.node for events in self._events.values() for event in events if not is_report(event)}
+        known = nodes_by_number(writers) | {node: node for node in nodes}
+        of_source: defaultdict[str, set[str]] = defaultdict(set)
+        for _, source, _, events in self._all_lines():
+            of_source[source].update(event.node for event in events if not is_report(event))
+        by_node: defaultdict[str, defaultdict[str, list[PrintedLine]]] = defaultdict(lambda: defaultdict(list))
+        for file, source, line, events in self._all_lines():
+            owners = {event.node for event in events if not is_report(event)}
+            if not owners:
+                is_shared = len(of_source[source]) > 1 or len(of_source) == 1
+                if is_shared:
+                    owners = set([known[name] for name in line.names if name in known][:1] or line.names[:1])
+                else:
+                    owners = set(of_source[source] or [known.get(source, source)])
+                owners -= {event.node for event in events}  # `n1 is down` is no line of n1.
+            for node in owners | {event.node for event in events if event.action == RECOVER}:
+                by_node[node][file].append(line)
+        return dict(by_node)
+
+    def _all_lines(self) -> Iterator[tuple[str, str, PrintedLine, Sequence[Event]]]:
+        """Yield the file, the source, the line and its events."""
+        for file in self._files:
+            printed = self._printed(file)
+            for line in printed.lines[:: direction_of(self._trace)]:
+                yield file, printed.sources[line.writer], line, self._events.get(Place(file, line.number), ())
+
+    def _dated(self, node: str, file: str, printed: Sequence[PrintedLine]) -> Iterator[Line]:
+        trace = self._trace
+        unit = trace.header.unit
+        base = trace.time_bases.get(node) or next(iter(trace.time_bases.values()), TimeBase())
+        near = self._first_time
+        for line in printed:
+            place = Place(file, line.number)
+            events = self._events.get(place, ())
+            time = events[0].time if events else None
+            if not events and near is not None and line.time is not None:
+                nanoseconds = time_of_line(line.time, base, unit, self._times, near * NANOSECONDS[unit])
+                time = None if nanoseconds is None else nanoseconds // NANOSECONDS[unit]
+            near = near if time is None else time
+            declared = [event for event in events if event.node == node and event.other[ORIGIN].declared]
+            is_start_up = line.is_start_up or any(event.action == RECOVER for event in declared)
+            process = "" if place in self._reports else line.process
+            yield Line(place, time, process, bool(declared), is_start_up)
+
+    @cached_property
+    def _first_time(self) -> int | None:
+        return next((event.time for event in self._trace.events if event.time is not None), None)
+
+
+def is_report(event: Event) -> bool:
+    """Return whether a translated event may have been written by another node than its own."""
+    return bool(event.other[ORIGIN].match.is_report)
+
+
+def _successions(names: Sequence[str]) -> Iterator[int]:
+    """Yield each position at which a new name appears, and after which no earlier one does. Empty names are skipped."""
+    last = {name: at for at, name in enumerate(names)}
+    end = -1
+    for at, name in enumerate(names):
+        if name:
+            if 0 <= end < at:
+                yield at
+            end = max(end, last[name])

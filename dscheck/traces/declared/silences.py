@@ -1,0 +1,128 @@
+"""Compares the crashes of a declared run with what its nodes print.
+
+A node that prints after its reported crash may only have been paused. A leader that falls silent may have been killed.
+"""
+
+from bisect import bisect_left
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import replace
+
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.causality.columns import columns_of
+from dscheck.traces.causality.late_sends import max_lag
+from dscheck.traces.declared.crashes import with_crash_effects
+from dscheck.traces.declared.node_output import Line, NodeOutput, direction_of, is_later
+from dscheck.traces.declared.subjects import with_inserted
+from dscheck.traces.events.event import CRASH, Event, Trace
+from dscheck.traces.events.packed_events import packed
+from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted, unconfirmed
+
+
+def unless_node_was_paused(
+    acceptance: TraceFinding,
+    trace: Trace,
+    output: NodeOutput,
+    check_without: Callable[[Collection[Event]], TraceFinding],
+) -> TraceFinding:
+    """Doubt an acceptance that needs the crash of a node which goes on printing without a restart.
+
+    Args:
+        trace: the translated events, with every report of a crash.
+        check_without: repeats the check without some crashes.
+    """
+    events = packed(trace.events)
+    crashes = list(events.events_at(events.map_rows(lambda row: row.action == CRASH, bool).nonzero()[0].tolist()))
+    if not crashes or check_without(crashes).outcome is TraceOutcome.ACCEPTED:
+        return acceptance
+    of_node: dict[str, list[Event]] = {crash.node: [] for crash in crashes}
+    for event in events.events_at(columns_of(trace).index.tolist()):
+        if event.node in of_node:
+            of_node[event.node].append(event)
+    outlived = [pair for own in of_node.values() for pair in _outlived_crashes(trace, own, output)]
+
+    def needs_one_of_first(count: int) -> bool:
+        return check_without([crash for crash, _ in outlived[:count]]).outcome is not TraceOutcome.ACCEPTED
+
+    if not (outlived and needs_one_of_first(len(outlived))):
+        return acceptance
+    crash, line = outlived[bisect_left(range(1, len(outlived)), True, key=needs_one_of_first)]
+    problem = (
+        f"The result depends on the crash of `{crash.node}` ({crash.place}), but it prints a later line "
+        f"({line.place}), so it may only have been paused."
+    )
+    remedy = 'If it was restarted, declare the first line of the new process `as "action=recover"`.'
+    return doubted(acceptance, "paused node", Doubt(Cause.AMBIGUOUS, problem, remedy, line.place))
+
+
+def _outlived_crashes(trace: Trace, events: Sequence[Event], output: NodeOutput) -> Iterator[tuple[Event, Line]]:
+    """Yield each crash among the events of one node that a line of the same process follows, with that line."""
+    confirmed = set(_crashes_before_reacquisition(events))
+    places = {event.place for event in events if event.action == CRASH}
+    lives = output.lives_of(events[0].node)
+    lines = [line for life in lives for line in life]
+    starts = {life[0].place for life in lives[1:]}
+    claims = {event.place for event in events if event.holds or event.role}
+    at = 0
+    previous = None
+    has_restarted = False
+    for crash in (event for event in events if event.action == CRASH):
+        while at < len(lines) and (lines[at].place in places or not is_later(trace, lines[at], crash)):
+            # A supervisor may restart a process before the others notice. But a new leader, too, is `starting worker`.
+            if lines[at].place in claims:
+                previous = lines[at]
+                has_restarted = False
+            elif lines[at].place in starts and previous is not None:
+                has_restarted |= lines[at].is_declared or not output.is_soon_after(lines[at], previous)
+            at += 1
+        if at < len(lines) and not (has_restarted or lines[at].place in starts or crash.seq in confirmed):
+            yield crash, lines[at]
+
+
+def _crashes_before_reacquisition(events: Sequence[Event]) -> Iterator[int]:
+    """Yield the `seq` of each crash after which its node acquires a lock that it held. A paused node would not."""
+    held: dict[str | None, list[int]] = {}  # the crashes since each open acquire
+    for event in events:
+        if event.action == CRASH:
+            for crashes in held.values():
+                crashes.append(event.seq)
+        elif event.holds:
+            yield from held.get(event.lock, ())
+            held[event.lock] = []
+        elif event.holds is False:
+            held.pop(event.lock, None)
+
+
+def unless_leader_was_killed(
+    overlap: TraceFinding, trace: Trace, output: NodeOutput, check: Callable[[Trace], TraceFinding]
+) -> TraceFinding:
+    """Doubt an overlap of leaders that disappears if each was killed where it falls silent."""
+    is_timed = bool(packed(trace.events).marks("time").all())
+    events = [*trace.events, *_silent_crashes(trace, output)]
+    killed = with_inserted(trace, events, range(len(trace.events), len(events)))
+    if len(trace.files) <= 1 and (not is_timed or trace.header.order != "per-node"):
+        # In a shared log, a leader is not silent if it has a line below that of its successor.
+        by_line = sorted(killed.events, key=lambda event: event.place.line * direction_of(trace))
+        killed = replace(killed, events=packed(by_line), header=replace(trace.header, order="total"))
+    outcome = check(with_crash_effects(killed)).outcome
+    if outcome is TraceOutcome.REJECTED or (is_timed and outcome is TraceOutcome.UNKNOWN):
+        return overlap
+    problem = "The earlier leader prints nothing more, or nothing until it starts again, so it may have been killed."
+    remedy = 'If it was, declare a line of any process that says so, as in `"leader {node} is down" as "action=crash"`.'
+    return unconfirmed(overlap, "silent leader", Doubt(Cause.INCOMPLETE, problem, remedy))
+
+
+def _silent_crashes(trace: Trace, output: NodeOutput) -> Iterator[Event]:
+    """Yield a crash after the last line before each restart, and after the very last if the run declares no crash.
+
+    Detecting a failure takes time, so a successor that follows within `max_lag` still overlaps.
+    """
+    rows = packed(trace.events).rows()
+    declares_crashes = any(row.action == CRASH for row in rows)
+    for node in dict.fromkeys(row.node for row in rows if row.role is not None):
+        lives = output.lives_of(node)
+        for life, following in zip(lives, [*lives[1:], None], strict=False):
+            if following is None and declares_crashes:
+                continue
+            times = [line.time for line in life if line.time is not None]
+            time = max(times) + max_lag(trace) if times else None
+            yield Event(node=node, seq=0, action=CRASH, time=time, place=life[-1].place)

@@ -1,0 +1,100 @@
+"""Records who wrote each line of a log, and when. Even a line that is no event shows that its node is alive."""
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from sys import intern
+from typing import Any, NamedTuple
+
+from dscheck.language.rules.matches import Match
+from dscheck.language.rules.templates import Template, problem_of, template_of
+from dscheck.traces.reading.detection.log_fields import message_text
+from dscheck.traces.reading.detection.writers import Writer
+from dscheck.traces.reading.entries import LogEntry
+from dscheck.traces.reading.node_logs import process_id
+from dscheck.traces.reading.signals import START_UP
+from dscheck.traces.rules.reports import action_of, node_holes, reported_actions
+
+_NAME = re.compile(r"\w(?:[\w.:@/-]*\w)?")
+_TAGS = re.compile(r"(?:\[[^\]]*\]\s*)*")  # as in `[orders] n1 commits`
+_ENDS_IN_PROSE = re.compile(r"(?<!\S)[A-Za-z][a-z]+ \Z")  # as before the name in `waiting for node 1`
+_MAX_LEADS = 20  # A lead with a counter differs in every line.
+
+
+class PrintedLine(NamedTuple):
+    """A line, whether or not it is an event.
+
+    Attributes:
+        writer: its index in `PrintedLines.writers`.
+        names: the words that stand where the templates have the node.
+        time: its timestamp as it is written, or None.
+        process: its process id, or an empty string.
+    """
+
+    number: int
+    writer: int
+    names: tuple[str, ...]
+    time: Any
+    process: str
+    is_start_up: bool
+
+
+class PrintedLines:
+    """The lines of one file.
+
+    Attributes:
+        writers: numbers the distinct writers.
+        sources: for each of them, the name of its node, container or file. The reader sets it in the end.
+    """
+
+    def __init__(self, templates: Sequence[Template]) -> None:
+        self.lines: list[PrintedLine] = []
+        self.writers: dict[Writer, int] = {}
+        self.sources: Sequence[str] = ()
+        reported = reported_actions(templates)
+        own = [template for template in templates if action_of(template, {}) not in reported]
+        starts = dict.fromkeys(filter(None, map(_up_to_node, own)))
+        patterns = (template_of("", start, 0).exact for start in starts if problem_of(start) is None)
+        self._patterns = [re.compile(pattern.pattern, pattern.flags | re.IGNORECASE) for pattern in patterns]
+        # What has preceded the node in a message: `worker `, once `{node} wins` has matched `worker 3 wins`.
+        self._leads = {""} if any(start.startswith("{node}") for start in starts) else set()
+
+    def add(self, entry: LogEntry, matches: Iterable[Match]) -> None:
+        """Take note of the next line, and of the templates that it matches."""
+        process = process_id(entry.record)
+        message = (entry.message() or "") if self._leads or self._patterns else ""
+        is_event_of_writer = False
+        for match in matches:
+            if not match.is_report:
+                process = match.process
+                is_event_of_writer = True
+                self._learn_lead(message, match)
+        names = tuple(map(intern, self._names(entry.texts[0], message))) if message and not is_event_of_writer else ()
+        writer = self.writers.setdefault(entry.writer, len(self.writers))
+        is_start_up = START_UP.search(message_text(entry.record)) is not None
+        self.lines.append(PrintedLine(entry.line, writer, names, entry.time, intern(process), is_start_up))
+
+    def _learn_lead(self, message: str, match: Match) -> None:
+        if len(self._leads) < _MAX_LEADS and (found := match.template.exact.search(message)):
+            holes = found.re.groupindex.keys() & node_holes(match.template)
+            self._leads.update(message[: found.start(hole)] for hole in holes)
+
+    def _names(self, text: str, message: str) -> Iterator[str]:
+        """Yield the possible names of a line's writer, from left to right."""
+        offset = max(text.rfind(message), 0)
+        starts = {offset + len(lead) for lead in self._leads if message.startswith(lead)}
+        if "" in self._leads and (tags := _TAGS.match(message)):
+            starts.add(offset + tags.end())
+        names = {start: name[0] for start in starts if (name := _NAME.match(text, start))}
+        for pattern in self._patterns:
+            for found in pattern.finditer(text):
+                if not _ENDS_IN_PROSE.search(text[offset : found.start()]):
+                    names[found.start("node")] = found["node"]
+        return (names[start] for start in sorted(names))
+
+
+def _up_to_node(template: Template) -> str:
+    """Return the start of a template, such as `[Node {node}]`, or an empty string if it captures no node."""
+    for hole in node_holes(template):
+        if start := re.match(rf"(.*?)\{{{re.escape(hole)}\}}([^\w\s{{.]*)", template.text):
+            return f"{start[1]}{{node}}{start[2]}"
+    return ""
