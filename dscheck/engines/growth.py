@@ -42,6 +42,15 @@ class Growth:
     remedy: str
 
 
+@record
+class _Repetition:
+    """The rules of a sequence of steps that can repeat, the slot that grows, and the state after one round."""
+
+    rules: tuple[int, ...]
+    slot: int
+    state: State
+
+
 def growth_of(system: System, *, is_quick: bool = False) -> Growth | None:
     """Return a diagnosis of unbounded growth, or None if the walks find none. `is_quick` takes fewer walks."""
     slots = layout_of(system).slots
@@ -49,18 +58,19 @@ def growth_of(system: System, *, is_quick: bool = False) -> Growth | None:
     growing = [slot for slot, (variable, _) in enumerate(slots) if is_unbounded(variable.domain) and slot not in time]
     if not growing:
         return None
-    found: list[tuple[int, tuple[int, ...]]] = []
+    found: list[_Repetition] = []
     with suppress(LimitReached), guarded(_TIME_LIMIT):
         stepper = GeneratedStepper(system, Formulas())
         for seed in range(_QUICK_WALKS if is_quick else _WALKS):
             found += _repetitions(stepper, growing, time, Random(seed))  # noqa: S311
-    return _describe(system, *min(found, key=lambda cycle: len(cycle[1]))) if found else None
+    if not found:
+        return None
+    # `drop` is no remedy if something also grows without a failed link.
+    return _describe(system, min(found, key=lambda one: (_is_on_failed_link(system, one), len(one.rules))))
 
 
-def _repetitions(
-    stepper: Stepper, growing: list[int], time: list[int], random: Random
-) -> Iterator[tuple[int, tuple[int, ...]]]:
-    """Yield the first repeating sequence of one walk, as the growing slot and the rules of its steps."""
+def _repetitions(stepper: Stepper, growing: list[int], time: list[int], random: Random) -> Iterator[_Repetition]:
+    """Yield the first repeating sequence of one walk."""
     unbounded = growing + time
     path: list[tuple[State, State]] = []  # Each visited state with its bounded part.
     rules: list[int] = []  # The rule that led to each of them.
@@ -74,7 +84,7 @@ def _repetitions(
                 if rest == same and (slot := _grown(before, after, growing)) is not None:
                     sequence = (*rules[len(rules) - back :], rule)
                     if not time or _can_follow(stepper, after, sequence * _TIMED_ROUNDS):
-                        yield slot, sequence
+                        yield _Repetition(sequence, slot, after)
                         return
 
 
@@ -109,15 +119,31 @@ def _covers(more: Value, less: Value) -> bool:
     return all(item in rest for item in less)
 
 
-def _describe(system: System, slot: int, rules: tuple[int, ...]) -> Growth:
-    variable, _ = layout_of(system).slots[slot]
+def _is_on_failed_link(system: System, repetition: _Repetition) -> bool:
+    """Return whether what grows is a channel whose link is cut."""
+    slots = layout_of(system).slots
+
+    def ends(slot: int) -> set[tuple[object, int]]:
+        variable, indices = slots[slot]
+        return set(zip(variable.indices, indices, strict=True))
+
+    cut = (slot for slot, (variable, _) in enumerate(slots) if variable.role == "cut" and repetition.state[slot])
+    return slots[repetition.slot][0].role == "channel" and ends(repetition.slot) in map(ends, cut)
+
+
+def _describe(system: System, repetition: _Repetition) -> Growth:
+    variable, _ = layout_of(system).slots[repetition.slot]
+    rules = repetition.rules
     names = list(dict.fromkeys(f"`{system.rules[rule].name}`" for rule in rules))
     steps = names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"
     text = f"grows without bound: {steps} can repeat forever"
     if system.timing is not None:  # A deadline may end the repetition later than the walks look.
         text = f"keeps growing: {steps} can repeat many times"
     remedy = f"a condition that ends {names[0]}, or `expect holds within 20 steps`"
-    if variable.role == "channel" and system.timing is not None:
+    if _is_on_failed_link(system, repetition):
+        text += " while its link is cut"
+        remedy = f"`network.on_cut = drop` so that a failed link loses its messages, {remedy}"
+    elif variable.role == "channel" and system.timing is not None:
         remedy = f"a timer with a positive least duration, a `delay` of a few such periods at most, {remedy}"
     elif variable.role == "channel" and any(prop.method is Method.FAIR_CYCLES for prop in system.properties):
         # A full channel that drops or blocks can do so forever, which violates liveness in a correct protocol.

@@ -31,7 +31,7 @@ NETWORK_OPTIONS = {
     "order": OptionSyntax("order fifo", words=("fifo", "unordered"), amount="never"),
     "loss": OptionSyntax("loss up to 1"),
     "duplicate": OptionSyntax("duplicate up to 1", amount="optional"),
-    "cut": OptionSyntax("cut up to 1", process="optional"),
+    "cut": OptionSyntax("cut up to 1", words=("drop", "wait"), process="optional"),
     "heal": OptionSyntax("heal up to 1", amount="optional"),
     "capacity": OptionSyntax("capacity 2 drop", words=("drop", "block")),
     "reset": OptionSyntax("reset", amount="never"),
@@ -48,10 +48,12 @@ FAULT_OPTIONS = {
     "clock back": OptionSyntax("clock back up to 1 of Node", process="optional"),
 }
 OPTIONS = {"network": NETWORK_OPTIONS, "faults": FAULT_OPTIONS}
+# The setting for the word that may end an option, as in `capacity 2 drop`.
+POLICY_SETTINGS = {"capacity": "full", "cut": "on_cut"}
 
 # What other tools and bug reports call these options.
 _SYNONYMS = {
-    **dict.fromkeys(("partition", "partitions", "split", "isolate", "disconnect"), "cut"),
+    **dict.fromkeys(("partition", "partitions", "split", "isolate", "disconnect", "on_cut"), "cut"),
     **dict.fromkeys(("drop", "lose", "lossy"), "loss"),
     **dict.fromkeys(("latency", "jitter"), "delay"),
     **dict.fromkeys(("reorder", "fifo", "unordered"), "order"),
@@ -59,6 +61,7 @@ _SYNONYMS = {
     **dict.fromkeys(("restart", "reboot"), "recover"),
     **dict.fromkeys(("kill", "fail"), "crash"),
 }
+_FORWARD_JUMPS = frozenset({"clock forward", "clock ahead", "clock jump"})
 
 
 def option_meant(word: str) -> tuple[str, str] | None:
@@ -71,9 +74,17 @@ def unknown_option(block: str, word: str, span: Span) -> Diagnostic:
     """Return the error for an option that a block does not have."""
     message = f"a `{block}` block has no option `{word}`"
     choices = f"the options are {quoted_names(OPTIONS[block])}"
+    if word in _FORWARD_JUMPS:
+        advice = (
+            "remove this line, and write `clock physical offset 500ms` in the process: "
+            "that clock may jump forward at any time, by up to twice its offset"
+        )
+        return Diagnostic("DS0419", message, span, help=advice, note=choices)
     if meant := option_meant(word):
         home, name = meant
         advice = f"use `{name}` in `{home}`, as in `{OPTIONS[home][name].written}`"
+        if name == "cut":
+            advice += ", or `cut up to 1 drop` if a failed link loses its messages; `heal` repairs links"
         return Diagnostic("DS0419", message, span, help=advice, note=choices)
     label, fix = did_you_mean(word, span, OPTIONS[block])
     return Diagnostic("DS0419", message, span, label, help=choices, fix=fix)

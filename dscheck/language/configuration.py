@@ -59,9 +59,13 @@ def _check_option(ctx: Context, option: syntax.Option, row: OptionSyntax) -> Non
         name = option.name.name
         ctx.findings.error("DS0420", f"invalid form of the option `{name}`", span, why, advice=f"write `{row.written}`")
 
-    if option.word is not None and option.word.name not in row.words:
+    if option.name.name == "cut" and option.word is not None and option.amount is None:
+        refuse(option.word.span, "`up to` and a number must come first")
+    elif option.word is not None and option.word.name not in row.words:
         if row.words:
             refuse(option.word.span, f"expected one of {quoted_names(row.words)}")
+        elif option.amount is not None:
+            refuse(option.word.span, "only `cut` and `capacity` end in such a word")
         elif row.amount != "never":
             # A bare constant parses as a word: `capacity C`.
             check(ctx.at(CONSTANT), syntax.Name(option.word.name, span=option.word.span), Int())
@@ -76,7 +80,9 @@ def _check_option(ctx: Context, option: syntax.Option, row: OptionSyntax) -> Non
             check(ctx.at(CONSTANT), option.amount, Int())
     elif row.amount == "always" and option.word is None:
         refuse(option.name.span, "a number is missing")
-    if option.process is not None:
+    if option.process is not None and option.process.name in ctx.declarations.messages:
+        _refuse_message_kind(ctx, option, option.process, row)
+    elif option.process is not None:
         ctx.has_process(option.process)
         if row.process == "never":
             refuse(option.process.span, "this option does not take a process")
@@ -86,6 +92,18 @@ def _check_option(ctx: Context, option: syntax.Option, row: OptionSyntax) -> Non
         check_duration(ctx.at(CONSTANT), option.duration)
     elif row.duration == "always" and option.amount is None:
         refuse(option.name.span, "a duration is missing")
+
+
+def _refuse_message_kind(ctx: Context, option: syntax.Option, kind: syntax.Identifier, row: OptionSyntax) -> None:
+    """Report an option such as `loss up to 1 of Ping`."""
+    advice = f"write `{row.written}`"
+    if option.name.name == "loss":
+        advice += (
+            f", which may lose any message; to lose only `{kind.name}`, "
+            "put its `send` under `choose lost in {false, true}:` and `if not lost:`"
+        )
+    message = f"`{option.name.name}` cannot be limited to one kind of message"
+    ctx.findings.error("DS0420", message, kind.span, "this is a message", advice=advice)
 
 
 def check_checks(ctx: Context) -> None:
@@ -268,6 +286,7 @@ def setting_hint(key: Sequence[str], processes: Mapping[str, ProcessInfo]) -> st
     owner = f".{key[0]}" if key[0] in processes else ""
     meant = {"delay": "network.delay", "drift": f"clock.drift{owner}", "pause": f"faults.pause{owner}"}
     meant["back"] = meant["clock_back"] = f"faults.clock_back{owner}"
+    meant["on_cut"] = "network.on_cut"
     meant["offset"] = f"clock.offset{owner}"
     if option := option_meant(key[-1]):
         meant.setdefault(key[-1], ".".join(option))

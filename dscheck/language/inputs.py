@@ -12,6 +12,7 @@ from dscheck.base.wording import similar_path
 from dscheck.host.files import files_below
 from dscheck.host.terminal import dscheck_command
 from dscheck.language import syntax
+from dscheck.language.block_options import POLICY_SETTINGS
 from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.parser import is_another_tools, is_spec
 
@@ -156,13 +157,15 @@ def overrides_of(constants: Mapping[str, str]) -> dict[str, syntax.Expression]:
 
     Args:
         constants: The text of each setting: a number, a duration, a Boolean, a name, a range, a fraction, or a set
-            such as `{a, b}`. As in a check, `network.capacity` may be followed by the value of `network.full`.
+            such as `{a, b}`. As in a check, `network.capacity` and `network.cut` may be followed by a policy.
 
     Raises:
         SpecError: A value has none of these forms.
     """
-    if len(words := constants.get("network.capacity", "").split()) == 2 and words[1].isalpha():
-        constants = {**constants, "network.capacity": words[0], "network.full": words[1]}
+    for option, policy in POLICY_SETTINGS.items():
+        words = constants.get(f"network.{option}", "").split()
+        if len(words) == 2 and words[1].isalpha():
+            constants = {**constants, f"network.{option}": words[0], f"network.{policy}": words[1]}
     return {key: _parse_value(key, text.strip()) for key, text in constants.items()}
 
 

@@ -130,7 +130,7 @@ CONTEXTUAL_KEYWORDS = {
     "check": _EXPECTATION_WORDS | {"constraint"},
     "scenario": frozenset({"refused", "given"}),
     "expect": _EXPECTATION_WORDS,
-    "network": frozenset({"up", "to", "of", "drop", "block"}),
+    "network": frozenset({"up", "to", "of", "drop", "block", "wait"}),
     "faults": frozenset({"up", "to", "of", "clock", "back"}),
     "schedule": frozenset(
         {"clock", "lamport", "as", "sends", "to", "receives", "show", "given", "find", "solve", "messages"}

@@ -33,6 +33,7 @@ from dscheck.model.lowering.faults import (
     crash_rules,
     fault_variables,
     initialise,
+    link_assumptions,
     network_rules,
     start_effects,
     validate_connection_resets,
@@ -332,8 +333,7 @@ def _assumptions(lowering: Lowering, steps: dict[str, list[ProcessStep]], rules:
         result.append("logical clocks survive crashes")
     if any(map(configuration.may_crash, configuration.byzantine)) and _detects_crashes(lowering.checked):
         result.append("Byzantine processes never crash")
-    if configuration.cut and configuration.cut_of and lowering.linked_sets - {(configuration.cut_of,) * 2}:
-        result.append(f"only links between two members of {configuration.cut_of} fail")
+    result.extend(link_assumptions(lowering))
     timed = any(timer.after for info in lowering.checked.processes.values() for timer in info.timers.values())
     if timed and not configuration.early and any(rule.kind == "timeout" for rule in rules):
         result.append("timeouts are never early")

@@ -32,6 +32,7 @@ Unlimited = None
 _UNLIMITED = syntax.Name("unlimited")
 _Budgets = dict[str, dict[str, int | None]]  # By kind of fault and process set.
 WhenFull = Literal["violation", "drop", "block"]
+OnCut = Literal["wait", "drop"]
 
 
 @record
@@ -46,6 +47,7 @@ class Configuration:
         duplicate: The number of messages that may be duplicated. None makes all messages persistent.
         cut: The number of link failures.
         cut_of: If set, only links within this process set can fail.
+        on_cut: Whether the messages on a failed link wait until it heals, or are discarded.
         heal: The number of link repairs, or None for no limit.
         crash: The number of crashes by process set. None means no limit, and a missing entry means 0.
         recover: The number of recoveries, in the same form.
@@ -100,6 +102,7 @@ class Configuration:
     durations: Durations = Durations()
     parameters: Mapping[str, syntax.Expression] = field(default_factory=dict)
     clock_back: Mapping[str, int] = field(default_factory=dict)
+    on_cut: OnCut = "wait"
 
     def may_crash(self, process: str) -> bool:
         """Return whether a process of this set can crash."""
@@ -131,6 +134,7 @@ class Configuration:
             ("loss", self.loss),
             ("duplicate", "unlimited" if self.duplicate is None else self.duplicate),
             ("cut", self.cut),
+            ("on_cut", "drop" if self.cut and self.on_cut == "drop" else ""),
         ):
             if text:
                 words[f"network.{name}"] = str(text)
@@ -324,14 +328,12 @@ class _ConfigurationBuilder:
                 self._order(settings, option.word.name, option.span)
             elif name == "reset":
                 settings["reset"] = True
+            elif name == "cut":
+                self._cut(settings, option)
             elif name in NETWORK_BUDGETS and (option.word is None or name == "capacity"):
                 settings[name] = self._amount(option.amount, option.span, bare=Unlimited)
                 if option.word is not None:
                     settings["full"] = option.word.name
-                if name == "cut" and option.process is not None:
-                    settings["cut_of"] = self._role(option.process.name, option.process.span)
-                elif name == "cut" and not self.link_format_1:
-                    settings["cut_of"] = None
             elif name != "delay":
                 self._unknown_option(option, ("order", "reset", *NETWORK_BUDGETS))
         for override in self.overrides:
@@ -346,6 +348,10 @@ class _ConfigurationBuilder:
                     if settings["full"] not in get_args(WhenFull):
                         text = "`network.full` must be `drop`, `block` or `violation`"
                         self._report("DS0502", text, override)
+                case ("network", "on_cut"):
+                    settings["on_cut"] = override.value.name if isinstance(override.value, syntax.Name) else ""
+                    if settings["on_cut"] not in get_args(OnCut):
+                        self._report("DS0502", "`network.on_cut` must be `drop` or `wait`", override)
                 case ("network", "duplicate") if override.value == _UNLIMITED and "unlimited" not in self.constants:
                     settings["duplicate"] = Unlimited
                 case ("network", name) if name in NETWORK_BUDGETS:
@@ -353,6 +359,14 @@ class _ConfigurationBuilder:
                 case ("network", *_):
                     self._unknown(override)
         return settings
+
+    def _cut(self, settings: dict[str, Any], option: syntax.Option) -> None:
+        settings["cut"] = self._amount(option.amount, option.span)
+        settings["on_cut"] = option.word.name if option.word else "wait"
+        if option.process is not None:
+            settings["cut_of"] = self._role(option.process.name, option.process.span)
+        elif not self.link_format_1:
+            settings["cut_of"] = None
 
     def _order(self, settings: dict[str, Any], word: str, span: Span | None) -> None:
         if word in {"fifo", "unordered"}:
@@ -497,6 +511,7 @@ class _ConfigurationBuilder:
             *parameters,
             "network.order",
             "network.full",
+            "network.on_cut",
             "network.reset",
             "network.delay",
             "timers.early",

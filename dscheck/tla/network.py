@@ -174,9 +174,10 @@ def _gone(context: Context) -> str:
 
 
 def _undeliverable(context: Context, down: str = "downSet") -> str:
-    is_cut_off = (
-        tla.conjunction("~Linked(msg)", tla.negation(may_heal(context))) if context.has("cutLinks") else tla.FALSE
-    )
+    is_cut_off = tla.FALSE
+    if context.has("cutLinks"):
+        discards = tla.TRUE if context.settings.on_cut == "drop" else tla.negation(may_heal(context))
+        is_cut_off = tla.conjunction("~Linked(msg)", discards)
     resets = context.settings.reset and context.has("downSet")
     is_reset = rf"{{msg.from, msg.to}} \cap {down} # {{}}" if resets else tla.FALSE
     return tla.disjunction(tla.FALSE if _gone(context) == tla.FALSE else "Gone(msg.to)", is_cut_off, is_reset)

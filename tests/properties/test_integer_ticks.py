@@ -12,6 +12,7 @@ from dscheck.results.verdict import Outcome
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.step import initial_states, transitions
 from tests.support.fixtures.manual import ROOT
+from tests.support.generators.protocols.partitions import with_dropping_cuts
 from tests.support.generators.protocols.timed import random_drifting_spec, random_timed_spec
 from tests.support.oracles import interpreter as oracle
 from tests.support.oracles.agreement import oracle_valuation, system_of, valuation
@@ -148,6 +149,14 @@ def test_states_steps_and_safety_verdicts_equal_those_of_ticks(first_seed, numbe
 def test_liveness_verdicts_equal_those_of_ticks(first_seed, number):
     texts = (random_timed_spec(seed, liveness=True) for seed in range(first_seed, first_seed + 1000))
     compared = filter(compare_liveness, texts)
+    assert len(list(islice(compared, number))) == number
+
+
+@pytest.mark.parametrize(("first_seed", "number"), blocks(2, 40, 20))
+@pytest.mark.parametrize("liveness", [False, True])
+def test_cuts_that_drop_equal_those_of_ticks(first_seed, number, liveness):
+    texts = with_dropping_cuts(lambda seed: random_timed_spec(seed, liveness=liveness), first_seed)
+    compared = filter(compare_liveness if liveness else compare_safety, texts)
     assert len(list(islice(compared, number))) == number
 
 

@@ -10,6 +10,7 @@ from dscheck.editors.lsp.names import ResolvedName, name_at
 from dscheck.editors.lsp.symbols import Symbol
 from dscheck.language import syntax
 from dscheck.language.analysis import read_spec
+from dscheck.language.block_options import NETWORK_OPTIONS
 from dscheck.language.keywords import WORDS
 from dscheck.language.syntax.traversal import walk
 
@@ -97,6 +98,9 @@ def completions(document: Document, offset: int) -> dict[str, str]:
             return among(_flatten(*own), "timer")
         case ["violates" | "tight"]:
             return among(iter(outline), "property")
+    if option := re.match(r"\s*(?:network: *)?(cut(?= up to \S)|capacity(?= \w))", line):
+        policies = dict.fromkeys(NETWORK_OPTIONS[option[1]].words, "keyword")
+        return policies | among(iter(outline), "constant", "process")
     member = re.split(r"\n(?:\w| +(?:on|def|action|fair|strong)\b)", before)[-1]
     nearby = re.findall(_NAME, re.sub(r"#.*|\w+\Z", "", member))  # parameters and bound names are among them
     declared = among(symbol for symbol in _flatten(*own) if symbol.kind != "action") | among(

@@ -33,7 +33,7 @@ _MAX_RECORD_CASES = 100
 _SETS_INSTEAD = "use a set with one `for`, or a quantifier: `exists p, q in Node: …`, `{p.x for p in Node}`"
 _CALL_REWRITES = {
     "subsets": "build the subset one member per step: `action add(q in Node): chosen += {q}`",
-    "linked": "leave the test out, since messages on a failed link wait: `send Ping to q`",
+    "linked": "leave the test out, since a failed link delivers nothing: `send Ping to q`",
     "enabled": "write the condition of the action instead of `enabled`",
     "honest": "without Byzantine faults, use the process set itself: `forall p in Node: …`",
 }

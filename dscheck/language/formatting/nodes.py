@@ -84,6 +84,8 @@ def _option(node: syntax.Option) -> str:
         )
     if node.amount is None and node.duration is not None:
         return f"{node.name.name} {format_operand(node.duration, RANGE)}" + fill("{word: ·}{process: of ·}", node)
+    if amount.startswith(" up to "):
+        return node.name.name + amount + fill("{process: of ·}{duration: for ·}{word: ·}", node)
     return node.name.name + amount + fill("{word: ·}{process: of ·}{duration: for ·}", node)
 
 

@@ -9,6 +9,7 @@ from typing import Any, Literal, cast
 
 from dscheck.base.source import Span
 from dscheck.language import syntax
+from dscheck.language.block_options import POLICY_SETTINGS
 from dscheck.language.grammar.indentation import MAX_BLOCKS, DepthError
 from dscheck.language.grammar.node_builders import (
     Builder,
@@ -259,6 +260,13 @@ def _option(tree: Tree) -> syntax.Option:
     return syntax.Option(option, word, amount, identifier(process), span=span_of(tree))
 
 
+def _option_up_to(tree: Tree) -> syntax.Option:
+    name, amount, process, duration, policy = children_of(tree)
+    return syntax.Option(
+        identifier(name), _node(policy), _node(amount), identifier(process), _node(duration), span=span_of(tree)
+    )
+
+
 def _clock_back(tree: Tree) -> syntax.Option:
     amount, process = children_of(tree)
     name = syntax.Identifier("clock back", span=span_of(tree))
@@ -296,10 +304,10 @@ def _settings_and_start(clauses: list[Tree]) -> tuple[tuple[syntax.Setting, ...]
 
 def _settings(tree: Tree) -> Iterator[syntax.Setting]:
     """One setting; `network.capacity = 2 drop` is short for `network.capacity = 2, network.full = drop`."""
-    key, value, *full = map(_node, children_of(tree))
+    key, value, *policy = map(_node, children_of(tree))
     yield syntax.Setting(key, value, span=span_of(tree))
-    for word in filter(None, full):
-        about = syntax.Identifier("full", span=word.span)
+    for word in filter(None, policy):
+        about = syntax.Identifier(POLICY_SETTINGS.get(key[-1].name, "full"), span=word.span)
         prefix = key[:-1] if key[0].name == "network" else key  # other keys are rejected later
         yield syntax.Setting((*prefix, about), syntax.Name(word.name, span=word.span), span=word.span)
 
@@ -330,7 +338,7 @@ BUILDERS: dict[str, Builder] = {
     **dict.fromkeys(("modifier", "clock_kind", "hook_event", "query_kind"), only_child(str)),
     **dict.fromkeys(("parameters", "body", "schedules_body", "interval", "arguments", "pair"), every_child(_node)),
     **dict.fromkeys(("key", "names_bound"), every_child(identifier)),
-    **dict.fromkeys(("when_full", "field_name", "each"), only_child(identifier)),
+    **dict.fromkeys(("when_full", "policy", "field_name", "each"), only_child(identifier)),
     **dict.fromkeys(("names", "fields", "record_fields", "call_arguments", "with_settings"), every_child(_node)),
     # declarations
     "protocol": build(syntax.Protocol, identifier, quoted),
@@ -350,7 +358,7 @@ BUILDERS: dict[str, Builder] = {
     "faults": build(syntax.Faults, [_node]),
     "option": _option,
     "clock_back": _clock_back,
-    "option_up_to": build(syntax.Option, identifier, None, _node, identifier, _node),
+    "option_up_to": _option_up_to,
     "invariant": build(syntax.Invariant, identifier, _node),
     "step": build(syntax.StepProperty, identifier, _node),
     "reachable": build(syntax.Reachable, identifier, _node),

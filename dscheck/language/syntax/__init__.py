@@ -123,7 +123,7 @@ class SharedVariable(Node):
 class Option(Node):
     """One line of a `network` or `faults` block.
 
-    `order fifo` has a word; `loss up to 1` an amount; `capacity 2 drop` both; `crash up to 1 of Node` a process too;
+    `order fifo` has a word; `loss up to 1` an amount; `cut up to 1 drop` both; `crash up to 1 of Node` a process too;
     a bare `heal` or `torn` has none of them. `delay 0..20` and `pause up to 1 for 0..500` have a duration.
     """
 

@@ -59,6 +59,10 @@ _FORMS = (
         for member in (False, True)
     ),
     _form(
+        r"\s*cut up to .* (?P<it>drop|wait) $", r"of\b", "this word must end the line", "move it",
+        "write `cut up to 2 of Node drop`",
+    ),
+    _form(
         r"\s*clock .*\bdrift [\d.]+ ?(?P<it>%).*$", r"", "a drift is a fraction", "not a percentage",
         "write one percent as `0.01`",
     ),

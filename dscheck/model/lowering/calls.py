@@ -170,6 +170,11 @@ def links(lowering: Lowering) -> tuple[tuple[str, str], ...]:
     return tuple((a, b) for a, b in sorted(kept, key=lambda pair: (order.index(pair[0]), order.index(pair[1]))))
 
 
+def may_cut(lowering: Lowering) -> bool:
+    """Return whether some link can fail."""
+    return bool(links(lowering)) and lowering.configuration.total != 0
+
+
 def cut_variable(lowering: Lowering, a: str, b: str) -> str | None:
     """Return the variable that records the failed links between two process sets, or None if none can fail."""
     for pair in links(lowering):

@@ -17,7 +17,7 @@ from dscheck.model.domains import Id, Int, element_of
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, LetIn, Note, Write
 from dscheck.model.expressions import Apply, Bound, Collected, Conditional, Expression, Failure, Literal, Read
 from dscheck.model.lowering.budgets import budget_variables, faults_left, is_left, spending
-from dscheck.model.lowering.calls import is_linked, links, paused_name
+from dscheck.model.lowering.calls import is_linked, links, may_cut, paused_name
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
 from dscheck.model.lowering.deliveries import deliverable, delivery_parameters, ends_of, is_kind, take_from_channel
 from dscheck.model.lowering.expressions import lower_expression
@@ -43,6 +43,7 @@ from dscheck.model.lowering.sending import (
     can_heal,
     channel,
     channels,
+    cut_discards,
     message_domain,
     put_in_channel,
     room_in,
@@ -347,6 +348,21 @@ def network_rules(lowering: Lowering) -> list[Rule]:
     return rules
 
 
+def link_assumptions(lowering: Lowering) -> Iterator[str]:
+    """Yield what a pass assumes about link failures. Neither value of `network.on_cut` covers the other."""
+    configuration = lowering.configuration
+    if configuration.cut and configuration.cut_of and lowering.linked_sets - {(configuration.cut_of,) * 2}:
+        yield f"only links between two members of {configuration.cut_of} fail"
+    if not may_cut(lowering):
+        return
+    if configuration.on_cut == "drop":
+        yield "no message outlives a cut (`network.on_cut = wait` delivers them after a heal)"
+    elif configuration.heal != 0 and any(all_mailboxes(lowering)):
+        yield "links that heal lose no messages (use `loss`; `drop` needs messages that are not persistent)"
+    elif configuration.heal != 0:
+        yield "links that heal lose no messages (`network.on_cut = drop` loses them)"
+
+
 def _message_fault(lowering: Lowering, pair: tuple[str, str], kind: OneOf["loss", "duplicate"]) -> Rule:
     sender = Bound("sender", lowering.id_domain(pair[0]))
     receiver = Bound("receiver", lowering.id_domain(pair[1]))
@@ -421,9 +437,9 @@ def _cut(lowering: Lowering, a: str, b: str) -> Rule:
     guard = conjunction(once, whole, is_left(lowering, "cuts left"), faults_left(lowering))
     effects: list[Effect] = [*_write_cut(a, b, x, y, TRUE), *spending(lowering, "cuts left", "faults in total")]
     effects.extend(after_cutting(lowering, x, y))
-    for_ever = negation(can_heal(lowering))
-    if for_ever != FALSE:
-        effects.append(If(for_ever, _clear_link(lowering, a, b, x, y), ()))
+    discards = cut_discards(lowering)
+    if discards != FALSE:
+        effects.append(If(discards, _clear_link(lowering, a, b, x, y), ()))
     return Rule("cut", "cut", None, parameters, guard, tuple(effects))
 
 

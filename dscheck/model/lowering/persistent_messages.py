@@ -22,7 +22,7 @@ from dscheck.language.syntax.traversal import walk
 from dscheck.model.domains import Id, Set, holds_stamps
 from dscheck.model.effects import Choose, Effect, Effects, ForEach, If, Write
 from dscheck.model.expressions import Apply, Bound, Expression, Failure, Literal, Quantified, Read
-from dscheck.model.lowering.calls import cut_variable, is_linked
+from dscheck.model.lowering.calls import cut_variable, is_linked, may_cut
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, negation
 from dscheck.model.physical_time import holds_times
 from dscheck.model.system import Parameter, Rule, Variable
@@ -213,14 +213,19 @@ def _obstacle_to_persistence(lowering: Lowering, kind: str) -> str:
         "`delay`": configuration.durations.delay is not None,
         "`capacity`": configuration.capacity is not None,
         "`reset`": configuration.reset and any(map(configuration.may_crash, lowering.checked.processes)),
+        "`cut … drop`": _may_drop_on_cut(lowering),
         "a logical clock": lowering.messages_carry_time or holds_stamps(fields),
         "a field of the type `time`": holds_times(fields),
     }
     return next((name for name, applies in obstacles.items() if applies), "")
 
 
+def _may_drop_on_cut(lowering: Lowering) -> bool:
+    return lowering.configuration.on_cut == "drop" and may_cut(lowering)
+
+
 def validate_persistent_messages(lowering: Lowering) -> None:
-    """Raise a `SpecError` if persistent messages are combined with a channel capacity or with timestamps."""
+    """Raise a `SpecError` if persistent messages are combined with a capacity, timestamps or cuts that drop."""
     for mail in all_mailboxes(lowering):
         if lowering.configuration.capacity is not None:
             why = "would fill a channel with a `capacity`"
@@ -228,6 +233,9 @@ def validate_persistent_messages(lowering: Lowering) -> None:
         elif lowering.messages_carry_time or holds_stamps(mail.kept.variable.domain):
             why = "would advance a clock with every delivery"
             advice = "count rounds in a bounded variable"
+        elif _may_drop_on_cut(lowering):
+            why = "would outlive a cut that drops messages"
+            advice = "set `network.on_cut = wait` and add `loss`"
         else:
             continue
         where = lowering.checked.messages[mail.kind].span

@@ -130,13 +130,18 @@ def queued_by(write: Write) -> tuple[str, Bound] | None:
 
 
 def unreachable_for_ever(lowering: Lowering, sender: Expression, receiver: Expression) -> Expression:
-    """Return the formula that a message from `sender` can never again reach `receiver`."""
+    """Return the formula that a message from `sender` that is sent now can never reach `receiver`."""
     assert isinstance(receiver.domain, domains.Id)
     role = receiver.domain.process
     may_receive_later = FALSE if lowering.configuration.reset else lowering.can_recover(role)
     gone = conjunction(negation(lowering.is_up(role, receiver)), negation(may_receive_later))
-    severed = conjunction(negation(is_linked(lowering, sender, receiver)), negation(can_heal(lowering)))
+    severed = conjunction(negation(is_linked(lowering, sender, receiver)), cut_discards(lowering))
     return disjunction(gone, severed, negation(lowering.is_honest(receiver)))
+
+
+def cut_discards(lowering: Lowering) -> Expression:
+    """Return the formula that the messages on a failed link are discarded, instead of waiting for a repair."""
+    return TRUE if lowering.configuration.on_cut == "drop" else negation(can_heal(lowering))
 
 
 def can_heal(lowering: Lowering) -> Expression:

@@ -287,6 +287,13 @@ def _ignored(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
             yield Caution("vacuity", f"`{override.name}` has no effect; write `only = {{…}}`", line)
         elif override.name == "network.full" and plan.configuration.capacity is None:
             yield Caution("vacuity", "`network.full` has no effect without a `network.capacity`", line)
+        elif override.name == "network.on_cut" and not _mentions_cuts(plan):
+            yield Caution("vacuity", "`network.on_cut` has no effect without a `network.cut`", line)
+
+
+def _mentions_cuts(plan: Plan) -> bool:
+    """Return whether links can fail, or the check turns that off on purpose with `network.cut = 0`."""
+    return bool(plan.configuration.cut) or any(override.name == "network.cut" for override in plan.overrides)
 
 
 def _built_in_names(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:

@@ -26,7 +26,7 @@ from dscheck.results.verdict import Caution, Outcome
 from dscheck.search.exploration import Exploration
 from dscheck.verdicts.running_check import RunningCheck
 
-_NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full", "network.delay"})
+_NOT_FAULTS = frozenset({"network.order", "network.capacity", "network.full", "network.on_cut", "network.delay"})
 _IN_TOTAL = frozenset({"byzantine", "crash", "down", "cut", "loss", "duplicate", "pause", "clock_back"})
 _OCCURRED = Read("the fault has occurred", (), BOOL)
 _MARK = Write(_OCCURRED.variable, (), TRUE)

@@ -157,9 +157,10 @@ members = st.one_of(
     st.builds(syntax.Helper, identifiers, tuples(parameters), blocks),
 )
 option_names = st.sampled_from(["order", "loss", "cut", "heal", "torn", "crash"]).map(syntax.Identifier)
+policies = st.sampled_from(["drop", "wait"]).map(syntax.Identifier)
 options = st.one_of(
     st.builds(syntax.Option, option_names, st.none() | identifiers, st.none(), st.none() | identifiers),
-    st.builds(syntax.Option, option_names, st.none(), small, st.none() | identifiers, maybe_small),
+    st.builds(syntax.Option, option_names, st.none() | policies, small, st.none() | identifiers, maybe_small),
     st.builds(syntax.Option, st.just(syntax.Identifier("delay")), st.none(), st.none(), st.none(), small),
     st.builds(syntax.Option, st.just(syntax.Identifier("capacity")), st.none(), small, st.none()),
 )

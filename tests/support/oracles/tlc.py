@@ -1,6 +1,7 @@
 """Runs a check in dscheck and in TLC. Tests that use TLC are skipped unless `TLA2TOOLS_JAR` is set."""
 
 import os
+from functools import partial
 from itertools import count, islice
 from random import Random
 
@@ -14,8 +15,10 @@ from dscheck.pipeline import check_text
 from dscheck.pipeline.tla import compare_check
 from dscheck.tla.tlc import JAR_VARIABLE, Tlc
 from tests.support.generators.protocols import FEATURE_SETS, random_liveness_spec, random_spec
+from tests.support.generators.protocols.partitions import with_dropping_cuts
 from tests.support.generators.protocols.timed import goals_for_all_values, random_timed_spec
 from tests.support.oracles import voting
+from tests.support.oracles.agreement import system_of
 
 needs_tlc = pytest.mark.skipif(not os.environ.get(JAR_VARIABLE), reason=f"{JAR_VARIABLE} does not name tla2tools.jar")
 
@@ -76,12 +79,16 @@ def generated_spec(kind, seed):
     return text.replace("expect holds", "expect violates unbreakable") + "\ninvariant unbreakable: true\n"
 
 
-def generated_specs(kind, first_seed, number):
-    """Yield the next generated protocols that have between 8 and 1,500 states."""
+def generated_specs(kind, first_seed, number, *, drops=False):
+    """Yield the next generated protocols that have between 8 and 1,500 states. `drops` adds lossy cuts."""
 
     def is_suitable(text):
+        if drops and all(rule.kind != "cut" for rule in system_of(text).rules):
+            return False
         statistics = unreduced(text, max_states=1500, max_depth=40)[0].statistics
         is_wanted = kind != "timed" or (statistics.states <= 400 and plan_of(text)[1].configuration.durations.is_timed)
         return statistics.complete and statistics.states >= 8 and is_wanted
 
-    return islice(filter(is_suitable, (generated_spec(kind, seed) for seed in count(first_seed))), number)
+    generate = partial(generated_spec, kind)
+    texts = with_dropping_cuts(generate, first_seed) if drops else map(generate, count(first_seed))
+    return islice(filter(is_suitable, texts), number)

@@ -37,6 +37,7 @@ def is_unreachable(program, state, sender, receiver):
         or (program.option("reset") and not state["down"].isdisjoint({sender, receiver}))
         or (receiver in state["down"] and not is_allowed(program, state, "recover", receiver.process))
         or (is_cut(state, sender, receiver) and not is_allowed(program, state, "heal"))
+        or (is_cut(state, sender, receiver) and program.word("cut") == "drop")
     )
 
 
