@@ -1,4 +1,5 @@
 protocol PartitionFailover "A standby takes over during a partition, and the old primary must step down once it heals"
+# Primary-backup replication is due to P. Alsberg and J. Day, ICSE 1976.
 # The standby announces its takeover once. That is enough if messages wait on the failed link. If the link loses them,
 # both servers stay primary for ever. The repair answers each heartbeat of the old primary with the announcement.
 # Both do serve during the partition: preventing that needs a lease, as in `raft_leader_lease`.

@@ -8,17 +8,19 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache
+from itertools import islice
 
 from dscheck.base.explanation_errors import explanatory
 from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.explanations.assertions import involves_times
 from dscheck.explanations.descriptions import Describer
-from dscheck.model.analysis.read_sets import read_by
+from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.layout import layout_of
 from dscheck.model.physical_time import holds_times
 from dscheck.model.system import System
 from dscheck.results.blame import blamed_steps, blamed_variables, blamed_writes
-from dscheck.results.counterexample import Branch, Cause, Counterexample, match_messages
+from dscheck.results.counterexample import Assignment, Branch, Cause, Counterexample, match_messages
 from dscheck.semantics.data_flow import Decision, Output, flow_of, slots_read
 from dscheck.semantics.evaluate import EvaluationScope, scope_of
 from dscheck.semantics.explain import source_of, values_read
@@ -28,6 +30,7 @@ _MAX_HANDLERS = 4  # The number of different actions and handlers that are named
 _MAX_STEPS = 12
 _MAX_DEPTH = 3  # The number of dependences between the violation and a named step.
 _MAX_FURTHER_VARIABLES = 4
+_MAX_ASSIGNMENTS = 12
 _MAX_BRANCHES = 3  # Per step.
 
 
@@ -73,7 +76,8 @@ def causes_of(
         earlier = causes.get(omission.step, Cause(omission.step + 1))
         branch = replace(branch_of(omission.decision, described.steps[omission.step].process), skipped=omission.skipped)
         causes[omission.step] = _with_branches(earlier, [branch])
-    for link in _Slicer(system, run, described).links(slots):
+    slicer = _Slicer(system, run, described)
+    for link in slicer.links(slots):
         line = described.steps[link.step].line
         lines = {described.steps[step].line for step in causes} | {line}
         if line and (link.step in causes or (len(lines) <= _MAX_HANDLERS and len(causes) < _MAX_STEPS)):
@@ -82,6 +86,10 @@ def causes_of(
             process = described.steps[link.step].process
             branches = (branch_of(decision, process) for decision in reversed(decisions))
             causes[link.step] = _with_branches(earlier, branches)
+    for step, span in islice(slicer.assignments(), _MAX_ASSIGNMENTS):
+        earlier = causes.get(step, Cause(step + 1))
+        assignment = Assignment(system.source.line_of(span), system.source.words(span))
+        causes[step] = replace(earlier, effect="", assignments=(*earlier.assignments, assignment))
     return tuple(causes[step] for step in sorted(causes))
 
 
@@ -129,22 +137,52 @@ class _Slicer:
             (one.declared or one.condition for one in invariants if one.name == described.property), None
         )
         self._names = {slot: name for slot, name, _ in Describer(system, layout_of(system)).shown_slots()}
+        self._slots = {name: slot for slot, name in self._names.items()}
+        self._written = cache(lambda rule: written_by(system.rules[rule].body))
         self._send_steps = match_messages(described)[0]
         self._flow = cache(lambda step: flow_of(system, self._states[step], run.steps[step]))
+
+    def _named(self) -> list[int]:
+        """Return the slots of the variables in the explanation, most relevant first."""
+        # An explanation gives the premises first, and they matter less than the conclusion.
+        named = [self._slots[name] for name in reversed(blamed_variables(self._described))]
+        if not named and self._formula is not None:  # The explanation shows only aggregated values.
+            return sorted(slots_read(self._formula, scope_of(self._system, self._states[-1])))
+        return named
+
+    def assignments(self) -> list[tuple[int, Span]]:
+        """Return the step and the location of the last assignment to each variable of a safety violation.
+
+        If that left the value as it was, or added only one entry, the assignments that made the value follow.
+        """
+        steps = self._run.steps
+        if self._described.shows or self._described.loop_from is not None or not steps:
+            return []
+        slots = self._named()
+        if steps[-1].failed and (refuted := self._flow(len(steps) - 1).refuted):
+            slots += sorted(slots_read(*refuted))
+        writes = [(step, slot) for slot in slots if (step := self._last_write(slot)) is not None]
+        writes += [(step, self._slots[change.variable]) for step, change in blamed_writes(self._described)]
+        outputs = ((step, self._flow(step).writes.get(slot)) for step, slot in writes)
+        return list(dict.fromkeys((step, output.statement) for step, output in outputs if output and output.statement))
+
+    def _last_write(self, slot: int) -> int | None:
+        variable, _ = layout_of(self._system).slots[slot]
+        for number, step in reversed(list(enumerate(self._run.steps))):
+            if variable.name in self._written(step.rule) and slot in self._flow(number).writes:
+                return number
+        return None
 
     def links(self, slots: Iterable[int]) -> Iterator[_Link]:
         """Yield the steps of the slice, nearest to the violation first."""
         end = len(self._states) - 1
-        slot_of = {name: slot for slot, name in self._names.items()}
-        # An explanation gives the premises first, and they matter less than the conclusion.
-        named = [slot_of[name] for name in reversed(blamed_variables(self._described))]
-        if not named and self._formula is not None:  # The explanation shows only aggregated values.
-            named = sorted(slots_read(self._formula, scope_of(self._system, self._states[-1])))
         # If something never happens, the origin of the present values matters less than the obstacles.
         depth = _MAX_DEPTH - 1 if self._described.shows or self._described.loop_from is not None else 0
-        waiting = deque(replace(link, effect="") for link in self._writers(named, end, depth))
+        waiting = deque(replace(link, effect="") for link in self._writers(self._named(), end, depth))
         for step, change in blamed_writes(self._described) if depth == 0 else ():  # Earlier entries of a collection.
-            waiting += (replace(link, effect="") for link in self._writers([slot_of[change.variable]], step + 1, depth))
+            waiting += (
+                replace(link, effect="") for link in self._writers([self._slots[change.variable]], step + 1, depth)
+            )
         last = len(self._run.steps) - 1
         if last in blamed_steps(self._described) and all(link.step != last for link in waiting):
             waiting.appendleft(self._last_step(last))

@@ -4,7 +4,9 @@ Step labels are a public interface: `dscheck.drive` and generated tests identify
 """
 
 import re
-from collections.abc import Iterable, Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from math import gcd
 
 from dscheck.base.record import record
@@ -87,6 +89,20 @@ def _events(transition: Transition) -> Iterator[str]:
             yield from [counter.removeprefix(EVENT)] * times
 
 
+def _may_discard(rule: Rule) -> bool:
+    """Return whether a rule may empty channels. The last recovery or repair does so where no other can follow."""
+    return rule.torn or rule.kind in {"crash", "recover", "cut", "heal"}
+
+
+def _identity(event: MessageEvent) -> tuple[str, str, str]:
+    return event.message, event.sender, event.receiver
+
+
+def _route(event: MessageEvent) -> tuple[str, str, str]:
+    """Return the kind of a message and its ends."""
+    return re.split(r"\W", event.message)[0], event.sender, event.receiver
+
+
 @record
 class Describer:
     """Describes the states and transitions of one system."""
@@ -164,11 +180,17 @@ class Describer:
 
     def steps(self, run: Run) -> Iterator[Step]:
         """Describe each step of a run."""
-        state = run.initial
-        for transition in run.steps:
-            assert state is not None
-            yield self.step(state, transition)
-            state = transition.successor
+        if run.initial is None:
+            return
+        unhandled = Counter(map(_identity, self.in_flight(run.initial)))
+        for state, transition in zip(run.states, run.steps, strict=False):
+            step = self.step(state, transition)
+            unhandled -= Counter(map(_identity, step.received))
+            unhandled.update(_identity(event) for event in step.sent if event.kind != "dropped")
+            # A persistent message stays in the state after its delivery, but is no longer shown as in flight.
+            discarded = tuple(event for event in step.discarded if unhandled[_identity(event)])
+            unhandled -= Counter(map(_identity, discarded))
+            yield replace(step, discarded=discarded)
 
     def step(self, before: State, transition: Transition) -> Step:
         """Describe a transition from the state `before`."""
@@ -201,7 +223,26 @@ class Describer:
             head=self._head(rule),
             timers=tuple(name for name in changed if name in timers or name.startswith(indexed)),
             expiries={timer_of(self.system, start.key): "" for start in starts},
+            discarded=tuple(self._discarded(before, transition.successor, events)) if _may_discard(rule) else (),
         )
+
+    def _discarded(self, before: State, after: State | None, events: Sequence[MessageEvent]) -> Iterator[MessageEvent]:
+        """Yield the messages that a step removes without handling them.
+
+        A fault removes all messages of a kind between two processes. So their fields need not be compared across the
+        step, which may renumber the times in them.
+        """
+        if after is None:
+            return
+        remaining = set(map(_route, self.in_flight(after)))
+        handled = Counter(_identity(event) for event in events if event.kind == "received")
+        values = dict(self.values(after))
+        for message in (*self.in_flight(before), *(event for event in events if event.kind == "sent")):
+            if handled[_identity(message)]:
+                handled[_identity(message)] -= 1
+            elif _route(message) not in remaining:
+                is_down = values.get(f"{message.receiver} up") == "false"
+                yield replace(message, kind="discarded" if is_down else "lost")
 
     def shown_bindings(self, transition: Transition) -> list[tuple[str, str]]:
         """Return the names and printed values of the parameters and choices in order. A choice may recur."""
@@ -273,10 +314,7 @@ class Describer:
             )
 
     def _older_copies(self, state: State, transition: Transition) -> int:
-        """Return how many equal messages precede the one that a fault hits. Only delays tell them apart."""
-        timing = self.system.timing
-        if timing is None or timing.durations.delay is None:
-            return 0
+        """Return how many equal messages precede the one that a fault hits. Queues and delays tell them apart."""
         bound = {binding.name: binding for binding in transition.bindings}
         if "place" not in bound:
             return next((int(binding.value) for name, binding in bound.items() if name.startswith("copy ")), 0)

@@ -278,7 +278,7 @@ def explain_deadlock(system: System, final: Expression, state: State, steps: Seq
 def lost_messages(steps: Sequence[Step], finished: Collection[str] = ()) -> Iterator[Reason]:
     """List the lost messages, except those between two `finished` processes."""
     for number, step in enumerate(steps, start=1):
-        for message in (*step.received, *step.sent):
+        for message in (*step.received, *step.sent, *step.discarded):
             if message.kind in {"lost", "dropped", "discarded"} and {message.sender, message.receiver} - {*finished}:
                 text = f"{message.message} from {message.sender} to {message.receiver} was {message.kind} at {number}"
                 yield Reason(text, "")

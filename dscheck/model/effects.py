@@ -10,16 +10,21 @@ from dataclasses import field
 from typing import Literal as OneOf
 
 from dscheck.base.record import record
+from dscheck.base.source import Span
 from dscheck.model.expressions import Expression, Failure
 
 
 @record
 class Write:
-    """Assign `value` to an entry of a variable. Any range check is part of `value`, as a `Narrow`."""
+    """Assign `value` to an entry of a variable. Any range check is part of `value`, as a `Narrow`.
+
+    `statement` locates the assignment in the spec, if it is one.
+    """
 
     variable: str
     indices: tuple[Expression, ...]
     value: Expression
+    statement: Span | None = field(default=None, compare=False, repr=False)
 
 
 @record

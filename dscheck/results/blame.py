@@ -71,7 +71,7 @@ def _variables(reasons: Iterable[Reason], within: str, run: Counterexample) -> I
 
 
 def cause_reasons(run: Counterexample) -> Iterator[Reason]:
-    """Quote the header of each action or handler that caused the violation, and the conditions that it decided."""
+    """Quote the header of each action or handler that caused the violation, with its conditions and assignments."""
     causes = run.causes
     if not causes and not run.shows and run.loop_from is None:  # Reports of older versions have no causes.
         causes = tuple(Cause(number + 1) for number in blamed_steps(run))
@@ -84,18 +84,21 @@ def cause_reasons(run: Counterexample) -> Iterator[Reason]:
         numbers = ", ".join(str(cause.step) for cause in same)
         is_direct = any(not cause.effect for cause in same)
         effects = "" if is_direct else ", ".join(dict.fromkeys(cause.effect for cause in same))
-        branches = tuple(Reason(text, "") for text in _branch_texts(same))
+        branches = tuple(Reason(text, "") for text in _statement_texts(same))
         steps = f"step {numbers}" if len(same) == 1 else f"steps {numbers}"
         yield Reason(f"{header} ({steps}{effects and f': {effects}'})", "", branches)
 
 
-def _branch_texts(causes: Sequence[Cause]) -> Iterator[str]:
-    """Describe each outcome of each condition once, with the values of the last step in which it occurred."""
+def _statement_texts(causes: Sequence[Cause]) -> Iterator[str]:
+    """Describe each assignment and each outcome of a condition once, as of the last step in which it occurred."""
     latest: dict[tuple[int, str, bool], tuple[int, Branch]] = {}
     for cause in causes:
         for branch in cause.branches:
             key = branch.line, branch.condition, branch.taken
             if branch.skipped or key not in latest or not latest[key][1].skipped:
                 latest[key] = cause.step, branch
-    for number, branch in sorted(latest.values(), key=lambda entry: (entry[0], entry[1].line)):
-        yield f":{branch.line} {f'in step {number}, ' if len(causes) > 1 else ''}{branch.statement}"
+    assigned = {assignment: cause.step for cause in causes for assignment in cause.assignments}
+    statements = [(number, branch.line, branch.statement) for number, branch in latest.values()]
+    statements += [(number, assignment.line, assignment.text) for assignment, number in assigned.items()]
+    for number, line, text in sorted(statements, key=lambda entry: entry[:2]):
+        yield f":{line} {f'in step {number}, ' if len(causes) > 1 else ''}{text}"

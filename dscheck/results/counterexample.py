@@ -35,8 +35,8 @@ class MessageEvent:
         kind: `sent`, `received`, `dropped`, `lost`, `duplicated`, `discarded`, or `lie` for a Byzantine message,
             which is received without having been in flight.
         fields: the payload as strings, by field name.
-        older: for a loss or duplication in a network with delays, how many equal messages between the same processes
-            are in flight and were sent before this one.
+        older: for a loss or duplication in a FIFO network or one with delays, how many equal messages between the
+            same processes are in flight and were sent before this one.
     """
 
     message: str
@@ -96,7 +96,7 @@ class Step:
         label: a short description, such as `Node[0] request` or `Node[1] on Request(1) from Node[0]`.
         bindings: parameters and nondeterministic choices, as strings. A repeated choice has its last value.
         sent: the messages sent, including those dropped immediately.
-        received: the messages removed from the network.
+        received: the messages that the step handles, or the one that it loses or discards.
         changes: the variables whose value changed.
         events: one label per executed `event` statement, grouped in order of first occurrence.
         failure: the runtime error in this step, if any. A failed step changes nothing and ends the run.
@@ -107,6 +107,8 @@ class Step:
         timers: the variables among `changes` that are timers. They are true while the timer runs.
         expiries: the timers with a duration that the step starts or restarts, each with the time at which it will
             expire, such as `150` or `150..300`. That time is empty if the step has none.
+        discarded: the messages that a crash or a link failure removes from the network at the end of the step. Their
+            kind is `discarded` if the receiver is down, and otherwise `lost`.
     """
 
     process: str
@@ -124,6 +126,7 @@ class Step:
     time: str = ""
     timers: tuple[str, ...] = ()
     expiries: Mapping[str, str] = field(default_factory=dict)
+    discarded: tuple[MessageEvent, ...] = ()
 
     @property
     def full_label(self) -> str:
@@ -193,6 +196,19 @@ class Branch:
 
 
 @record
+class Assignment:
+    """An assignment that a step executed.
+
+    Attributes:
+        line: its 1-based line.
+        text: its source text.
+    """
+
+    line: int
+    text: str
+
+
+@record
 class Cause:
     """A step that contributed to a violation.
 
@@ -200,11 +216,13 @@ class Cause:
         step: the 1-based number of the step.
         effect: how it contributed indirectly, such as `sends Vote` or `sets term`; empty if it did so directly.
         branches: the `if` statements that decided its contribution.
+        assignments: the statements that gave variables of the explanation their values.
     """
 
     step: int
     effect: str = ""
     branches: tuple[Branch, ...] = ()
+    assignments: tuple[Assignment, ...] = ()
 
 
 @record
@@ -326,10 +344,12 @@ def match_messages(run: Counterexample) -> tuple[list[list[int]], list[MessageEv
                 queue.append((number, event))
             elif event.kind == "duplicated":
                 queue += queue[event.older : event.older + 1]
-                if run.start_time:  # With delays, equal messages arrive in the order of their sending.
-                    queue.sort(key=lambda entry: entry[0])
+                queue.sort(key=lambda entry: entry[0])
             elif event.kind != "dropped" and (queue or key in latest):
                 latest[key] = queue.pop(min(event.older, len(queue) - 1))[0] if queue else latest[key]
                 send_steps[-1].append(latest[key])
+        if number:
+            for event in run.steps[number - 1].discarded:
+                waiting.pop((event.message, event.sender, event.receiver), None)
     in_flight = sorted((item for queue in waiting.values() for item in queue), key=lambda entry: entry[0])
     return send_steps[1:], [message for _, message in in_flight]

@@ -95,14 +95,16 @@ class _DiagramBuilder:
             to = self._lanes.index(message.receiver)
             if message.kind == "duplicated":
                 waiting += [replace(original, copied=True) for original in waiting[message.older : message.older + 1]]
-                if self._run.start_time:  # With delays, equal messages arrive in the order of their sending.
-                    waiting.sort(key=lambda arrow: arrow.start)
+                waiting.sort(key=lambda arrow: arrow.start)  # Equal messages arrive in the order of their sending.
             elif message.kind in _FATES:
                 self._arrows.append(
                     Arrow(message.message, here, to=to, fate=_FATES[message.kind], ended=state, fields=message.fields)
                 )
             else:
                 waiting.append(Arrow(message.message, here, to=to, fields=message.fields))
+        for message in step.discarded:
+            copies = self._in_flight.pop(_channel(message), [])
+            self._arrows += (replace(arrow, fate=_FATES.get(message.kind, "lost"), ended=state) for arrow in copies)
 
     def _marks(self, step: Step, here: int, state: int) -> Iterator[NetworkMark]:
         if step.kind in {"cut", "heal"} and {"a", "b"} <= step.bindings.keys():

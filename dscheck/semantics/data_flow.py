@@ -9,6 +9,7 @@ from dataclasses import field, replace
 from typing import Any
 
 from dscheck.base.record import mutable, record
+from dscheck.base.source import Span
 from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Value
 from dscheck.model.effects import Assert, Choose, Effects, ForEach, If, LetIn, Note, Write
@@ -56,11 +57,13 @@ class Output:
         value: the expression that was assigned, sent or tested.
         reads: the slots of the state before the step from which the value was computed.
         decisions: the enclosing `if` statements, outermost first.
+        statement: the location of an assignment of the spec.
     """
 
     value: Expression
     reads: Slots
     decisions: tuple[Decision, ...]
+    statement: Span | None = None
 
 
 @mutable
@@ -202,7 +205,7 @@ class _Tracer:
     def _write(self, write: Write, block: _Block) -> None:
         slot = block.scope.layout.slot(write.variable, tuple(self.value(index, block) for index in write.indices))
         value = self.value(write.value, block)
-        self.flow.writes[slot] = self._output(write.value, block)
+        self.flow.writes[slot] = replace(self._output(write.value, block), statement=write.statement)
         self._state = (*self._state[:slot], value, *self._state[slot + 1 :])
 
     def _branch(self, statement: If, block: _Block) -> None:

@@ -77,8 +77,9 @@ def test_simulated_trace_is_read_and_accepted(spec: str, check: str) -> None:
 
 
 @pytest.mark.second_tier
-def test_every_fault_is_an_event_of_its_victim_or_of_the_network() -> None:
-    (of,) = systems_of(FAULTY)
+@pytest.mark.parametrize("on_cut", ["wait", "drop"])
+def test_every_fault_is_an_event_of_its_victim_or_of_the_network(on_cut: str) -> None:
+    (of,) = systems_of(FAULTY.replace("cut up to 1", f"cut up to 1 {on_cut}"))
     steps = Steps(of)
     seen = set()
     for trace in simulate(of, 40, 25, 5, of=steps):

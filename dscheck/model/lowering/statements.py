@@ -195,7 +195,7 @@ class _Body:
         text = lowering.checked.source.slice(item.target.span)
         value = lower_expression(lowering, item.value, scope)
         new = self.updated(root, list(reversed(path)), item, value, scope)
-        return Write(root.variable, root.indices, fit(new, root.domain, text, item.span))
+        return Write(root.variable, root.indices, fit(new, root.domain, text, item.span), item.span)
 
     def updated(
         self,

@@ -88,7 +88,7 @@ class Comparisons:
         match effect:
             case Write(_, indices, value):
                 first, (*places, plain) = self._values((*indices, value))
-                return (*first, Write(effect.variable, tuple(places), plain))
+                return (*first, Write(effect.variable, tuple(places), plain, effect.statement))
             case If(test, then, otherwise):
                 first, plain = self._value(test)
                 plain = replace(plain, span=test.span)

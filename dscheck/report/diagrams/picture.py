@@ -152,6 +152,7 @@ def _notes(step: Step) -> Iterator[str]:
         peers.setdefault((message.kind, message.message), []).append(peer)
     for (kind, text), names in peers.items():
         yield _VERBS[kind].format(text, ", ".join(names))
+    yield from (f"discards {one.message} from {one.sender} to {one.receiver}" for one in step.discarded)
     if step.failure:
         yield f"fails: {step.failure}"
 

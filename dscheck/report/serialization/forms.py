@@ -8,6 +8,7 @@ from dscheck.base.diagnostics import Diagnostic, Fix, Label
 from dscheck.base.record import record
 from dscheck.base.source import SourceFile, Span
 from dscheck.results.counterexample import (
+    Assignment,
     Branch,
     Cause,
     Change,
@@ -350,10 +351,11 @@ FORMS: Mapping[type, Form] = {
     ),
     Reason: Form(absent="because variables"),
     ClockReading: Form(absent="set_back is_read"),
-    Cause: Form(absent="effect branches"),
+    Cause: Form(absent="effect branches assignments"),
+    Assignment: Form(),
     Branch: Form(absent="values skipped"),
     Step: Form(
-        absent="events failure line head time timers expiries",
+        absent="events failure line head time timers expiries discarded",
         kinds={"changes": Mapping[str, Change]},
         write=_write_step,
         read=_read_step,

@@ -2,7 +2,7 @@
 
 import re
 import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import groupby
 from typing import Literal
@@ -120,7 +120,14 @@ def _with_field_names(run: Counterexample) -> Counterexample:
         label = step.full_label
         for event in (*step.received, *step.sent):
             label = label.replace(f"{event.message} from ", f"{event.with_field_names} from ")
-        return replace(step, label=label, bindings={}, sent=named(step.sent), received=named(step.received))
+        return replace(
+            step,
+            label=label,
+            bindings={},
+            sent=named(step.sent),
+            received=named(step.received),
+            discarded=named(step.discarded),
+        )
 
     return replace(run, sent=named(run.sent), steps=tuple(map(named_step, run.steps)))
 
@@ -253,11 +260,17 @@ def _sent_at(send_steps: list[int]) -> str:
 def _in_flight(run: Counterexample, messages: list[MessageEvent]) -> str:
     """List the messages in flight: `Ask from Node[2] to Node[0], Node[1] (down)`."""
     last = {change.variable: change.after for step in run.steps for change in step.changes}
+    down = {message.receiver for message in messages if last.get(f"{message.receiver} up") == "false"}
+    return " · ".join(_routes(messages, down))
+
+
+def _routes(messages: Iterable[MessageEvent], down: Container[str] = ()) -> list[str]:
+    """Name messages with both ends, merging those that differ only in the receiver."""
     receivers: dict[str, list[str]] = {}
     for message in messages:
-        down = " (down)" if last.get(f"{message.receiver} up") == "false" else ""
-        receivers.setdefault(f"{message.message} from {message.sender}", []).append(message.receiver + down)
-    return " · ".join(f"{sent} to {_process_range(names)}" for sent, names in receivers.items())
+        remark = " (down)" if message.receiver in down else ""
+        receivers.setdefault(f"{message.message} from {message.sender}", []).append(message.receiver + remark)
+    return [f"{sent} to {_process_range(names)}" for sent, names in receivers.items()]
 
 
 def _causes(run: Counterexample, path: str, style: Style) -> Iterator[str]:
@@ -340,6 +353,7 @@ def _content(step: Step, room: int, style: Style) -> Iterator[str]:
     changes = [printable(part).removeprefix(f"{step.process}.").removeprefix(f"{step.process} ") for part in parts]
     changes += _timer_changes(step)
     messages = [*_messages(event for event in step.received if not _label_mentions(event, step)), *_messages(step.sent)]
+    messages += (f"discards {text}" for text in _routes(step.discarded))
     lines = list(_pack_lines(changes, room))
     if lines and messages and not step.events and display_width(f"{lines[-1]}; {messages[0]}") <= room:
         lines[-1] += "; " + style("note", printable(messages.pop(0)))
@@ -356,7 +370,11 @@ def _content(step: Step, room: int, style: Style) -> Iterator[str]:
         for piece in sentence_lines(f"fails: {step.failure}", room):
             yield style("bad", piece)
     elif not (
-        changes or step.events or step.sent or any(message.kind in {"lost", "discarded"} for message in step.received)
+        changes
+        or step.events
+        or step.sent
+        or step.discarded
+        or any(message.kind in {"lost", "discarded"} for message in step.received)
     ):
         is_counted = step.kind == "arrival" and not step.line
         yield style(

@@ -1,0 +1,125 @@
+"""Link failures that lose messages: `cut … drop`."""
+
+from itertools import islice
+
+import pytest
+
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.options import CheckOptions
+from dscheck.base.source import SourceFile
+from dscheck.engines.growth import growth_of
+from dscheck.language.formatting.formatter import format_spec
+from dscheck.pipeline.files import check_text
+from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.protocols import EVERYTHING, random_spec
+from tests.support.generators.protocols.partitions import with_dropping_cuts
+from tests.support.oracles.agreement import agrees_with_oracle, system_of
+from tests.support.oracles.unreduced_search import compared, random_protocol
+
+CACHE = """protocol Invalidation
+
+message Invalidate
+
+process Origin:
+    var changed: bool = false
+
+    action change when not changed:
+        changed = true
+        send Invalidate to Cache
+
+process Cache:
+    var cached: bool = true
+
+    on Invalidate:
+        cached = false
+
+progress coherent: (eventually always linked(Origin, Cache)) implies (Origin.changed ~> not Cache.cached)
+final: true
+
+network:
+    heal up to 1
+"""
+DROPPING = CACHE + "    cut up to 1 drop\n"
+KEPT = DROPPING.replace("message Invalidate", "message Invalidate kept")
+
+
+def result_of(text, settings=None):
+    [result] = check_text(text, CheckOptions(constants=settings or {})).checks
+    return result
+
+
+@pytest.mark.parametrize(
+    ("line", "settings", "drops"),
+    [
+        ("cut up to 1", {}, False),
+        ("cut up to 1 wait", {}, False),
+        ("cut up to 1 drop", {}, True),
+        ("cut up to 1", {"network.on_cut": "drop"}, True),
+        ("cut up to 1", {"network.cut": "1 drop"}, True),
+        ("cut up to 1\ncheck c: network.cut = 1 drop expect holds", {}, True),
+        ("cut up to 0 drop", {"network.cut": "1"}, True),
+        ("cut up to 1 drop", {"network.on_cut": "wait"}, False),
+    ],
+)
+def test_only_a_cut_that_drops_loses_the_invalidation(line, settings, drops):
+    result = result_of(f"{CACHE}    {line}\n", settings)
+    assert bool(result.counterexamples) == drops
+    assert ("network.on_cut" in result.settings) == drops
+    [assumption] = result.assumptions
+    assert ("wait" if drops else "drop") in assumption
+
+
+@pytest.mark.parametrize("text", [KEPT, KEPT.replace("on Invalidate", "on 1 Invalidate"), DROPPING + "    duplicate\n"])
+def test_persistent_messages_are_refused_only_if_a_cut_can_drop(text):
+    with pytest.raises(SpecError) as refusal:
+        system_of(text)
+    assert refusal.value.diagnostics[0].code == "DS0507"
+    for setting in ("network.cut = 0", "faults.total = 0", "network.on_cut = wait"):
+        system_of(f"{text}check allowed: {setting} expect holds\n")
+
+
+@pytest.mark.parametrize(
+    ("line", "remedy"),
+    [
+        ("partition up to 1", "cut up to 1 drop"),
+        ("cut drop", "cut up to 1"),
+        ("cut up to 1 drop of Cache", "of Node drop"),
+        ("cut up to 1 block", "cut up to 1"),
+        ("loss up to 1 drop", "loss up to 1"),
+        ("loss up to 1 of Invalidate", "choose lost"),
+        ("\nfaults:\n    clock forward up to 1", "clock physical offset"),
+        ("\ncheck c: network.on_cut = lose expect holds", "`drop` or `wait`"),
+    ],
+)
+def test_an_invalid_option_shows_what_to_write(line, remedy):
+    with pytest.raises(SpecError) as refusal:
+        system_of(f"{CACHE}    {line}\n")
+    [error] = refusal.value.diagnostics
+    assert remedy in error.message + error.help
+
+
+def test_drop_is_a_contextual_word_that_the_formatter_keeps():
+    text = CACHE + "    cut up to drop of Cache   drop\n\nconst drop = 1\n"
+    assert "cut up to drop of Cache drop\n" in format_spec(SourceFile("spec.dsc", text))
+    assert system_of(text).settings["network.on_cut"] == "drop"
+
+
+def test_heartbeats_that_queue_on_a_failed_link_suggest_drop():
+    text = (ROOT / "specs/partition_failover.dsc").read_text("utf-8")
+    assert "on_cut = drop" in growth_of(system_of(text.replace("1 drop", "1"))).remedy
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seeds", seed_blocks(fast=4, slow=100))
+def test_generated_protocols_agree_with_the_oracle(seeds):
+    texts = with_dropping_cuts(lambda seed: random_spec(seed, EVERYTHING), 10 * seeds[0])
+    for text in islice(texts, len(seeds)):
+        agrees_with_oracle(text, 150, (("auto", "none"), ("auto", "all")))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("reduce", ["dead", "order", "symmetry", "all"])
+def test_reductions_keep_the_verdicts(reduce):
+    for text in islice(with_dropping_cuts(random_protocol, 0), 20):
+        compared(system_of(text), reduce, 20_000)
