@@ -9,7 +9,7 @@ happen, so their final step is not special.
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from dscheck.results.counterexample import Branch, Cause, Change, Counterexample, Reason, Step
+from dscheck.results.counterexample import Assignment, Branch, Cause, Change, Counterexample, Reason, Step
 
 _OLD = "old "
 
@@ -81,24 +81,31 @@ def cause_reasons(run: Counterexample) -> Iterator[Reason]:
         if step.head:
             by_header.setdefault(f":{step.line} {step.head}", []).append(cause)
     for header, same in by_header.items():
-        numbers = ", ".join(str(cause.step) for cause in same)
         is_direct = any(not cause.effect for cause in same)
         effects = "" if is_direct else ", ".join(dict.fromkeys(cause.effect for cause in same))
         branches = tuple(Reason(text, "") for text in _statement_texts(same))
-        steps = f"step {numbers}" if len(same) == 1 else f"steps {numbers}"
+        steps = _steps_text([cause.step for cause in same])
         yield Reason(f"{header} ({steps}{effects and f': {effects}'})", "", branches)
 
 
 def _statement_texts(causes: Sequence[Cause]) -> Iterator[str]:
-    """Describe each assignment and each outcome of a condition once, as of the last step in which it occurred."""
+    """Describe each assignment once, and each outcome of a condition with the values of its last occurrence."""
     latest: dict[tuple[int, str, bool], tuple[int, Branch]] = {}
     for cause in causes:
         for branch in cause.branches:
             key = branch.line, branch.condition, branch.taken
             if branch.skipped or key not in latest or not latest[key][1].skipped:
                 latest[key] = cause.step, branch
-    assigned = {assignment: cause.step for cause in causes for assignment in cause.assignments}
-    statements = [(number, branch.line, branch.statement) for number, branch in latest.values()]
-    statements += [(number, assignment.line, assignment.text) for assignment, number in assigned.items()]
-    for number, line, text in sorted(statements, key=lambda entry: entry[:2]):
-        yield f":{line} {f'in step {number}, ' if len(causes) > 1 else ''}{text}"
+    assigned: dict[Assignment, list[int]] = {}
+    for cause in causes:
+        for assignment in cause.assignments:
+            assigned.setdefault(assignment, []).append(cause.step)
+    statements = [([number], branch.line, branch.statement) for number, branch in latest.values()]
+    statements += [(numbers, assignment.line, assignment.text) for assignment, numbers in assigned.items()]
+    for numbers, line, text in sorted(statements, key=lambda entry: (entry[0][-1], entry[1])):
+        when = f"in {_steps_text(numbers)}, " if len(numbers) < len(causes) else ""
+        yield f":{line} {when}{text}"
+
+
+def _steps_text(numbers: Sequence[int]) -> str:
+    return f"{'step' if len(numbers) == 1 else 'steps'} {', '.join(map(str, numbers))}"
