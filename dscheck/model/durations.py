@@ -62,6 +62,7 @@ class Durations:
         declarations: Those of the spec, whose functions a `start … for` may call.
         unit: The unit of all these numbers, such as `ms`, or empty if the durations have no units.
         constant_texts: The value of each constant that is a duration, with its unit.
+        noted: In settings without bounds, those whose durations each `start` reports; see `starts.noted_start`.
     """
 
     timers: Mapping[tuple[str, str], Duration] = field(default_factory=dict)
@@ -80,6 +81,7 @@ class Durations:
     declarations: tuple[syntax.Declaration, ...] = field(default=(), compare=False, repr=False)
     unit: str = field(default="", repr=False)
     constant_texts: Mapping[str, str] = field(default_factory=dict, compare=False, repr=False)
+    noted: "Durations | None" = field(default=None, repr=False)
 
     @property
     def restricts_runs(self) -> bool:

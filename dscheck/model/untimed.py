@@ -7,6 +7,7 @@ waiting messages need nothing, since without time any step may be late. Pauses s
 
 from dataclasses import replace
 
+from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.durations import refuse_physical_clocks
@@ -20,8 +21,13 @@ from dscheck.model.system import Rule, System, Variable
 from dscheck.model.timer_entries import entry_of, entry_set_by, is_running, setting, stopping_all
 
 
-def lower_without_time(checked: CheckedSpec, configuration: Configuration, *, keeps_pauses: bool = False) -> System:
+def lower_without_time(
+    checked: CheckedSpec, configuration: Configuration, *, keeps_pauses: bool = False, notes_time: bool = False
+) -> System:
     """Lower a spec without its durations, delays and `within` properties, and without pauses unless it `keeps_pauses`.
+
+    With `notes_time`, the caller can add time again: each `start` reports its duration, pauses stay, and a `within`
+    property stays without its deadline.
 
     Raises:
         SpecError: The spec is invalid under this configuration.
@@ -31,10 +37,14 @@ def lower_without_time(checked: CheckedSpec, configuration: Configuration, *, ke
     if not (durations.is_timed or configuration.pause):
         return lower(checked, configuration, for_traces=True)
     only = configuration.only
-    if durations.within:
+    keeps_pauses |= notes_time
+    if notes_time:
+        checked = _without_deadlines(checked)
+    elif durations.within:
         only = frozenset(checked.properties if only is None else only).difference(durations.within)
     pause = configuration.pause if keeps_pauses else {}
-    untimed = replace(configuration, durations=durations.without_bounds(), pause=pause, only=only)
+    unbounded = replace(durations.without_bounds(), noted=durations if notes_time else None)
+    untimed = replace(configuration, durations=unbounded, pause=pause, only=only)
     timers_only = replace(durations, delay=None)  # This and the omitted properties could be refused with time.
     timed = lower(checked, replace(configuration, durations=timers_only, only=frozenset(), assumptions=frozenset()))
     expiries = {f"{rule.process}.{rule.about}": rule for rule in timed.rules if rule.kind == "expiry"}
@@ -50,6 +60,14 @@ def lower_without_time(checked: CheckedSpec, configuration: Configuration, *, ke
         may_pause = not keeps_pauses and configuration.may_pause(name.partition(".")[0])
         system = _with_expiry(system, rule, flags[name], unordered, may_pause=may_pause)
     return replace(system, settings=configuration.shown())
+
+
+def _without_deadlines(checked: CheckedSpec) -> CheckedSpec:
+    properties = {
+        name: replace(item, within=None) if isinstance(item, syntax.Progress) else item
+        for name, item in checked.properties.items()
+    }
+    return replace(checked, properties=properties)
 
 
 def _with_expiry(system: System, expiry: Rule, flag: Variable, unordered: frozenset[str], *, may_pause: bool) -> System:

@@ -10,11 +10,32 @@ minus the greatest one, and there are finitely many for finitely many deadlines,
 
 from collections.abc import Callable, Collection, Sequence
 from functools import lru_cache
+from math import inf
 
 from dscheck.model.domains import Domain, Value, element_of, inner_domains, order_key
 from dscheck.model.real_time import Operation, ZoneChange
 
 _Bound = int | None
+Rows = list[list[float]]  # a canonical matrix of integers, with `inf` where there is no bound
+
+
+def limited(rows: Rows, left: int, right: int, bound: float) -> Rows | None:
+    """Return the canonical matrix with x[left] - x[right] <= bound, or None if that leaves no values.
+
+    Only the paths through the new edge can be shorter, so this takes quadratic time. Unchanged rows are shared.
+    """
+    if rows[left][right] <= bound:
+        return rows
+    onward = rows[right]
+    if onward[left] + bound < 0:
+        return None
+    result = rows.copy()
+    for at, row in enumerate(rows):
+        first = row[left] + bound
+        if first < row[right]:
+            pairs = zip(row, onward, strict=True)
+            result[at] = [min(known, first + second) for known, second in pairs]
+    return result
 
 
 def is_due(zone: Value, key: Value, ignored: Collection[Value]) -> bool:
@@ -36,7 +57,7 @@ def advanced(zone: Value, changes: tuple[Value, ...]) -> tuple[Value, Value]:
     matrix = _Matrix(zone)
     for change in map(ZoneChange._make, changes):
         matrix.apply(change)
-    return tuple(matrix.keys), tuple(bound for row in matrix.rows for bound in row)
+    return tuple(matrix.keys), tuple(None if bound == inf else bound for row in matrix.rows for bound in row)
 
 
 def reordered(domain: Domain, keys: Sequence[Value], bounds: Sequence[_Bound]) -> Value:
@@ -63,7 +84,8 @@ class _Matrix:
         keys, bounds = zone
         size = len(keys) + 1
         self.keys: list[Value] = list(keys)
-        self.rows: list[list[_Bound]] = [list(bounds[row * size : (row + 1) * size]) for row in range(size)]
+        entries = [inf if bound is None else bound for bound in bounds]
+        self.rows: Rows = [entries[row * size : (row + 1) * size] for row in range(size)]
 
     def apply(self, change: ZoneChange) -> None:
         queue = [index + 1 for index, key in enumerate(self.keys) if key == change.key]
@@ -82,7 +104,6 @@ class _Matrix:
                 self._limit(0, new, -change.low)
                 for other in earlier:
                     self._limit(other, new, 0)
-                self._close()
             case Operation.STOP if change.number < len(queue):
                 self._remove(queue[change.number])
             case Operation.COPY:
@@ -92,7 +113,6 @@ class _Matrix:
         """Let time pass until a variable, which no deadline may precede, and count from there."""
         for other in range(1, len(self.rows)):
             self._limit(instant, other, 0)
-        self._close()
         self.rows[0] = self.rows[instant].copy()
         for row in self.rows:
             row[0] = row[instant]
@@ -104,19 +124,19 @@ class _Matrix:
         and a limit on their difference. The two are equal messages, so the earlier one may be called the original.
         """
         twin = self._add(self.keys[original - 1], original + 1)
-        for other in set(range(len(self.rows))) - {original, twin}:
-            self._limit(twin, other, self.rows[original][other])
-            self._limit(other, twin, self.rows[other][original])
+        before = self.rows
+        for other in set(range(len(before))) - {original, twin}:
+            self._limit(twin, other, before[original][other])
+            self._limit(other, twin, before[other][original])
         self._limit(original, twin, 0)
         self._limit(twin, original, spread)
-        self._close()
 
     def _add(self, key: Value, variable: int) -> int:
         """Insert an unconstrained variable with this number, and return it."""
         self.keys.insert(variable - 1, key)
         for row in self.rows:
-            row.insert(variable, None)
-        self.rows.insert(variable, [0 if other == variable else None for other in range(len(self.rows) + 1)])
+            row.insert(variable, inf)
+        self.rows.insert(variable, [0 if other == variable else inf for other in range(len(self.rows) + 1)])
         return variable
 
     def _remove(self, variable: int) -> None:
@@ -125,18 +145,8 @@ class _Matrix:
         for row in self.rows:
             del row[variable]
 
-    def _limit(self, left: int, right: int, bound: _Bound) -> None:
+    def _limit(self, left: int, right: int, bound: float | None) -> None:
         """Require x[left] - x[right] <= bound."""
-        known = self.rows[left][right]
-        if bound is not None and (known is None or bound < known):
-            self.rows[left][right] = bound
-
-    def _close(self) -> None:
-        """Tighten all bounds with the algorithm of Floyd and Warshall."""
-        for middle, onward in enumerate(self.rows):
-            for left, row in enumerate(self.rows):
-                first = row[middle]
-                for right, second in enumerate(onward):
-                    if first is not None and second is not None:
-                        self._limit(left, right, first + second)
-        assert all(row[index] == 0 for index, row in enumerate(self.rows)), "guards keep every zone non-empty"
+        rows = limited(self.rows, left, right, inf if bound is None else bound)
+        assert rows is not None, "guards keep every zone non-empty"
+        self.rows = rows

@@ -9,10 +9,10 @@ from dscheck.language import syntax
 from dscheck.language.typechecking.durations import start_bounds
 from dscheck.model.analysis.intervals import as_interval
 from dscheck.model.constants import NotConstantError, evaluate_constant
-from dscheck.model.domains import element_of
+from dscheck.model.domains import Enum, element_of
 from dscheck.model.durations import duration_problem
 from dscheck.model.effects import Assert, Effect, Effects, If, LetIn, Write
-from dscheck.model.expressions import Apply, Bound, Expression, Failure, Read, tuple_of
+from dscheck.model.expressions import Apply, Bound, Expression, Failure, Literal, Read, tuple_of
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction
 from dscheck.model.lowering.deadlines import UNLIMITED, number
 from dscheck.model.lowering.expressions import lower_expression
@@ -24,6 +24,7 @@ from dscheck.model.timer_entries import Entry, entry_set_by, setting
 
 _DURATION = "duration!"
 _UNTIL = "until!"
+_NOTED = "started!"
 
 
 @record
@@ -71,7 +72,7 @@ def lower_timer_statement(
 def _with_duration(lowering: Lowering, statement: syntax.StartTimer, write: Write, scope: LoweringScope) -> Effects:
     assert scope.process is not None
     durations = lowering.configuration.durations
-    declared = durations.timers.get((scope.process, statement.timer.name))
+    declared = (durations.noted or durations).timers.get((scope.process, statement.timer.name))
     if declared is None:
         return (write,)
     if statement.until is not None:
@@ -80,6 +81,10 @@ def _with_duration(lowering: Lowering, statement: syntax.StartTimer, write: Writ
     bounds: tuple[Expression, Expression] = number(declared.low), number(declared.high)
     if statement.duration is not None:
         checks, bounds = _given_duration(lowering, statement.duration, statement.timer.name, scope)
+    if durations.noted:
+        timer = Literal(write.variable, Enum((write.variable,)))
+        noted = tuple_of((timer, *bounds, *(entry_set_by(write) or ())))
+        return (*checks, LetIn(scope.bind_statement(_NOTED, noted.domain)[1], noted, ()), write)
     written = statement.duration or durations.written.get(("timers", scope.process, statement.timer.name))
     return (*checks, _start(lowering, write, bounds, written, scope))
 
@@ -112,6 +117,14 @@ def until_in(effect: Effect) -> tuple[str, str, Entry, Expression] | None:
         case LetIn(name, Apply("tuple", (time, *entry)), ()) if name.startswith(_UNTIL):
             process, _, timer = name.removeprefix(_UNTIL).partition(".")
             return process, timer, tuple(entry), time
+    return None
+
+
+def noted_start(effect: Effect) -> tuple[Expression, ...] | None:
+    """Return the name of the timer, both bounds and the entry, if an effect marks a `start` of an untimed system."""
+    match effect:
+        case LetIn(name, Apply("tuple", values), ()) if name.startswith(_NOTED):
+            return values
     return None
 
 

@@ -24,8 +24,8 @@ from dscheck.traces.conformance.step_matcher import RECEIVED_KINDS, SENT_KINDS, 
 from dscheck.traces.conformance.steps import Actor, Steps
 
 _Sent = tuple[SentMessage, ...]
-# A successor, and the state after each transition that leads there. An observation or a lone send takes none.
-Move = tuple["Configuration", tuple[State, ...]]
+# A successor, and the transitions that lead there. An observation or a lone send takes none.
+Move = tuple["Configuration", tuple[Transition, ...]]
 # Whether an actor may take a transition without an event.
 StepFilter = Callable[[Actor, Transition], bool]
 
@@ -192,11 +192,11 @@ class Moves:
                 process = self.steps.system.rules[step.rule].process
                 actor = (process, step.bindings[0].value) if process else None
                 others, tags = self._without_last_step(source, actor)
-            states = tuple([one.successor for one in (arrival, step) if one is not None and one.successor is not None])
+            passed = (step,) if arrival is None else (arrival, step)
             for after, votes in self.delivering(item, tags, source, arrival, step):
-                if self.deliveries.shortfall(state if arrival is None else states[0], step, votes) is None:
+                if self.deliveries.shortfall(_state_after(arrival, state), step, votes) is None:
                     for left, named in self._after_sends(item, state, whole, after):
-                        yield self._successor(item, actor, step.successor, others, left, named, votes), states
+                        yield self._successor(item, actor, step.successor, others, left, named, votes), passed
 
     def _matching_interleaved(self, source: Configuration, item: RecordedStep, pending: PendingSends) -> Iterator[Move]:
         """Yield the moves that match a step, where the messages of earlier steps may still be recorded later."""
@@ -238,13 +238,16 @@ class Moves:
             tags = self.tags.unmarked(source.tags, item.actor, numbers) if len(kept) < len(mine) else source.tags
             first_number = max(numbers, default=-1) + 1
             sent = pending.of_step(item, sent, first_number)
-            states = tuple([one.successor for one in (arrival, step) if one is not None and one.successor is not None])
+            passed = (step,) if arrival is None else (arrival, step)
             for after, votes in self.delivering(item, tags, source, arrival, step, first_number):
-                if self.deliveries.shortfall(state if arrival is None else states[0], step, votes) is not None:
+                if self.deliveries.shortfall(_state_after(arrival, state), step, votes) is not None:
                     continue
                 ways = self._paired(item, sent, after) if is_recorded else [(sent, after)]
                 for left, named in ways:
-                    yield self._successor(item, item.actor, states[-1], (*others, *kept), left, named, votes), states
+                    yield (
+                        self._successor(item, item.actor, step.successor, (*others, *kept), left, named, votes),
+                        passed,
+                    )
 
     def _is_fault(self, step: Transition) -> bool:
         return self.steps.system.rules[step.rule].kind in ("crash", "recover")
@@ -343,7 +346,7 @@ class Moves:
             if (after := ledger.after_step(self.steps, self.matcher, state, step)) is None:
                 continue
             for updated in after.after_send(self.matcher, item) if item.is_lone_send else (after,):
-                yield self._configuration(step.successor, ledger=updated), (step.successor,)
+                yield self._configuration(step.successor, ledger=updated), (step,)
 
     def possible(self, item: RecordedStep, state: State) -> Iterator[tuple[Transition | None, Transition]]:
         """Yield the candidate transitions for a recorded step, each with the delivery that precedes it, if any."""
@@ -455,26 +458,29 @@ class Moves:
         enabled = (rules[step.rule] for _, step in self._hidden_in(state))
         return any(not rule.is_fault and rule.kind != "discard" for rule in enabled)
 
-    def hidden_successors(self, source: Configuration, allows: StepFilter | None = None) -> Iterator[Configuration]:
-        """Yield the configurations after one hidden step that changes the state."""
+    def hidden_successors(self, source: Configuration, allows: StepFilter | None = None) -> Iterator[Move]:
+        """Yield the moves of one hidden step that changes the state."""
         state = source.state
         for actor, step in self._hidden_in(state):
             if step.successor is None or step.successor == state:
                 continue
             if allows is None or allows(actor, step):
-                yield from self._after_hidden(source, actor, step)
+                yield from self.hidden_moves(source, actor, step)
 
     def crashed_successors(
         self, source: Configuration, upcoming: Mapping[Actor, RecordedStep], allows: StepFilter | None = None
-    ) -> Iterator[Configuration]:
-        """Yield the configurations after the crash of a process whose `upcoming` step is a recovery, or missing."""
+    ) -> Iterator[Move]:
+        """Yield the moves that crash a process whose `upcoming` step is a recovery, or missing."""
         for actor in self.steps.actors:
             if actor in upcoming:
                 may_crash = fault_of(self.steps.system, upcoming[actor]) == "recover"
             else:
                 may_crash = self.ends_are_crashes
-            if may_crash:
-                yield from self.unrecorded_successors(source, actor, self.silent_crashes, allows)
+            if not may_crash:
+                continue
+            for step in self.steps.of(actor, source.state, self.silent_crashes):
+                if allows is None or allows(actor, step):
+                    yield from self.hidden_moves(source, actor, step)
 
     def unrecorded_successors(
         self, source: Configuration, actor: Actor, rules: frozenset[int], allows: StepFilter | None = None
@@ -483,6 +489,10 @@ class Moves:
         for step in self.steps.of(actor, source.state, rules):
             if allows is None or allows(actor, step):
                 yield from self._after_hidden(source, actor, step)
+
+    def hidden_moves(self, source: Configuration, actor: Actor, step: Transition) -> Iterator[Move]:
+        """Yield the moves in which an actor takes a transition without an event."""
+        return ((target, (step,)) for target in self._after_hidden(source, actor, step))
 
     def _after_hidden(self, source: Configuration, actor: Actor, step: Transition) -> Iterator[Configuration]:
         if step.successor is None:
@@ -505,6 +515,10 @@ class Moves:
 def delivery_of(item: RecordedStep) -> Link | None:
     """Return what the id of a recorded delivery says, or None if the step is not a delivery with an id."""
     return item.links[0] if item.links and item.first.event.kind == "recv" else None
+
+
+def _state_after(arrival: Transition | None, state: State) -> State:
+    return state if arrival is None or arrival.successor is None else arrival.successor
 
 
 def _sends(step: Transition) -> list[EvaluatedNote]:

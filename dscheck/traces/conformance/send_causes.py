@@ -80,8 +80,8 @@ def _steps_back(search: ConformanceSearch, last: Explanation, actor: Actor) -> I
         item = search.step_order.between(before.read, last.read) if last.passed else None
         item = item or last.anticipated
         if item is not None and item.actor == actor:
-            for _, transition in search.moves.possible(item, before.state):
-                if transition.successor == last.passed[-1]:
-                    yield DecidingStep(item, (before.state, *last.passed)[-2], transition)
-                    break
+            *arrivals, transition = last.passed
+            state = arrivals[0].successor if arrivals else before.state
+            assert state is not None
+            yield DecidingStep(item, state, transition)
         last = before

@@ -62,12 +62,12 @@ class StepOrder:
         return sum(len(lane.steps) for lane in self.lanes)
 
     def following(self, cut: Cut, matches: Callable[[RecordedStep], object] | None = None) -> Sequence[_Following]:
-        """Return the steps to try after an incomplete cut. They are in file order, which is often the true one.
+        """Return the steps to try after a cut. They are in file order, which is often the true one.
 
         Args:
             matches: whether a step is enabled in the state of the spec.
         """
-        if len(cut) == 1:
+        if len(cut) == 1 and cut[0] < len(self.lanes[0].steps):
             lane = self.lanes[0]
             return ((lane.steps[cut[0]], lane.indices[cut[0]], (cut[0] + 1,)),)
         enabled = sorted(self._enabled(cut), key=itemgetter(1))

@@ -9,11 +9,13 @@ from functools import cache, cached_property
 
 from dscheck.base.record import record
 from dscheck.engines.generated.stepper import GeneratedStepper
+from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.analysis.step_log import LOG, Logged, append_to_log, with_logging
 from dscheck.model.domains import Bag, Domain, Id, Int, List, Message, Set, Value, element_of
-from dscheck.model.effects import Choose, Note, Write
+from dscheck.model.effects import Choose, Effect, Effects, LetIn, Note, Write
 from dscheck.model.expressions import Expression, Literal, tuple_of
 from dscheck.model.layout import State, layout_of
+from dscheck.model.lowering.starts import noted_start
 from dscheck.model.system import TALLY, Rule, System, Variable
 from dscheck.search.stepper import Edge, Formulas
 from dscheck.semantics.step import Binding, EvaluatedNote, Transition
@@ -98,7 +100,7 @@ class Steps:
 
     def __init__(self, system: System) -> None:
         self.system = system
-        self._tags: list[Logged] = []
+        self._tags: list[Logged | Effect] = []
         self._width = len(layout_of(system).slots)
         self._stepper = cache(self._compiled)
 
@@ -138,22 +140,28 @@ class Steps:
         """Compile one rule that logs its label, and whose `known` parameters range over values in the state."""
         with_log = replace(self.system, variables=(*self.system.variables, LOG))
         logging = with_logging(self.system.rules[rule], self._log_entry, notes=True)
+        logging = replace(logging, body=map_effects(logging.body, self._log_start))
         return GeneratedStepper(with_known(with_log, logging, known), Formulas())
 
-    def _log_entry(self, what: Logged, values: tuple[Expression, ...]) -> Write:
+    def _log_start(self, effect: Effect) -> Effects | None:
+        values = noted_start(effect)
+        return None if values is None else (self._log_entry(effect, values),)
+
+    def _log_entry(self, what: Logged | Effect, values: tuple[Expression, ...]) -> Write:
         """Return the effect that logs an index into `_tags`, followed by some values."""
         number = len(self._tags)
         self._tags.append(what)
         return append_to_log(tuple_of((Literal(number, Int(number, number)), *values)))
 
     def decoded(self, rule: int, edge: Edge) -> Transition:
-        """Decode an edge to a labelled transition."""
+        """Decode an edge to a labelled transition. Its `timing` has the values of each `noted_start`."""
         _, successor, _, failed = edge
         if successor is None:
             return Transition(rule, (), None, failed)
         bindings: list[Binding] = []
         notes: list[EvaluatedNote] = []
         choices: list[Binding] = []
+        starts: list[Value] = []
         for number, *values in successor[self._width]:
             match self._tags[number]:
                 case Rule(parameters=parameters):
@@ -165,7 +173,10 @@ class Steps:
                     choices.append(Binding(name, values[0], element_of(over.domain), shown))
                 case Note() as note:
                     notes.append(EvaluatedNote(note, *values))
-        return Transition(rule, (*bindings, *choices), successor[: self._width], None, notes=tuple(notes))
+                case LetIn():
+                    starts.append(tuple(values))
+        state = successor[: self._width]
+        return Transition(rule, (*bindings, *choices), state, None, notes=tuple(notes), timing=tuple(starts))
 
     @cached_property
     def with_receipts(self) -> "Steps":
