@@ -15,7 +15,16 @@ from dscheck.report.text.columns import WIDTH, beside, display_width, flow, pad,
 from dscheck.report.text.status import TextOptions, duration
 from dscheck.report.text.style import Role, Style, plain
 from dscheck.traces.account import Cause
-from dscheck.traces.finding import MISSING_FIELD, OFFENDERS, UNDECIDED, TraceFinding, TraceOutcome, Witness, is_of_rule
+from dscheck.traces.finding import (
+    MISSING_FIELD,
+    OFFENDERS,
+    STUCK,
+    UNDECIDED,
+    TraceFinding,
+    TraceOutcome,
+    Witness,
+    is_of_rule,
+)
 from dscheck.traces.verdict import TraceReport, TraceResult, Unreadable
 
 _LEFT = 10  # The width of the outcome column.
@@ -222,7 +231,8 @@ def _failure(trace: TraceResult, finding: TraceFinding, options: TextOptions, st
     core = list(_core(trace, finding, options, style))
     reason = list(_wrapped(_nearby(finding.reason, trace), WIDTH - _LEFT))
     room = _MAX_LINES - 1 - len(core)
-    if len(reason) > room and not options.full_runs:
+    is_whole = options.full_runs or finding.kind == STUCK  # Its last lines say who waits, and their number is limited.
+    if len(reason) > room and not is_whole:
         remedy = sentence_lines(finding.remedy, WIDTH - _LEFT)
         reason[max(1, room - 1 - len(remedy)) :] = ["… (-v shows all)", *remedy]
     yield from (" " * _LEFT + line if line else "" for line in reason)

@@ -246,7 +246,7 @@ class TraceChecks:
     def _conformance(self, trace: Trace, *, has_steps: bool) -> Verdict:
         """Validate a run. Without `has_steps` it can fail, but its acceptance does not count."""
         trace = replace(trace, header=replace(trace.header, initial={}))  # That is the object of the operations.
-        finding = self._specs.check_conformance(trace, _NAME)
+        finding = self._specs.check_conformance(trace, _NAME, notes_end=False)
         skipped = "; ".join(finding.data.get("not_compared", ()))
         if skipped and finding.outcome is TraceOutcome.ACCEPTED:
             return Verdict(unknown=f"the scenario records {skipped}")

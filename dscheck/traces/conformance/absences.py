@@ -49,11 +49,15 @@ def are_faults_dated(trace: Trace, system: System, steps: Mapping[int, RecordedS
 class Absences:
     """Finds the processes that may have been down during a recorded step, among those that the spec lets crash.
 
+    Args:
+        is_finished: the logs hold every crash, so a node is up after its last line, and even if it has none.
+
     Attributes:
         records_crashes: some event is a crash, so the end of a node's log does not suggest one.
     """
 
-    def __init__(self, trace: Trace, system: System, steps: Mapping[int, RecordedStep]) -> None:
+    def __init__(self, trace: Trace, system: System, steps: Mapping[int, RecordedStep], *, is_finished: bool) -> None:
+        self._is_finished = is_finished
         is_timed = marks_of(trace.events, "time").all()
         self._times: list[int] = times_of(trace.events).tolist() if is_timed else [0] * len(trace.events)
         self._is_ordered = is_timed or len(trace.files) < 2
@@ -78,13 +82,15 @@ class Absences:
 
     def _is_absent(self, process: Process, now: _Moment) -> bool:
         own = self._moments[process]
-        if not own or not self._is_ordered:
-            return not own or process in self._faulty
+        if not own:
+            return not self._is_finished
+        if not self._is_ordered:
+            return process in self._faulty
         position = bisect_right(own, now)
         if position > 0 and self._faults[own[position - 1][1]] == "crash":
             return True
         if position == len(own):
-            return not self.records_crashes
+            return not (self.records_crashes or self._is_finished)
         time, following = own[position]
         starts_later = position == 0 and time - now[0] > self._lag
         return starts_later or bool(self._faults[following])

@@ -32,6 +32,9 @@ from dscheck.traces.conformance.coverage import (
     uncovered,
     unread_fields,
 )
+from dscheck.traces.conformance.endings.check import MAX_NOTE_STEPS, EndCheck
+from dscheck.traces.conformance.endings.ending import FINAL, Ending, final_of
+from dscheck.traces.conformance.endings.recordable import Recordable
 from dscheck.traces.conformance.event_classes import EventClasses, flat_value
 from dscheck.traces.conformance.event_translation import EventTranslator
 from dscheck.traces.conformance.explanation import NAME, rejected
@@ -59,6 +62,7 @@ from dscheck.traces.events.event import ENTRY, EVERYWHERE, NETWORK, Event, Fact,
 from dscheck.traces.events.packed_events import sequence_numbers
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
+    STUCK,
     UNPRINTED,
     TraceFinding,
     TraceOutcome,
@@ -101,6 +105,8 @@ class _Problem:
     chosen: list[int]
     distinct: list[Event]
     habits: Habits
+    ignored: Collection[str]
+    ending: Ending | None
 
 
 @gc_paused()
@@ -118,6 +124,7 @@ def conforms(
     effort: int = EFFORT,
     unapplied: Sequence[str] = (),
     habits: Habits = NO_HABITS,
+    ending: Ending | None = None,
 ) -> TraceFinding:
     """Validate a trace against a spec.
 
@@ -134,6 +141,7 @@ def conforms(
         effort: the number of search states per 1,000 recorded steps after which the result is unknown.
         unapplied: descriptions of the settings that the trace asks for and `system` lacks, for the note.
         habits: the ways in which a program's log may depart from the steps of the spec.
+        ending: how to examine the end of the run; None to skip that.
     """
     classes = EventClasses(trace.events, _names_of_values(system))
     distinct = {
@@ -153,7 +161,7 @@ def conforms(
         steps = FreeClockSteps(steps.system)
     problem = _Problem(
         trace, steps, nodes or {}, words or {}, hidden, sends_only, invariants,
-        effort, classes, chosen, list(distinct.values()), habits,
+        effort, classes, chosen, list(distinct.values()), habits, ignored, ending,
     )  # fmt: skip
     unread = [*unapplied, *unread_fields(classes, system, ignored, is_declared=Fact.DECLARED in trace.edges.facts)]
     try:
@@ -194,7 +202,7 @@ def _without_events_of_other_checks(problem: _Problem, unread: Sequence[str]) ->
     as_steps = _with_flat_fields(problem, unread)
     if as_steps.outcome is not TraceOutcome.REJECTED:
         return as_steps
-    return max(finding, as_steps, key=lambda rejection: rejection.data.get("event", 0))
+    return max(finding, as_steps, key=lambda rejection: (rejection.kind == STUCK, rejection.data.get("event", 0)))
 
 
 def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
@@ -307,7 +315,8 @@ def _with_circumstances(problem: _Problem, grouped: GroupedSteps) -> GroupedStep
     """Tell each step of a program's log which processes may be down, and which Lamport clock it receives."""
     if problem.habits == NO_HABITS:
         return grouped
-    absences = Absences(problem.trace, problem.steps.system, grouped.steps)
+    is_finished = problem.ending is not None and problem.ending.is_finished
+    absences = Absences(problem.trace, problem.steps.system, grouped.steps, is_finished=is_finished)
     send_of = matching_of(problem.trace).send_of
     clocks = problem.classes.column("lamport")
     steps = {}
@@ -367,7 +376,8 @@ def _validate_steps(
         return replace(rejected("initial", reason), counts=counts)
     properties = Properties(system if problem.invariants else replace(system, properties=()))
     moves = Moves(problem.steps, matcher, hidden, grouped, sends_only=problem.sends_only, habits=problem.habits)
-    finding = Validation(trace, grouped, moves, properties, initial, problem.effort).run()
+    end_check = _end_check(problem, grouped, moves, properties)
+    finding = Validation(trace, grouped, moves, properties, initial, problem.effort, end_check).run()
     finding = replace(finding, counts={**counts, **finding.counts})
     if finding.outcome is TraceOutcome.REJECTED and grouped.detached:
         place = grouped.events[grouped.detached[0]].place
@@ -384,6 +394,7 @@ def _validate_steps(
         remedy = "Record `action`, `kind` or `vars`, or supply them with --mapping."
         return doubted(finding, "nothing checked", Doubt(Cause.VACUOUS, cause, remedy))
     compared += [counted(properties.count, "property", "properties")] if properties.count else []
+    compared += ["the end"] if finding.data.get(FINAL) else []
     data = {**finding.data, "compared": coverage}
     if others := other_fields(problem.classes):
         data["other_fields"] = others
@@ -393,6 +404,19 @@ def _validate_steps(
     tested = f"{counted(len(grouped.steps), 'step')} of {system.protocol}: {', '.join(compared)}"
     of_search = (one for one in finding.assumptions if isinstance(one, Assumption))
     return accepted(NAME, tested, *of_search, *assumptions, counts=finding.counts, data=data)
+
+
+def _end_check(problem: _Problem, grouped: GroupedSteps, moves: Moves, properties: Properties) -> EndCheck | None:
+    ending = problem.ending
+    final = final_of(moves.steps.system)
+    if ending is None or final is None:
+        return None
+    if not ending.is_finished and len(grouped.steps) > MAX_NOTE_STEPS:
+        return None
+    recordable = Recordable(moves.matcher, grouped.steps.values(), ending.declarations, problem.words, problem.ignored)
+    if problem.sends_only:
+        recordable.skip_deliveries()
+    return EndCheck(moves, grouped, properties, final, recordable, is_finished=ending.is_finished)
 
 
 def _undeclared_sender(

@@ -84,7 +84,7 @@ def _explain_refusal(
     causes = [line for own in refused for line in own]
     text = "\n".join(causes)
     mentioned = (one for one in search.moves.steps.actors if one and system.process_name(*one) in text)
-    lines += _identities(search.moves.matcher, [item.actor, *mentioned])
+    lines += identities(search.moves.matcher, [item.actor, *mentioned])
     lines += causes
     if early := _send_ahead_of(search, item, source):
         send = early.first.event
@@ -97,7 +97,7 @@ def _explain_refusal(
         core.setdefault(index, role)
     witnesses = [witness(trace.events[index], role) for index, role in core.items()]
     action = item.first.recorded_name()
-    return rejected(best.kind, _joined(lines), witnesses, event=item.index, action=action, refused=refused)
+    return rejected(best.kind, joined(lines), witnesses, event=item.index, action=action, refused=refused)
 
 
 def _send_ahead_of(search: ConformanceSearch, action: RecordedStep, source: Explanation) -> RecordedStep | None:
@@ -146,12 +146,12 @@ def _explain_missing_send(
         own = describe_step(search, deciding)
         advice = "if the program logs this send, or a failed attempt, in other words, record that line as a send too"
         core = [witness(event, "must send it"), witness(item.first.event, "continues without it")]
-        reason = _joined((head, *_identities(moves.matcher, missing.ends), *own, advice))
+        reason = joined((head, *identities(moves.matcher, missing.ends), *own, advice))
         return rejected(MISSING_SEND, reason, core, refused=[own])
     return None
 
 
-def _identities(matcher: StepMatcher, processes: Collection[Actor]) -> Iterator[str]:
+def identities(matcher: StepMatcher, processes: Collection[Actor]) -> Iterator[str]:
     """Yield a line that names the nodes of some processes, unless they have the names of the spec."""
     system = matcher.system
     nodes = {actor: node for node, actor in reversed(list(matcher.names.actors.items()))}
@@ -185,11 +185,11 @@ def unfinished_step(search: ConformanceSearch, end: Explanation) -> Doubt | None
         if step and step.actor and (missing := owed.pop(step.actor, None)) and step.first.event.kind != "send":
             event = step.first.event
             lines = [f"{_where(event)}{event.node} must send {moves.matcher.text.message(missing)}, but its log ends."]
-            lines += _identities(moves.matcher, missing.ends)
+            lines += identities(moves.matcher, missing.ends)
             if deciding := step_behind_missing(search, end, missing):
                 lines += describe_step(search, deciding)
-            remedy = "If the program hangs there, that is the bug. If it was stopped, remove that last line."
-            return Doubt(Cause.INCOMPLETE, _joined(lines) + "\n", remedy, event.place)
+            remedy = "If the program hangs there, --finished rejects the run. If it was stopped, remove that last line."
+            return Doubt(Cause.INCOMPLETE, joined(lines) + "\n", remedy, event.place)
     return None
 
 
@@ -199,7 +199,7 @@ def _explain_observation(matcher: StepMatcher, item: RecordedStep, states: Seque
     nearest = min((list(matcher.values((*item.first.before, *item.first.after), state)) for state in states), key=len)
     text = matcher.text.differences(nearest) or "the spec reaches this state, but it is not quiescent"
     head = f"{_where(event)}{matcher.system.protocol} cannot reach the observed state after the preceding steps"
-    return rejected("values", _joined((head, text)), [witness(event, "refused")], event=item.index, refused=[[text]])
+    return rejected("values", joined((head, text)), [witness(event, "refused")], event=item.index, refused=[[text]])
 
 
 def violation_finding(trace: Trace, search: ConformanceSearch, found: SearchResult) -> TraceFinding | None:
@@ -218,14 +218,18 @@ def violation_finding(trace: Trace, search: ConformanceSearch, found: SearchResu
     elif broken.method is Method.STEPS:
         lines.append(f"by {_where(event)}{described(event)}")
     reasons = explain_formula(search.moves.matcher.system, broken.condition, violation.after, violation.before)
-    lines += list(_reason_lines(reasons))[:_MAX_REASONS]
+    lines += reason_lines(reasons)
     core = [witness(event, "broken here")]
     core += (witness(trace.events[index], "before it") for index in _previous_at_node(trace, event))
     return rejected(broken.kind, "\n  ".join(lines), core, property=broken.name)
 
 
+def reason_lines(reasons: Sequence[Reason]) -> list[str]:
+    """Format the beginning of a tree of reasons as indented lines."""
+    return list(islice(_reason_lines(reasons), _MAX_REASONS))
+
+
 def _reason_lines(reasons: Sequence[Reason]) -> Iterator[str]:
-    """Format a tree of reasons as indented lines."""
     for reason in reasons:
         yield f"{reason.text}: {reason.value}" if reason.value else reason.text
         yield from (f"  {line}" for line in _reason_lines(reason.because))
@@ -262,6 +266,6 @@ def _where(event: Event) -> str:
     return f"{event.place}: " if event.place.line else ""
 
 
-def _joined(lines: Sequence[str]) -> str:
+def joined(lines: Sequence[str]) -> str:
     """Indent all lines but the first, and truncate long ones."""
     return "\n  ".join(line if len(line) <= _MAX_LINE_LENGTH else line[: _MAX_LINE_LENGTH - 1] + "…" for line in lines)

@@ -5,7 +5,6 @@ must hold for all interleavings, and is confirmed by a search with partial-order
 """
 
 from dataclasses import replace
-from functools import cached_property
 
 from dscheck.base.wording import counted
 from dscheck.model.domains import Bool, Domain, Enum, Id, Int, Set, Stamp
@@ -24,6 +23,7 @@ from dscheck.traces.causality.known_order import (
 )
 from dscheck.traces.causality.late_sends import with_early_sends
 from dscheck.traces.conformance.absences import are_faults_dated, may_recover
+from dscheck.traces.conformance.endings.check import EndCheck
 from dscheck.traces.conformance.explanation import (
     NAME,
     explain_rejection,
@@ -38,7 +38,7 @@ from dscheck.traces.conformance.independence import Independence, detects_crashe
 from dscheck.traces.conformance.moves import Moves
 from dscheck.traces.conformance.pending_sends import announced_steps, overtaken_actions
 from dscheck.traces.conformance.properties import Properties
-from dscheck.traces.conformance.search import ConformanceSearch, SearchLimitExceeded, SearchResult
+from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded, SearchResult
 from dscheck.traces.conformance.step_order import StepOrder, all_interleavings, one_interleaving
 from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.arrays import np
@@ -60,6 +60,7 @@ class Validation:
         properties: Properties,
         initial: list[State],
         effort: int,
+        end_check: EndCheck | None = None,
     ) -> None:
         """Prepare searches that each visit up to `effort` states per 1,000 recorded steps."""
         self._trace = trace
@@ -67,6 +68,8 @@ class Validation:
         self._moves = moves
         self._properties = properties
         self._initial = initial
+        self._end_check = end_check
+        self._matched: Explanation | None = None  # the latest explanation of the whole trace
         self._limit = effort * (1 + len(grouped.steps) // 1_000)
         system = moves.steps.system
         up_flags = frozenset(one.name for one in system.variables if one.role == "up" and moves.silent_crashes)
@@ -90,9 +93,13 @@ class Validation:
     def run(self) -> TraceFinding:
         """Return the verdict. If it depends on whether clocks without a declared skew agree, it is unknown."""
         finding = self._by_searches()
-        if finding.outcome is not TraceOutcome.ACCEPTED or not self._moves.tags.is_fifo:
+        if finding.outcome is not TraceOutcome.ACCEPTED:
             return finding
-        return self._overtaking() or finding
+        if self._moves.tags.is_fifo and (overtaking := self._overtaking()):
+            return overtaking
+        if self._end_check is None or self._matched is None:
+            return finding
+        return self._end_check.reviewed(finding, self._matched, self._by_searches)
 
     def _overtaking(self) -> TraceFinding | None:
         """Return a rejection if a validated message overtakes another.
@@ -161,7 +168,7 @@ class Validation:
         if not self._independence.shared and not self._moves.silent_crashes:
             finding = self._search(one_interleaving(self._grouped, order))
             is_conclusive = finding.outcome is TraceOutcome.ACCEPTED or (
-                not _is_violation(finding) and len(self._eager) == len(self._grouped.steps)
+                not _is_violation(finding) and len(self._independence.eager(self._of_end)) == len(self._grouped.steps)
             )
             if is_conclusive:
                 return finding
@@ -183,6 +190,7 @@ class Validation:
         return _widened(finding, self._search(self._reduced(lanes, self._properties.watched)))
 
     def _reduced(self, lanes: StepOrder, watched: frozenset[str]) -> StepOrder:
+        watched |= self._of_end
         lanes = replace(lanes, eager=self._independence.eager(watched))
         rules = self._moves.steps.system.rules
         if self._grouped.links.constrain or any(rules[at].process is None for at in self._moves.hidden):
@@ -207,20 +215,27 @@ class Validation:
             for name, domain in moves.matcher.kinds[kind].fields
         )
 
-    @cached_property
-    def _eager(self) -> set[int]:
-        return self._independence.eager()
+    @property
+    def _of_end(self) -> frozenset[str]:
+        return self._end_check.watched if self._end_check else frozenset()
 
     def _search(self, order: StepOrder) -> TraceFinding:
         search = ConformanceSearch(self._moves, order, self._properties, self._overtaken, self._crash_sensitive)
+        end_check = self._end_check
+        if end_check is not None:
+            search = replace(search, goal=end_check.goal(order))
         try:
             found = search.run(self._initial, self._limit)
         except SearchLimitExceeded as limit:
             problem = f"The search explored more than {limit} candidate executions without a result."
-            return unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, problem, _RECORD_MORE))
+            undecided = unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, problem, _RECORD_MORE))
+            return end_check.at_limit(search, undecided) if end_check else undecided
         if found.steps < order.length:
             finding = explain_rejection(self._trace, search, found)
+        elif end_check and found.misses_goal:
+            finding = violation_finding(self._trace, search, found) or end_check.rejection(search, found.furthest)
         else:
+            self._matched = found.furthest[0]
             finding = violation_finding(self._trace, search, found) or _acceptance(search, found)
         return replace(finding, counts={"explained": found.steps, "explanations": found.widest})
 
@@ -233,7 +248,7 @@ def _acceptance(search: ConformanceSearch, found: SearchResult) -> TraceFinding:
         problem = f"{protocol} sends {answers[0]} in this run, but no event sends or receives one."
         remedy = "If the program logs that message, declare its lines. If it never sends one, that is the bug."
         return unknown(NAME, "no sends", Doubt(Cause.INCOMPLETE, problem, remedy))
-    if doubt := unfinished_step(search, found.furthest[0]):
+    if search.goal is None and (doubt := unfinished_step(search, found.furthest[0])):
         return unknown(NAME, "unfinished step", doubt)
     tested = f"{counted(found.steps, 'step')} of {protocol}"
     if not (down := presumed_down(search, found.furthest[0])):

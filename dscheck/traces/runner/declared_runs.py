@@ -178,6 +178,8 @@ class Declarations:
                 yield Doubt(near_miss.cause, problem, near_miss.remedy, near_miss.place)
             elif not run.counts[name] and name not in rules.optional:
                 remedy = f"Correct it (see `dscheck events`), or write `optional event {name}` if it need not occur."
+                if self._options.finished:
+                    remedy += " The run may also be stuck before that line; with `optional`, --finished checks that."
                 yield Doubt(Cause.SETUP, f"No line matches `{name}`. {checker.suggestion(name)}", remedy, declaration)
             else:
                 yield from (unmatched_note(checker, one) for one in wordings if one in self._reader.unmatched)

@@ -16,13 +16,14 @@ from dscheck.model.system import System
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.happens_before import is_program_log, may_log_sends_late
 from dscheck.traces.conformance.checker import EFFORT
+from dscheck.traces.conformance.endings.ending import FINAL
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.free_clocks import lamport_clocks, recorded_timestamps, timestamp_names
 from dscheck.traces.conformance.moves import NO_HABITS, Habits
 from dscheck.traces.conformance.validation import TOO_MANY
 from dscheck.traces.events.event import EVERYWHERE, Fact, Trace
 from dscheck.traces.events.packed_events import nodes_in
-from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, assuming
 
 PROGRAM_CHECK = "real_programs"
 _BRIEF_EFFORT = 2_000  # enough for a trace that matches with little backtracking
@@ -78,6 +79,9 @@ def validate_with_habits(
     if is_declared:
         return _with_any_clocks(trace, system, attempt, habits, as_program=as_program)
     exact = attempt(NO_HABITS, _BRIEF_EFFORT if as_program else EFFORT, as_program=False)
+    if as_program and exact.data.get(FINAL):  # `final` may ask more of a program, such as who leads in the end.
+        lenient = _with_any_clocks(trace, system, attempt, habits, as_program=True)
+        return lenient if lenient.kind in (STUCK, TOO_MANY) else exact
     if exact.outcome is TraceOutcome.ACCEPTED:
         return exact
     refuses_send = "event" in exact.data and trace.events[exact.data["event"]].kind == "send"
@@ -106,7 +110,7 @@ def _with_any_clocks(
 
 def _with_clock_advice(finding: TraceFinding, system: System) -> TraceFinding:
     names = timestamp_names(system) if lamport_clocks(system) else []
-    if finding.outcome is not TraceOutcome.REJECTED or not names:
+    if finding.outcome is not TraceOutcome.REJECTED or finding.kind == STUCK or not names:
         return finding
     advice = f"This uses the spec's Lamport clocks. If the program's tick otherwise, record `args.{names[0]}`."
     return replace(finding, reason=f"{finding.reason}\n{advice}")

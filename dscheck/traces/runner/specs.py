@@ -4,7 +4,8 @@ The settings come from the check that the options or the trace header name, or e
 An initial value in the header overrides a constant of the same name.
 """
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,7 @@ from dscheck.engines.registry import engine_named, stepper_of
 from dscheck.language.analysis import read_spec
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.rules.event_fields import INVALID_FIELD
+from dscheck.language.rules.templates import Template
 from dscheck.model.plans import plans_of
 from dscheck.model.run_settings import instance_notes, overridden_settings, plan_or_declared, search_notes, time_notes
 from dscheck.model.system import System
@@ -26,13 +28,15 @@ from dscheck.search.stepper import StepperFactory
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.happens_before import is_program_log
 from dscheck.traces.conformance.checker import conforms
+from dscheck.traces.conformance.endings.ending import Ending
+from dscheck.traces.conformance.endings.verdicts import validate_finished
 from dscheck.traces.conformance.moves import Habits
 from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.steps import Steps
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.history import FAULT_INJECTOR
 from dscheck.traces.events.packed_events import column_of, kinds_of, packed
-from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
+from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, doubted
 from dscheck.traces.formats.header_fields import header_value, resolve_spec_path
 from dscheck.traces.histories.models.object_type import ObjectType
 from dscheck.traces.histories.models.spec_actions import NotAnObject
@@ -56,14 +60,15 @@ STEPPER: StepperFactory = partial(stepper_of, engine_named("auto"))
 class TraceSpecs:
     """Validates traces against specs, and caches each spec for all traces that name it."""
 
-    def __init__(self, options: VerifyOptions) -> None:
-        """Load the specs that the options name.
+    def __init__(self, options: VerifyOptions, declarations: Sequence[Template] = ()) -> None:
+        """Load the specs that the options name. `declarations` are the templates with `as` that read the traces.
 
         Raises:
             SpecError: a spec is invalid.
             OSError: a spec cannot be read.
         """
         self._options = options
+        self._declarations = declarations
         self._specs: dict[str, CheckedSpec] = {}
         self._steps: dict[tuple[Any, ...], Steps] = {}
         self._objects: dict[tuple[Any, ...], SpecObjects] = {}
@@ -72,15 +77,34 @@ class TraceSpecs:
         if options.model is not None and names_a_spec(options.model):
             self._objects_of(options.model, self._read(options.model), options.spec_check, options.constants)
 
-    def check_conformance(self, trace: Trace, file: str) -> TraceFinding:
+    def check_conformance(self, trace: Trace, file: str, *, notes_end: bool = True) -> TraceFinding:
         """Check that a trace is a behaviour of its spec. A path in its header is resolved relative to `file`.
+
+        Args:
+            notes_end: say so if `--finished` would reject an accepted trace.
 
         Raises:
             SpecError: the spec or a setting is invalid.
             OSError: the spec cannot be read.
         """
+        validate = partial(self._conformance, trace, file)
+        if self._options.finished:
+            return validate_finished(
+                trace,
+                self._steps_of(self._path_of(trace, file), trace, file).system,
+                as_finished=partial(validate, Ending(is_finished=True, declarations=self._declarations)),
+                as_prefix=partial(validate, None),
+            )
+        if trace.header.gaps or not notes_end:
+            return validate(None)
+        return validate(Ending(is_finished=False, declarations=self._declarations))
+
+    def _path_of(self, trace: Trace, file: str) -> str:
+        return self._options.spec or resolve_spec_path(file, trace.header.spec or "")
+
+    def _conformance(self, trace: Trace, file: str, ending: Ending | None) -> TraceFinding:
         options = self._options
-        path = options.spec or resolve_spec_path(file, trace.header.spec or "")
+        path = self._path_of(trace, file)
         steps = self._steps_of(path, trace, file)
         another = self._overrides_header(trace, file)
 
@@ -101,6 +125,7 @@ class TraceSpecs:
             hidden=(*of_spec("hidden", ()), *options.hidden),
             sends_only=sends_only,
             ignored=ignored,
+            ending=ending,
             unapplied=tuple(self._unapplied_settings(path, trace, file, steps.system)),
         )
 
@@ -128,7 +153,7 @@ class TraceSpecs:
             cause = f"The header's settings are for {trace.header.spec}, which was not found and may be this spec."
             remedy = f"Pass {' '.join(lost)} to apply them, or other values to replace them."
             return doubted(finding, "assumption", Doubt(Cause.SETUP, cause, remedy))
-        return with_logged_line(finding) if is_program_log(trace) else finding
+        return with_logged_line(finding) if is_program_log(trace) and finding.kind != STUCK else finding
 
     def _lost_settings(self, path: str, trace: Trace, file: str, system: System) -> list[str]:
         """Return, as options, the header's settings that would fit the spec if the header names it by an old name."""
@@ -289,11 +314,12 @@ class TraceSpecs:
                 raise SpecError(checked.source, (Diagnostic("", message, help=advice),)) from error
         return self._objects[key]
 
-    @staticmethod
     def _lowered(
-        checked: CheckedSpec, name: str | None, constants: Mapping[str, str], *, keeps_pauses: bool = False
+        self, checked: CheckedSpec, name: str | None, constants: Mapping[str, str], *, keeps_pauses: bool = False
     ) -> System:
         configuration = plan_or_declared(checked, name, constants).configuration
+        if self._options.finished:  # `deadlock = false` would omit `final`.
+            configuration = replace(configuration, deadlock=True)
         return lower_without_time(checked, configuration, keeps_pauses=keeps_pauses)
 
 

@@ -54,6 +54,7 @@ from dscheck.traces.runner.preparation import with_clock_options, with_promoted_
 from dscheck.traces.runner.python_models import with_python_model
 from dscheck.traces.runner.stacks import result_of_stack
 from dscheck.traces.runner.two_times import confirmed_by_logger, may_have_logical_times
+from dscheck.traces.runner.unexamined_ends import unless_end_is_unexamined
 from dscheck.traces.runner.validation import misspelled_key_findings, require_valid_header, require_valid_options
 from dscheck.traces.runs import Part
 from dscheck.traces.runs.grouping import (
@@ -117,6 +118,8 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
         )
     else:
         report = _Verification(options, observer).run(expanded)
+    if options.finished:
+        report = replace(report, traces=tuple(map(unless_end_is_unexamined, report.traces)))
     if not expanded:
         report = replace(
             report,
@@ -147,6 +150,7 @@ class _Verification:
         self._uses_model = any("model" in check.options for check in self._checks)
         self._limits = VerificationLimits(options.timeout, options.max_memory)
         self._specs: TraceSpecs | None = None
+        self._declarations = [one for one in rules.rules.templates if one.fields] if rules else []
         self._verify_run: Callable[[Trace, str], TraceResult] = self._verify_checks
         self._read_traces: Callable[[list[str], str | None, ReadOptions], Sequence[Trace]] = read_traces
         self._results: list[TraceResult] = []
@@ -410,7 +414,7 @@ class _Verification:
         from dscheck.traces.runner.specs import TraceSpecs
 
         if self._specs is None:
-            self._specs = TraceSpecs(self._options)
+            self._specs = TraceSpecs(self._options, self._declarations)
         return self._specs
 
     def _verify_stack(self, trace: Trace, file: str) -> TraceResult:

@@ -1,7 +1,7 @@
 """Simulated programs for the algorithms of the course, written as programs are and not as the specs are.
 
 Each node has a thread that sends its queued messages one by one, and logs each after it has left. Messages have no ids,
-nodes are numbered from 1, and a killed node logs nothing.
+nodes are numbered from 1, and a killed node logs nothing, unless the run is to be checked as a finished one.
 """
 
 import heapq
@@ -22,7 +22,8 @@ class Program:
     bugs = ()
     declarations = ""
 
-    def __init__(self, seed, bug="", size=5, rounds=2):
+    def __init__(self, seed, bug="", size=5, rounds=2, *, logs_kills=False):
+        self.logs_kills = logs_kills
         self.random = random.Random(seed)
         self.bug = bug
         self.nodes = list(range(1, size + 1))
@@ -42,6 +43,8 @@ class Program:
             if node not in self.dead:
                 function(node, *arguments)
         rules = self.declarations
+        if self.logs_kills and self.dead:
+            rules += 'event killed = "site {node} is killed" as "action=crash"\n'
         for verb, kind in (("tells", "send"), ("hears", "recv")):
             fields = f"kind={kind} message={{m}} peer={{q}}"
             template = f"site {{node}} {verb} {{q}} {{m}}"
@@ -56,6 +59,11 @@ class Program:
 
     def after(self, delay, node, function, *arguments):
         heapq.heappush(self._agenda, (self.now + delay, next(self._numbers), node, function, arguments))
+
+    def kill(self, node):
+        self.dead.add(node)
+        if self.logs_kills:
+            self.log(node, "is killed")
 
     def log(self, node, text):
         time = datetime.fromtimestamp(_EPOCH + self.now // SECOND, UTC)
@@ -131,7 +139,7 @@ class Election(Program):
 
     def start(self):
         self.electing = set()
-        self.after(SECOND // 2, max(self.nodes), self.dead.add)
+        self.after(SECOND // 2, max(self.nodes), self.kill)
         for number in range(self.rounds):
             for node in self.nodes:
                 self.after(number * SECOND + self.random.randint(0, 300), node, self.elect)
@@ -238,7 +246,7 @@ class PrimaryBackup(Program):
     bugs = ("answers_early", "forgets_a_backup")
 
     def start(self):
-        self.after(self.rounds * SECOND - SECOND // 2, 1, self.dead.add)
+        self.after(self.rounds * SECOND - SECOND // 2, 1, self.kill)
         for number in range(2 * self.rounds):
             self.after(number * SECOND, "client", self.send, [1 + number // self.rounds], "operation")
 

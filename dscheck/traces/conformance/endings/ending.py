@@ -1,0 +1,31 @@
+"""What is known about the end of a run, and what its spec requires there."""
+
+from collections.abc import Sequence
+
+from dscheck.base.record import record
+from dscheck.language.rules.templates import Template
+from dscheck.model.analysis.folding import constant_truth
+from dscheck.model.system import Property, System
+
+FINAL = "final"  # in the data of an acceptance: true if the end was checked
+
+
+@record
+class Ending:
+    """How to examine the end of a run.
+
+    Attributes:
+        is_finished: the run came to rest, so an invalid end rejects it. Otherwise that only adds a note.
+        declarations: the templates that have an `as`.
+    """
+
+    is_finished: bool
+    declarations: Sequence[Template] = ()
+
+
+def final_of(system: System) -> Property | None:
+    """Return the declared `final` of a spec, unless it allows every end."""
+    final = next((one for one in system.properties if one.kind == "final" and one.text), None)
+    if final is None or constant_truth(final.condition):
+        return None
+    return final

@@ -1,0 +1,302 @@
+"""The rejection of a run that cannot have come to rest: why `final` is false, and who waits for what."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from functools import cache
+from itertools import chain, islice
+from typing import NamedTuple
+
+from dscheck.base.wording import listed
+from dscheck.model.expressions import Connective, Expression
+from dscheck.model.layout import State
+from dscheck.model.system import Rule
+from dscheck.semantics.explain import explain_formula, values_read
+from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep, ends_of
+from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
+from dscheck.traces.conformance.endings.settling import Settling
+from dscheck.traces.conformance.explanation import identities, joined, reason_lines, rejected
+from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
+from dscheck.traces.conformance.send_causes import describe_step, step_behind_missing
+from dscheck.traces.conformance.steps import Process
+from dscheck.traces.event_descriptions import witness
+from dscheck.traces.events.event import Event, Place
+from dscheck.traces.finding import STUCK, TraceFinding, Witness
+
+OPEN = "open"  # in the data of the rejection: what is left undone, the most telling first
+_MAX_ENDS = 200  # explanations that are compared
+_MAX_NODES = 6
+_MAX_OPEN = 5
+_MAX_VALUES = 3
+
+
+class _Open(NamedTuple):
+    """Something that was left undone, and the event since which it has been due.
+
+    Attributes:
+        is_routine: it is a step that was enabled all along, such as the start of an election.
+    """
+
+    text: str
+    witness: Witness | None = None
+    details: Sequence[str] = ()
+    is_routine: bool = False
+
+
+def closest_end(settling: Settling, ends: Sequence[Explanation]) -> Explanation:
+    """Return the explanation that comes closest to a valid end, and has the fewest running timers."""
+    slots = settling.scope(ends[0].state).layout.slots
+    timers = [at for at, (variable, _) in enumerate(slots) if variable.role == "timer"]
+
+    def remoteness(end: Explanation) -> tuple[int, float, int]:
+        state = settling.closest.get(end.configuration, end.state)
+        return len(settling.owed(end.configuration)), settling.distance(state), sum(bool(state[at]) for at in timers)
+
+    return min(ends[:_MAX_ENDS], key=remoteness)
+
+
+def crash_advice(nodes: Iterable[str]) -> str:
+    """Say how to declare the crashes that would accept a run."""
+    names = listed((f"`{node}`" for node in nodes), _MAX_NODES)
+    return f"no crash is presumed with --finished: if {names} crashed, log that, and declare the line as `action=crash`"
+
+
+class StuckRun:
+    """Describes an execution that matches a whole trace, but does not settle."""
+
+    def __init__(self, search: ConformanceSearch, grouped: GroupedSteps, settling: Settling, end: Explanation) -> None:
+        self._events = grouped.events
+        self._groups = grouped.groups
+        self._recorded = list(grouped.steps.items())
+        self._search = search
+        self._settling = settling
+        self._end = end
+        self._moves = search.moves
+        self._matcher = search.moves.matcher
+        self._system = search.moves.steps.system
+        self._state = settling.closest.get(end.configuration, end.state)
+        self._owed = settling.owed(end.configuration)
+        self._conjuncts = false_conjuncts(settling.final.condition, settling.scope(self._state))
+        self._nodes = {actor: node for node, actor in reversed(list(self._matcher.names.actors.items()))}
+        down = settling.down(self._state)
+        self._live = [actor for actor in self._moves.steps.actors if actor and actor not in down]
+        self._concerned = self._concerned_processes()
+
+    def rejection(self) -> TraceFinding:
+        """Return the finding. Its core has the last event of each node concerned."""
+        shown = self._concerned[:_MAX_NODES]
+        undone = list(islice(chain(self._unsent(), self._undelivered(), self._enabled()), _MAX_OPEN))
+        undone = [one for one in undone if not one.is_routine] or undone
+        lines = [*self._broken_final(), *identities(self._matcher, shown)]
+        for one in undone:
+            lines += [one.text, *(f"  {detail}" for detail in one.details)]
+        if not undone:
+            lines.append("no message is in flight, and no timeout or fair action is enabled")
+        core = [one.witness for one in undone[: len(self._owed)] if one.witness]
+        for process in shown:
+            lines += islice(self._awaited(process), 1)
+            if event := self._last_event(process):
+                core.append(witness(event, f"last event of {self._name(process)}"))
+            else:
+                lines.append(f"{self._name(process)} has no event")
+        core += [one.witness for one in undone if one.witness]
+        if crashed := self._crashes_that_settle():
+            lines.append(crash_advice(map(self._node, crashed)))
+        core = _first_at_each_place(core) or [witness(self._events[-1], "the last event")]
+        data = {"nodes": list(map(self._node, self._concerned)), OPEN: [one.text for one in undone]}
+        return replace(rejected(STUCK, joined(lines), core, **data), core=tuple(core))
+
+    def _broken_final(self) -> Iterator[str]:
+        if not self._conjuncts:
+            yield "the run ends in the middle of a step"
+            return
+        final = self._settling.final
+        yield f"the run ends where `final` is false: {' '.join(final.text.split())}"
+        yield from reason_lines(explain_formula(self._system, final.condition, self._state, self._state))
+
+    def _concerned_processes(self) -> list[Process]:
+        """Return the processes that owe a message, and those whose variables make `final` false."""
+        found = [sent.sender for sent in self._owed]
+        for slot in sorted({slot for conjunct in self._conjuncts for slot in conjunct.slots}):
+            variable, indices = self._matcher.layout.slots[slot]
+            if variable.role in ("variable", "timer") and indices:
+                found.append((variable.indices[0].process, indices[0]))
+        return list(dict.fromkeys(found)) or self._live
+
+    # What could have happened next
+
+    def _unsent(self) -> Iterator[_Open]:
+        for sent in self._owed:
+            text = f"{self._name(sent.sender)} never sends `{sent.message[0]}` to {self._node(sent.receiver)}"
+            if step := step_behind_missing(self._search, self._end, sent):
+                details = describe_step(self._search, step) if sent is self._owed[0] else ()
+                yield _Open(text, witness(step.item.first.event, "must send it"), details)
+            else:
+                yield _Open(text)
+
+    def _undelivered(self) -> Iterator[_Open]:
+        unsent = {(*sent.ends, sent.message[0]) for sent in self._owed}
+        recordable = self._settling.recordable
+        for receiver in self._by_concern():
+            for sender, kind in dict.fromkeys(self._in_flight_to(receiver)):
+                if (sender, receiver, kind) in unsent:
+                    continue
+                message = f"`{kind}` from {self._node(sender)} to {self._node(receiver)}"
+                if event := self._send_event(sender, receiver, kind):
+                    yield _Open(
+                        f"{message} ({_position(event)}) was never delivered", witness(event, "never delivered")
+                    )
+                elif (sender[0], kind) in recordable.declared["send"]:
+                    yield _Open(f"{message} was never sent", details=self._if_unprinted(kind))
+                else:
+                    yield _Open(f"{message} was never delivered", details=self._if_unprinted(kind))
+
+    def _in_flight_to(self, receiver: Process) -> Iterator[tuple[Process, str]]:
+        """Yield the sender and the kind of each message whose delivery would have shown in the trace."""
+        handlers = frozenset(at for at, rule in enumerate(self._system.rules) if rule.kind == "arrival")
+        unseen = set()
+        for step in self._moves.steps.of(receiver, self._state, handlers):
+            if self._system.rules[step.rule].is_fault or step.successor == self._state:
+                continue
+            taken = [(ends_of(note)[0], note.message[0]) for note in step.notes if note.note.kind == "received"]
+            is_silent = self._settling.is_silent(receiver, self._state, step) and self._end.configuration.ledger is None
+            if is_silent and step.rule in self._settling.rules:
+                unseen.update(taken)
+            else:
+                yield from taken
+        for (sender, to), channel in self._matcher.channels.items():  # No handler may accept them yet.
+            if to == receiver:
+                waiting = ((sender, message[0]) for message in self._state[channel.slot])
+                yield from (one for one in waiting if one not in unseen)
+
+    def _enabled(self) -> Iterator[_Open]:
+        """Yield the timeouts, quorum steps and fair actions that are enabled."""
+        rules = self._system.rules
+        due = (at for at, rule in enumerate(rules) if rule.kind in ("timeout", "quorum") or _is_fair_action(rule))
+        candidates = frozenset(at for at in due if not rules[at].is_fault)
+        always = []
+        for process in self._by_concern():
+            steps = self._moves.steps.of(process, self._state, candidates)
+            for at, step in {step.rule: step for step in steps if step.successor != self._state}.items():
+                text = f"`{rules[at].name}` has been enabled at {self._name(process)} since"
+                sends = self._settling.declared_sends(step)
+                details = self._if_unprinted(sends[0].message[0]) if sends and at in self._settling.rules else ()
+                if event := self._enabled_since(process, at):
+                    yield _Open(f"{text} {_position(event)}", witness(event, f"enables `{rules[at].name}`"), details)
+                else:
+                    always.append(_Open(f"{text} the start", details=details, is_routine=True))
+        yield from always
+
+    def _if_unprinted(self, kind: str) -> list[str]:
+        """Return the remedy for a message that `message={m}` would read, but that no event mentions."""
+        recordable = self._settling.recordable
+        is_declared = any(name == kind for traffic in recordable.declared.values() for _, name in traffic)
+        is_recorded = any(name == kind for traffic in recordable.recorded.values() for _, name in traffic)
+        if is_declared and not is_recorded:
+            return [f"if the program sends `{kind}` without a line, pass --ignore {kind}"]
+        return []
+
+    def _awaited(self, process: Process) -> Iterator[str]:
+        """Describe each fair action whose first condition holds, as in `mode == wanting and granted == others`."""
+        if process not in self._live:
+            return
+        scope = self._settling.scope(self._state).bind("self", process[1])
+        for rule in self._system.rules:
+            if not _is_fair_action(rule) or rule.process != process[0] or len(rule.parameters) > 1:
+                continue
+            written = [part for part in _conditions(rule.guard) if part.span]
+            unmet = next((part for part in written if false_conjuncts(part, scope)), None)
+            if unmet is not None and unmet is not written[0] and unmet.span:
+                condition = self._system.source.words(unmet.span.calls[0] if unmet.span.calls else unmet.span)
+                values = listed(values_read(unmet, scope), _MAX_VALUES)
+                yield f"`{rule.name}` at {self._name(process)} waits for `{condition}`: {values}"
+
+    def _crashes_that_settle(self) -> Sequence[Process]:
+        """Return one process, or else those that fall silent first, whose crash would make the end valid."""
+        crashes = {rule.process for rule in self._system.rules if rule.kind == "crash"}
+        mortal = [process for process in self._live if process[0] in crashes]
+        mortal.sort(key=self._silent_from)
+        single = [[process] for process in mortal]
+        earliest = [mortal[:count] for count in range(2, len(mortal) - 1)]
+        with suppress(SearchLimitExceeded):
+            for crashed in (*single, *earliest):
+                if self._settling.settles(self._end.configuration, crashed):
+                    return crashed
+        return ()
+
+    # Events
+
+    def _steps_back(self) -> Iterator[tuple[RecordedStep | None, State]]:
+        """Yield each step of the execution with the state before it, the latest first. A hidden step is None."""
+        last = self._end
+        while (before := last.before) is not None:
+            yield self._search.step_order.between(before.read, last.read), before.state
+            last = before
+
+    def _enabled_since(self, process: Process, rule: int) -> Event | None:
+        """Return the event after which a rule has stayed enabled, or None if it always was."""
+
+        @cache
+        def is_enabled(state: State) -> bool:
+            return any(self._moves.steps.edges(process, state, frozenset((rule,))))
+
+        was_disabled = not is_enabled(self._end.state)
+        for step, before in self._steps_back():
+            was_disabled = was_disabled or not is_enabled(before)
+            if step and was_disabled:
+                return step.first.event
+        return None
+
+    def _events_of(self, process: Process) -> Iterator[tuple[EventConstraint, int]]:
+        """Yield the events of a process with their positions in the trace, the latest first."""
+        for index, step in reversed(self._recorded):
+            if step.actor == process:
+                positions = self._groups.get(index, (index,))
+                yield from reversed(list(zip((step.first, *step.sends), positions, strict=True)))
+
+    def _last_event(self, process: Process) -> Event | None:
+        return next((self._events[index] for _, index in self._events_of(process)), None)
+
+    def _silent_from(self, process: Process) -> tuple[int, int]:
+        event = self._last_event(process)
+        return (event.time or 0, event.place.line) if event else (-1, 0)
+
+    def _send_event(self, sender: Process, receiver: Process, kind: str) -> Event | None:
+        """Return the latest event that may have sent a message."""
+        for constraint, index in self._events_of(sender):
+            pattern = constraint.message
+            if pattern and pattern.is_send and pattern.peer in (receiver, None) and kind in (pattern.kinds or (kind,)):
+                return self._events[index]
+        return None
+
+    def _by_concern(self) -> list[Process]:
+        return sorted(self._live, key=lambda process: process not in self._concerned)
+
+    def _node(self, process: Process) -> str:
+        return self._nodes.get(process) or self._system.process_name(*process)
+
+    def _name(self, process: Process) -> str:
+        node = self._node(process)
+        return f"node {node}" if node.isdecimal() else node
+
+
+def _is_fair_action(rule: Rule) -> bool:
+    return rule.kind == "action" and bool(rule.fairness)
+
+
+def _conditions(guard: Expression) -> list[Expression]:
+    if isinstance(guard, Connective) and guard.kind == "and":
+        return [*_conditions(guard.left), *_conditions(guard.right)]
+    return [guard]
+
+
+def _position(event: Event) -> str:
+    return str(event.place) if event.place.line else f"event {event.seq} of {event.node}"
+
+
+def _first_at_each_place(witnesses: Iterable[Witness]) -> list[Witness]:
+    first: dict[tuple[Place, str], Witness] = {}
+    for one in witnesses:
+        first.setdefault((one.place, one.text), one)
+    return list(first.values())

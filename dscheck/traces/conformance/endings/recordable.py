@@ -1,0 +1,141 @@
+"""The steps, messages and variables of a spec that would leave an event in a trace.
+
+The declarations decide this, and not the events: a program that is stuck never prints the line that it lacks.
+"""
+
+import re
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Mapping, Sequence
+
+from dscheck.language.rules.event_fields import DeclaredField
+from dscheck.language.rules.templates import Template
+from dscheck.model.system import Rule
+from dscheck.traces.conformance.candidates import kinds_sent
+from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep, SentMessage
+from dscheck.traces.conformance.name_matching import messages_named, rules_named
+from dscheck.traces.conformance.step_matcher import StepMatcher
+from dscheck.traces.conformance.steps import Actor
+
+_Fields = Mapping[str, DeclaredField]
+_Traffic = dict[str, set[tuple[str | None, str]]]  # for `send` and `recv`: a process set, and a kind of message
+
+
+class Recordable:
+    """What the events of a trace can record.
+
+    Args:
+        declarations: the templates that have an `as`. Without any, every step would be recorded.
+        words: maps names in the trace to actions and messages of the spec.
+        ignored: the actions and messages whose events are skipped.
+
+    Attributes:
+        declared: the messages whose sends or deliveries would be recorded.
+        recorded: those for which some event does so.
+        observed: for each process, the slots of its variables that a declaration observes.
+    """
+
+    def __init__(
+        self,
+        matcher: StepMatcher,
+        steps: Iterable[RecordedStep],
+        declarations: Sequence[Template],
+        words: Mapping[str, str],
+        ignored: Collection[str],
+    ) -> None:
+        self._matcher = matcher
+        self._system = matcher.system
+        self._words = words
+        self._ignored = ignored
+        self._has_declarations = bool(declarations)
+        self._named_rules: set[int] = set()
+        self.declared: _Traffic = {"send": set(), "recv": set()}
+        self.recorded: _Traffic = {"send": set(), "recv": set()}
+        self.observed: defaultdict[Actor, set[int]] = defaultdict(set)
+        for template in declarations:
+            self._declare({field.key: field for field in template.fields})
+        for step in {step.index: step for step in steps}.values():
+            self._record(step)
+
+    def skip_deliveries(self) -> None:
+        """Allow for a validation by sends and actions alone, which reads no delivery."""
+        self.declared["recv"].clear()
+
+    def unrecorded_rules(self) -> frozenset[int]:
+        """Return the deliveries, timeouts, quorum steps and fair actions that no declaration can record."""
+        if not self._has_declarations:
+            return frozenset()
+        rules = enumerate(self._system.rules)
+        return frozenset(at for at, rule in rules if at not in self._named_rules and self._happens_unseen(rule))
+
+    def _happens_unseen(self, rule: Rule) -> bool:
+        inbox = (rule.process, rule.about)
+        if rule.kind == "arrival":
+            return inbox not in self.declared["recv"]
+        if rule.kind == "quorum":  # With recorded votes, it counts only those. It has none if their line is missing.
+            return inbox not in self.declared["recv"] or inbox in self.recorded["recv"]
+        return rule.kind == "timeout" or (rule.kind == "action" and bool(rule.fairness))
+
+    def is_declared(self, sent: SentMessage) -> bool:
+        """Return whether a message would leave an event. Programs bypass the network for one to the sender itself."""
+        kind = sent.message[0]
+        at_sender = (sent.sender[0], kind) in self.declared["send"]
+        at_receiver = (sent.receiver[0], kind) in self.declared["recv"]
+        return sent.sender != sent.receiver and (at_sender or at_receiver)
+
+    def _record(self, step: RecordedStep) -> None:
+        for event in (step.first, *step.sends):
+            if event.message and step.actor:
+                self.recorded[event.event.kind].update((step.actor[0], kind) for kind in self._kinds_of(event))
+
+    def _kinds_of(self, event: EventConstraint) -> Iterable[str]:
+        return (event.message and event.message.kinds) or self._matcher.kinds
+
+    def _declare(self, fields: _Fields) -> None:
+        processes = self._processes(fields.get("node"))
+        kind = fields.get("kind")
+        directions = [one for one in self.declared if kind and (kind.holes or kind.parts == (one,))]
+        for direction in directions:
+            kinds = self._messages(fields.get("message") or fields.get("action"), direction)
+            self.declared[direction].update((process, name) for process in processes for name in kinds)
+        if action := fields.get("action"):
+            self._named_rules.update(at for at in self._rules(action) if self._system.rules[at].process in processes)
+        if "observes" in fields or not (action or directions):
+            self._observe([key.removeprefix("vars.") for key in fields], processes)
+
+    def _processes(self, node: DeclaredField | None) -> Collection[str]:
+        """Return the process sets whose lines a declaration reads, given a field such as `node=client{n}`."""
+        if node is None or not node.parts[0]:
+            return self._system.processes
+        pattern = ".+".join(map(re.escape, node.parts[::2]))
+        actors = self._matcher.names.actors
+        named = {actor[0] for name, actor in actors.items() if actor and re.fullmatch(pattern, name)}
+        return named or self._system.processes
+
+    def _messages(self, name: DeclaredField | None, direction: str) -> set[str]:
+        def named(word: str) -> frozenset[str]:
+            return messages_named(self._words.get(word, word), self._matcher.kinds)
+
+        skipped = {kind for word in self._ignored for kind in named(word.removeprefix(f"{direction} "))}
+        if name is None or name.holes:
+            return self._matcher.kinds.keys() - skipped
+        kinds = named(name.parts[0])
+        if name.key == "action" and not kinds:  # `kind=send action=request` names the step that sends.
+            sent = kinds_sent(self._system)
+            kinds = frozenset(kind for at in self._rules(name) for kind in sent[at])
+        return set(kinds - skipped)
+
+    def _rules(self, action: DeclaredField) -> set[int]:
+        def named(word: str) -> frozenset[int]:
+            return rules_named(self._system, self._words.get(word, word))
+
+        skipped = {at for word in self._ignored for at in named(word)}
+        if action.holes:
+            return set(range(len(self._system.rules))) - skipped
+        return set(named(action.parts[0]) - skipped)
+
+    def _observe(self, names: Sequence[str], processes: Collection[str]) -> None:
+        """Note the variables with these names. A plain field such as `role` counts too, and `vars` stands for all."""
+        for slot, (variable, indices) in enumerate(self._matcher.layout.slots):
+            process, _, name = variable.name.partition(".")
+            if variable.role == "variable" and process in processes and (name in names or "vars" in names):
+                self.observed[process, indices[0]].add(slot)

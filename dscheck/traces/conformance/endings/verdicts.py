@@ -1,0 +1,59 @@
+"""Combines the validation of a finished run with that of the same trace as a prefix of a run."""
+
+from collections.abc import Callable
+from dataclasses import replace
+
+from dscheck.model.domains import Bool, Enum
+from dscheck.model.system import System
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.conformance.endings.ending import FINAL
+from dscheck.traces.conformance.endings.explanation import crash_advice
+from dscheck.traces.events.event import Trace
+from dscheck.traces.finding import PRESUMED_DOWN, STUCK, TraceFinding, TraceOutcome, doubted
+
+_ONLY_IF_FINISHED = (
+    "without --finished the trace is accepted; with it, `final` must hold, and after the last event of a node no "
+    "unrecorded step may crash it, change what it reports, or send a declared message"
+)
+
+
+def validate_finished(
+    trace: Trace, system: System, as_finished: Callable[[], TraceFinding], as_prefix: Callable[[], TraceFinding]
+) -> TraceFinding:
+    """Validate a run that came to rest. A wrong step takes precedence over a wrong end, since it may be the cause."""
+    if trace.header.gaps:
+        problem = "Events of this trace may be missing, so it does not show how the run ends."
+        doubt = Doubt(Cause.INCOMPLETE, problem, "Record every event, or omit --finished.")
+        return _unless_accepted(as_prefix(), "gaps", doubt)
+    finding = as_finished()
+    if finding.kind == STUCK or finding.data.get(FINAL):
+        return finding
+    if finding.outcome is TraceOutcome.ACCEPTED:
+        return doubted(finding, "no final", _no_final(system))
+    prefix = as_prefix()
+    if prefix.outcome is TraceOutcome.REJECTED:
+        return prefix
+    if prefix.outcome is not TraceOutcome.ACCEPTED or finding.outcome is not TraceOutcome.REJECTED:
+        return finding
+    presumed = prefix.data.get(PRESUMED_DOWN)
+    advice = crash_advice(presumed) if presumed else _ONLY_IF_FINISHED
+    return replace(finding, reason=f"{finding.reason}\n  {advice}")
+
+
+def _unless_accepted(finding: TraceFinding, kind: str, doubt: Doubt) -> TraceFinding:
+    return doubted(finding, kind, doubt) if finding.outcome is TraceOutcome.ACCEPTED else finding
+
+
+def _no_final(system: System) -> Doubt:
+    problem = f"Every step matches, but {system.protocol} has no `final` that could be false, so any end would pass."
+    return Doubt(Cause.VACUOUS, problem, f"Say in the spec where a run may end, as in `final: {_example(system)}`.")
+
+
+def _example(system: System) -> str:
+    """Return a condition in the names of a spec, if one of its processes has a Boolean or an enum."""
+    for variable in system.variables:
+        process, _, name = variable.name.partition(".")
+        if variable.role == "variable" and name and isinstance(variable.domain, Bool | Enum):
+            test = f"{name} == {variable.domain.literals[0]}" if isinstance(variable.domain, Enum) else name
+            return f"{process}.{test}" if process in system.singletons else f"forall p in {process}: p.{test}"
+    return "forall p in Node: p.mode == idle"
