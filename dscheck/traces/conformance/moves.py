@@ -116,7 +116,7 @@ class Moves:
         self._hidden_in = lru_cache(_MAX_CACHED_STATES)(self._hidden_transitions)
         self._parameters: dict[tuple[int, int], Choices] = {}  # by step and rule
 
-    def _configuration(
+    def configuration(
         self,
         state: State,
         unrecorded: _Sent = (),
@@ -124,6 +124,7 @@ class Moves:
         votes: Votes = NO_VOTES,
         ledger: SendLedger | None = None,
     ) -> Configuration:
+        """Return the one configuration with these parts."""
         parts = (state, unrecorded, tags, votes, ledger)
         return self._configurations.setdefault(parts, Configuration(*parts))
 
@@ -139,7 +140,7 @@ class Moves:
         found = dict.fromkeys(states, False)
         if self._sends_only:
             ledgers = initial_ledgers(self.matcher)
-            return [self._configuration(state, ledger=ledger) for state, ledger in ledgers if state in found]
+            return [self.configuration(state, ledger=ledger) for state, ledger in ledgers if state in found]
         configurations = []
         for state, notes in initial_notes(self.steps.system) if senders else ():
             if state not in found or not notes:
@@ -151,8 +152,8 @@ class Moves:
             for actor in {one.sender for one in sent}.difference(senders):
                 tags = self.tags.unmarked(tags, actor)
             unrecorded = _by_sender(one for one in sent if one.sender in senders)
-            configurations.append(self._configuration(state, unrecorded, tags))
-        return configurations + [self._configuration(state) for state, is_done in found.items() if not is_done]
+            configurations.append(self.configuration(state, unrecorded, tags))
+        return configurations + [self.configuration(state) for state, is_done in found.items() if not is_done]
 
     # Recorded steps
 
@@ -278,12 +279,12 @@ class Moves:
         if (clock := item.circumstances.received_clock) is not None and isinstance(self.steps, FreeClockSteps):
             state = self.steps.after_timestamp(state, actor, clock)
         if self.pending is not None and not self._follows_ids:
-            return self._configuration(state, renumbered(_by_sender((*others, *left)), actor), tags, votes)
+            return self.configuration(state, renumbered(_by_sender((*others, *left)), actor), tags, votes)
         if self.pending is not None or (left and item.precedes_lone_send):
-            return self._configuration(state, _by_sender((*others, *left)), tags, votes)
+            return self.configuration(state, _by_sender((*others, *left)), tags, votes)
         if left and tags:
             tags = self.tags.unmarked(tags, actor)
-        return self._configuration(state, others, tags, votes)
+        return self.configuration(state, others, tags, votes)
 
     def delivering(
         self,
@@ -339,14 +340,14 @@ class Moves:
         """Yield the moves that match an action or a send, which may belong to any earlier step of its process."""
         if item.is_lone_send and not any(self.matcher.values((*item.first.before, *item.first.after), state)):
             for updated in ledger.after_send(self.matcher, item):
-                yield self._configuration(state, ledger=updated), ()
+                yield self.configuration(state, ledger=updated), ()
         for _, step in self.possible(item, state):
             if step.successor is None or not self.matcher.accepts(item, state, step):
                 continue
             if (after := ledger.after_step(self.steps, self.matcher, state, step)) is None:
                 continue
             for updated in after.after_send(self.matcher, item) if item.is_lone_send else (after,):
-                yield self._configuration(step.successor, ledger=updated), (step,)
+                yield self.configuration(step.successor, ledger=updated), (step,)
 
     def possible(self, item: RecordedStep, state: State) -> Iterator[tuple[Transition | None, Transition]]:
         """Yield the candidate transitions for a recorded step, each with the delivery that precedes it, if any."""
@@ -499,14 +500,14 @@ class Moves:
             return
         if source.ledger is not None:
             if (ledger := source.ledger.after_step(self.steps, self.matcher, source.state, step)) is not None:
-                yield self._configuration(step.successor, ledger=ledger)
+                yield self.configuration(step.successor, ledger=ledger)
             return
         unrecorded = source.unrecorded
         tags = source.tags
         if self.pending is None or self._is_fault(step):
             unrecorded, tags = self._without_last_step(source, actor)
         for after in self.tags.after_step(tags, source.state, step, None, marks=False):
-            yield self._configuration(step.successor, unrecorded, after, source.votes)
+            yield self.configuration(step.successor, unrecorded, after, source.votes)
 
     def _hidden_transitions(self, state: State) -> list[tuple[Actor, Transition]]:
         return [(actor, step) for actor in self.steps.actors for step in self.steps.of(actor, state, self.hidden)]
