@@ -53,7 +53,7 @@ def read_trace(
         format: the name of the format; detected by default.
         mapping: the text or `Path` of a mapping file, or the name of a shipped one, such as `etcd`.
         pattern: a regular expression with named groups, for a text log.
-        delimiter: a regular expression for the lines between executions in a ShiViz log.
+        delimiter: a regular expression for the lines that split a log into runs, such as `^=== RUN`.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.
         time_zone: the zone of timestamps that name none, such as `UTC`, `+02:00` or `Europe/Berlin`.
         year: the year in which a log begins whose dates have none.
@@ -257,7 +257,7 @@ def verify(
         format: the name of the file format; detected by default.
         mapping: the text or `Path` of a mapping file, or the name of a shipped one, such as `etcd`.
         pattern: a regular expression with named groups, for a text log.
-        delimiter: a regular expression for the lines between executions in a ShiViz log.
+        delimiter: a regular expression for the lines that split a log into runs, such as `^=== RUN`.
         skip_unmatched: skip and count lines that are damaged or not understood, even if they may be events.
         time_zone: the zone of timestamps that name none, such as `UTC`, `+02:00` or `Europe/Berlin`.
         year: the year in which a log begins whose dates have none.

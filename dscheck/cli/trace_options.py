@@ -58,7 +58,9 @@ READING_OPTIONS = (
         help="Treat several files as one run, or as separate runs.  [default: auto-detected]",
     ),
     click.option(
-        "--delimiter", metavar="REGEX", help="Regular expression for the lines between executions in a ShiViz log."
+        "--delimiter",
+        metavar="REGEX",
+        help="Regular expression for the lines that split a log into runs, such as `^=== RUN`.",
     ),
 )
 

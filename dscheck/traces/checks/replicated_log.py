@@ -7,8 +7,9 @@ numbers that are normally in order already, it takes linear time.
 
 import re
 from collections import defaultdict
-from collections.abc import Hashable, Iterator, Sequence
-from itertools import pairwise, permutations
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import compress, pairwise, permutations
 from typing import Any, NamedTuple
 
 from dscheck.base.wording import counted
@@ -17,8 +18,8 @@ from dscheck.traces.causality.log_starts import starts_before
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.event_descriptions import applying, listed_values, shortened
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import ENTRY, INDEX, Trace
-from dscheck.traces.events.packed_events import packed
+from dscheck.traces.events.event import CRASH, ENTRY, INDEX, Event, Trace
+from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import (
     Evidence,
@@ -32,6 +33,7 @@ from dscheck.traces.finding import (
     unconfirmed,
     unknown,
 )
+from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.header_fields import RECORDER, REPLICATED_LOG, has_mark
 from dscheck.traces.options import VerifyOptions
 
@@ -39,11 +41,17 @@ CHECK = "replicated-log"
 DIFFERENT = "different entries"
 SKIPPED = "skipped index"
 NOT_INCREASING = "index does not increase"
+BEHIND = "replica behind"
 
 _BEGINS_LATE = Doubt(
     Cause.INCOMPLETE,
     "One replica has missed the first entries, or its log begins later.",
     "Record the `index` of each.",
+)
+_ENDS_WITH_RECOVERY = Doubt(
+    Cause.INCOMPLETE,
+    "A replica applies nothing after its last recovery, which may have installed a snapshot.",
+    "Record the last `index` and `entry` of the snapshot.",
 )
 _RECOVER = "recover"
 _DIGITS = re.compile(r"\d{1,20}", re.ASCII)
@@ -159,11 +167,76 @@ def check(trace: Trace, options: VerifyOptions) -> TraceFinding:
     if not logs:
         doubt = Doubt(Cause.VACUOUS, "No event has an `entry`.", "Log it, declare it with `as`, or map it.")
         return unknown(CHECK, "nothing checked", doubt)
+    is_finished = examines_end(trace, options)
+    if is_finished and (unequal := _unequal_ends(trace, options, logs, counts)):
+        return unequal
     if not any(log.shared for log in logs):
         problem = "No index is applied by two nodes, so there is nothing to compare."
         doubt = Doubt(Cause.VACUOUS, problem, "Pass the logs of all replicas together.")
         return unknown(CHECK, "one node", doubt, counts=counts)
-    return _acceptance(logs, counts)
+    return _acceptance(logs, counts, is_finished=is_finished)
+
+
+def examines_end(trace: Trace, options: VerifyOptions) -> bool:
+    """Return whether the live replicas must end at the same entry. A spec has its own `final` instead."""
+    return options.finished and options.spec is None and trace.header.spec is None
+
+
+def _unequal_ends(
+    trace: Trace, options: VerifyOptions, logs: Sequence[_Log], counts: dict[str, int]
+) -> TraceFinding | None:
+    """Return a finding if a replica that has not crashed ends before another, or may do so."""
+    faults = _faults(trace, options)
+    undecided = None
+    for log in logs:
+        ends = [own[-1] for own in log.replicas.values()]
+        last_fault = {end.node: _fault_after(trace.events[end.event], faults[end.node]) for end in ends}
+        live = [end for end in ends if last_fault[end.node] != CRASH]
+        ahead = max(live or ends, key=lambda end: end.slot)
+        for end in (end for end in live if end.slot < ahead.slot):
+            fault = _fault(trace, log, _Violation(end.slot, BEHIND, end, ahead))
+            finding = rejected(CHECK, fault, counts, {"index": end.slot})
+            if last_fault[end.node] != _RECOVER:
+                return finding
+            undecided = unconfirmed(finding, BEHIND, _ENDS_WITH_RECOVERY)
+    crashed = {node for node, own in faults.items() if own and own[-1].action == CRASH}
+    if idle := sorted(_idle_replicas(trace, logs) - crashed):
+        problem = f"No entry is applied at {listed_values(idle)}."
+        remedy = f"For a live replica, that is the bug. Otherwise record `action={CRASH}`, or omit its lines."
+        return unknown(CHECK, BEHIND, Doubt(Cause.AMBIGUOUS, problem, remedy), counts=counts)
+    return undecided
+
+
+def _faults(trace: Trace, options: VerifyOptions) -> defaultdict[str, list[Event]]:
+    """Return the crashes and recoveries of each node in its order, under those names."""
+    events = packed(trace.events)
+    words = words_of(trace, options)
+    is_fault = events.map_rows(lambda row: _translated(row.action, words) in (CRASH, _RECOVER), bool)
+    faults = defaultdict(list)
+    for event in sorted(events.events_at(np.flatnonzero(is_fault).tolist()), key=lambda event: event.seq):
+        faults[event.node].append(replace(event, action=_translated(event.action, words)))
+    return faults
+
+
+def _fault_after(applied: Event, faults: Sequence[Event]) -> str | None:
+    """Name the last fault of a node that follows an application and concerns its group."""
+    of_group = [fault for fault in faults if fault.group is None or str(fault.group) == str(applied.group)]
+    return of_group[-1].action if of_group and of_group[-1].seq > applied.seq else None
+
+
+def _idle_replicas(trace: Trace, logs: Sequence[_Log]) -> set[str]:
+    """Return the nodes that apply nothing, but have a role or are named like a replica, as `n3` beside `n1`."""
+    events = packed(trace.events)
+    replicas = {node for log in logs for node in log.replicas}
+    stems = {_DIGITS.sub("", node) for node in replicas}
+    quiet = (node_of_file(source.name, trace.files) for source in trace.quiet_sources)
+    nodes = {*trace.header.nodes, *nodes_in(events), *trace.node_logs, *quiet}
+    with_role = set(compress(events.column("node"), events.marks("role")))
+    return {node for node in nodes - replicas if node in with_role or _DIGITS.sub("", node) in stems}
+
+
+def _translated(action: str | None, words: Mapping[str, str]) -> str | None:
+    return action and words.get(action.lower(), action.lower())
 
 
 def _may_be_cut(trace: Trace, log: _Log, violation: _Violation) -> bool:
@@ -189,14 +262,11 @@ def _logs_of(trace: Trace, options: VerifyOptions) -> list[_Log]:
     events = packed(trace.events)
     words = words_of(trace, options)
 
-    def is_recovery(action: str | None) -> bool:
-        return action is not None and words.get(action.lower(), action.lower()) == _RECOVER
-
     def unusable(at: int, problem: str, remedy: str) -> _UnusableIndex:
         place = events[at].place
         return _UnusableIndex(Doubt(Cause.INCOMPLETE, f"The entry at {place} {problem}.", remedy, place))
 
-    recovers = events.map_rows(lambda row: is_recovery(row.action), bool)
+    recovers = events.map_rows(lambda row: _translated(row.action, words) == _RECOVER, bool)
     chosen = np.flatnonzero(events.with_other_fields([ENTRY]) | recovers)
     nodes, others, groups = map(events.column, ("node", "other", "group"))
     logs: dict[Hashable, _Log] = {}
@@ -226,12 +296,14 @@ def _logs_of(trace: Trace, options: VerifyOptions) -> list[_Log]:
     return list(logs.values())
 
 
-def _acceptance(logs: Sequence[_Log], counts: dict[str, int]) -> TraceFinding:
+def _acceptance(logs: Sequence[_Log], counts: dict[str, int], *, is_finished: bool) -> TraceFinding:
     compared = [log.first[slot].entry for log in logs for slot in sorted(log.shared)]
     entries = "1 entry" if len(compared) == 1 else f"{len(compared):,} entries"
     groups = f" in {len(logs):,} groups" if len(logs) > 1 else ""
     # The example shows whether a template has captured the whole entry.
     tested = f"{counted(counts['replicas'], 'replica')} agree on {entries}{groups}, such as `{shortened(compared[-1])}`"
+    if is_finished:
+        tested += "; the live ones end at the same entry"
     limits = []
     if alone := [replica for log in logs for replica in log.uncompared()]:
         limits.append(f"No other replica applies an index of {listed_values(alone)}.")
@@ -249,6 +321,9 @@ def _fault(trace: Trace, log: _Log, violation: _Violation) -> Fault:
         ours, theirs = _distinguished(offending.entry, other.entry)
         reason = f"at index {slot}, {node} applies {ours} but {other.node} applies {theirs}"
         advice = "" if log.has_indices else f"Without `index`, entries count from the start or `action={_RECOVER}`."
+    elif kind == BEHIND:
+        reason = f"the run has finished, but {node} ends at index {slot} and {other.node} at index {other.slot}"
+        advice = f"If {node} was killed, record that as `action={CRASH}`."
     elif kind == SKIPPED:
         reason = f"{node} goes on to index {offending.slot} without index {slot}, which {other.node} applies"
     else:

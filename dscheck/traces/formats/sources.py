@@ -84,6 +84,7 @@ class Source:
 
     Attributes:
         name: the path as given; `-` for standard input.
+        lines_before: the number of lines that precede the text, if it is a part of its file.
         head: the start of the text, for format detection.
         fits_in_head: `head` is the whole text.
         unterminated_line: the number of the last line if it has no terminator, once it has been reached.
@@ -91,8 +92,9 @@ class Source:
         doubts: the lines that have a second reading, each with the predicate of a sentence about it.
     """
 
-    def __init__(self, name: str, blocks: Iterable[bytes]) -> None:
+    def __init__(self, name: str, blocks: Iterable[bytes], lines_before: int = 0) -> None:
         self.name = name
+        self.lines_before = lines_before
         self.unterminated_line: int | None = None
         self.last_text = ""
         self.doubts: list[tuple[int, str, Cause]] = []
@@ -130,7 +132,8 @@ class Source:
 
     def line_blocks(self, errors: str = "strict", *, limit_length: bool = True) -> Iterator[LineBlock]:
         """Yield the same lines as `lines`, in blocks. Without `limit_length`, a line may have any length."""
-        number = size = 0
+        number = self.lines_before
+        size = 0
         pending = bytearray()
         for block in self._blocks:
             first_end = block.find(b"\n")
@@ -168,7 +171,7 @@ class Source:
 
     def text(self) -> str:
         """Return the whole text with normalized line endings."""
-        text = plain_text(self._decoded(b"".join(self._blocks), 0))
+        text = "\n" * self.lines_before + plain_text(self._decoded(b"".join(self._blocks), self.lines_before))
         if last_text := text[text.rfind("\n") + 1 :]:
             self.unterminated_line = text.count("\n") + 1
             self.last_text = last_text

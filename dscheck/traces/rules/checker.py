@@ -109,6 +109,10 @@ class RuleChecker:
                 names = tuple(ALL_LINES if name == ALL_EVENTS else name for name in names)
         return {name: len(self.log.members(name)) for name in names}
 
+    def may_lack(self, name: str) -> bool:
+        """Return whether an event need not occur: it is optional, or occurs in some run of the same log."""
+        return name in self.rules.optional or self.reader.occurs_in_log(name, self.trace)
+
     def suggestion(self, name: str) -> str:
         """Return a sentence about what the log has instead of an event."""
         texts = [template.text for template in self.rules.templates if template.event == name]
@@ -373,7 +377,7 @@ class _ClaimCheck:
                 continue
             if name in checker.reader.doubts:
                 yield checker.reader.doubts[name], variables
-            elif not count and name not in self._rules.optional and (name != ALL_EVENTS or not self._rules.templates):
+            elif not count and not checker.may_lack(name) and (name != ALL_EVENTS or not self._rules.templates):
                 lines = [template.line for template in self._rules.templates if template.event == name]
                 declared = f" ({self._rules.path}:{lines[0]})" if lines else ""
                 problem = f"No event matches `{name}`{declared}.\n{checker.suggestion(name)}"

@@ -1,7 +1,9 @@
 """Records who wrote each line of a log, and when. Even a line that is no event shows that its node is alive."""
 
 import re
+from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
+from copy import copy
 from sys import intern
 from typing import Any, NamedTuple
 
@@ -72,6 +74,14 @@ class PrintedLines:
         writer = self.writers.setdefault(entry.writer, len(self.writers))
         is_start_up = START_UP.search(message_text(entry.record)) is not None
         self.lines.append(PrintedLine(entry.line, writer, names, entry.time, intern(process), is_start_up))
+
+    def within(self, numbers: range) -> "PrintedLines":
+        """Return the lines that have these numbers."""
+        start = bisect_left(self.lines, numbers.start, key=lambda line: line.number)
+        stop = bisect_left(self.lines, numbers.stop, key=lambda line: line.number)
+        part = copy(self)
+        part.lines = self.lines[start:stop]
+        return part
 
     def _learn_lead(self, message: str, match: Match) -> None:
         if len(self._leads) < _MAX_LEADS and (found := match.template.exact.search(message)):

@@ -19,6 +19,7 @@ from dscheck.traces.events.event import FileOrigins, NodeLog, Place, Trace, Trac
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.clock_parsing import with_names
+from dscheck.traces.formats.delimited import LogPart, read_parts
 from dscheck.traces.formats.file_names import node_of_file, service_of_file
 from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.readers import SPANS, choose, read_source
@@ -72,6 +73,8 @@ class RuleReader:
         self._filtered: set[str] = set()  # the files of which the examples omit lines
         self._printed: dict[str, PrintedLines] = {}
         self._partly_printed: dict[str, tuple[str, ReadOptions]] = {}  # how each long log was read
+        self._actions: dict[str, set[str]] = {}  # the names of the events in each log that a delimiter splits
+        self._line_numbers: dict[str, range] = {}  # of each run of such a log
         self._has_several_hosts = cache(_has_several_hosts)
         self.unmatched = self._matcher.unmatched
         self.file_nodes: set[str] = set()
@@ -91,10 +94,11 @@ class RuleReader:
     def ends(self, trace: Trace, file: str) -> list[int]:
         """Return the first and last times, in nanoseconds, of the lines whose clocks compare with the events'."""
         scales = {base.scale for base in trace.time_bases.values()}
-        return [end for name in trace.files or (file,) for scale, end in self._ends.get(name, ()) if scale in scales]
+        names = trace.files or (trace.name if trace.name in self._ends else file,)
+        return [end for name in names for scale, end in self._ends.get(name, ()) if scale in scales]
 
-    def printed_lines(self, file: str) -> PrintedLines:
-        """Return all lines of a file, for a rule file with an `as`.
+    def printed_lines(self, run: str, file: str) -> PrintedLines:
+        """Return all lines that a run has in a file, for a rule file with an `as`.
 
         Most lines of a long log were only counted, so that one is read again.
         """
@@ -106,7 +110,8 @@ class RuleReader:
             self._nodes(found, file, form, options)
             self._printed[file] = found.printed
             del self._partly_printed[file]
-        return self._printed[file]
+        printed = self._printed[file]
+        return printed.within(self._line_numbers[run]) if run in self._line_numbers else printed
 
     def lines_like(self, template: str) -> Iterable[str]:
         """Return a line of each shape, including those that were only counted and that resemble a template."""
@@ -122,7 +127,15 @@ class RuleReader:
     def read(self, paths: Sequence[str], form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
         """Read files, like `read_traces`."""
         with gc_paused():
-            return tuple(trace for path in paths for trace in self._read(path, form, options))
+            traces = tuple(trace for path in paths for trace in self._read(path, form, options))
+        for trace in traces:
+            if trace.execution_of:
+                self._actions.setdefault(trace.execution_of, set()).update(packed(trace.events).column("action"))
+        return traces
+
+    def occurs_in_log(self, event: str, trace: Trace) -> bool:
+        """Return whether a trace is a part of a log in which some part has an event of this name."""
+        return event in self._actions.get(trace.execution_of, ())
 
     def _read(self, path: str, form: str | None, options: ReadOptions) -> tuple[Trace, ...]:
         source = open_source(path)
@@ -130,7 +143,7 @@ class RuleReader:
         reader, why = choose(source, "log" if is_quiet else form, options)
         if self._rules.templates or is_quiet or self._needs_entries(source, reader.name, options):
             name = reader.name if reader.name in (*LOG_FORMATS, *SPANS, "csv") else "log"
-            return (self._trace(source, name, why, with_mapped_settings(options)),)
+            return self._traces(source, name, why, options)
         try:
             traces = read_source(source, form, options)
         except TraceError:
@@ -146,7 +159,7 @@ class RuleReader:
         if reader.name in LOG_FORMATS and self._needs.ends and can_read_again(path):
             of_lines = RuleReader(self._rules)
             with suppress(TraceError):
-                of_lines._trace(open_source(path), reader.name, why, with_mapped_settings(options))
+                of_lines._traces(open_source(path), reader.name, why, options)
                 self._ends |= of_lines._ends
         return traces
 
@@ -178,9 +191,16 @@ class RuleReader:
         if found.is_filtered:
             self._filtered.add(source.name)
             self._partly_printed[source.name] = (form, options)
+        if isinstance(source, LogPart):
+            self._line_numbers[source.run] = source.numbers
+            self._partly_printed[source.name] = (form, options)
         self._printed[source.name] = found.printed
         self.has_text_log |= 2 * found.prose_count > found.event_count and not found.reader.has_mapping
         return found
+
+    def _traces(self, source: Source, form: str, why: str, options: ReadOptions) -> tuple[Trace, ...]:
+        options = with_mapped_settings(options)
+        return read_parts(source, form, options, lambda part, given: [self._trace(part, form, why, given)])
 
     def _trace(self, source: Source, form: str, why: str, options: ReadOptions) -> Trace:
         found = self._extracted(source, form, options)
@@ -193,7 +213,8 @@ class RuleReader:
         self._offsets |= table.times.offsets
         timing = timing_of(events, table.times, mapping.unit)
         if self._needs.ends:
-            self._ends[source.name] = list(table.ends(timing.unit if timing.bases else options.times.unit))
+            run = source.run if isinstance(source, LogPart) else source.name
+            self._ends[run] = list(table.ends(timing.unit if timing.bases else options.times.unit))
         if self._needs.order and (line := table.against_lines):
             note = f"The field `seq` is taken to order events, against the lines at {Place(source.name, line)}."
             skipped.assume(Assumption(AssumptionKind.READING, note, EVERY_SUBJECT))

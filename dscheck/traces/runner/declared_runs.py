@@ -84,7 +84,9 @@ class Declarations:
         doubts = [remark for remark in remarks if isinstance(remark, Doubt)]
         result = self._verify_checks(checked, file)
         times = with_mapped_settings(self._options.reading).times
-        output = NodeOutput(run.translated, trace.files or (file,), self._reader.printed_lines, times)
+        output = NodeOutput(
+            run.translated, trace.files or (file,), partial(self._reader.printed_lines, trace.name), times
+        )
         findings = [self._reviewed(finding, run, checked, result, output) for finding in result.findings]
         notes = [*(remark for remark in remarks if not isinstance(remark, Doubt)), *result.notes]
         if of_rules is not None:
@@ -130,6 +132,11 @@ class Declarations:
             return unless_clocks_are_unlinked(finding, trace)
         if finding.check == replicated_log.CHECK:
             with self._limited():
+                if replicated_log.examines_end(trace, self._options):  # A stuck replica may have no event at all.
+                    with_all_nodes = replace(trace, header=replace(trace.header, nodes=tuple(output.names())))
+                    of_all_nodes = replicated_log.check(with_all_nodes, self._options)
+                    if of_all_nodes.outcome is not TraceOutcome.ACCEPTED:
+                        return of_all_nodes
                 if (longer := run.with_longer_entries()) is not None:
                     longer = replace(longer, header=trace.header)
                     return unless_entries_are_cut(finding, replicated_log.check(longer, self._options))
@@ -176,7 +183,7 @@ class Declarations:
             if near_miss is not None and any(template.fields for template in wordings):
                 problem = f"{near_miss.problem}\n`{name}` is declared at {declaration}."
                 yield Doubt(near_miss.cause, problem, near_miss.remedy, near_miss.place)
-            elif not run.counts[name] and name not in rules.optional:
+            elif not run.counts[name] and not checker.may_lack(name):
                 remedy = f"Correct it (see `dscheck events`), or write `optional event {name}` if it need not occur."
                 if self._options.finished:
                     remedy += " The run may also be stuck before that line; with `optional`, --finished checks that."

@@ -47,6 +47,7 @@ from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.reading.summary import node_notes
+from dscheck.traces.runner.delimited_runs import with_delimiter_advice, without_idle_checks
 from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.notes import with_sorted_notes
@@ -157,6 +158,8 @@ class _Verification:
         self._separate_logs: dict[str | int, list[SeparateRun]] = {}
         self._errors: list[Unreadable] = []
         self._read_without_spec: set[str] = set()  # the files whose reading a spec would affect
+        self._parts: set[str] = set()  # the names of the runs that a delimiter has separated
+        self._parts_read_again: dict[tuple[str, ReadOptions], dict[str, Trace]] = {}
         self._interrupted = False
         if rules is not None:
             self._use_rules(rules)
@@ -180,7 +183,7 @@ class _Verification:
             self._report_unfinished(sources, cause)
         except KeyboardInterrupt:
             self._interrupted = True
-        results = tuple(map(with_sorted_notes, self._results))
+        results = tuple(map(with_sorted_notes, without_idle_checks(self._results, self._parts)))
         return TraceReport(version(), results, tuple(self._errors), interrupted=self._interrupted, apart=runs.apart)
 
     def _verify_runs(self, runs: Runs, sources: Sequence[str | Trace]) -> None:
@@ -193,6 +196,11 @@ class _Verification:
                 result = self._verify_by_each_time(trace, sources, runs.reading, check)
                 if runs.reading.merge is None and len(trace.files or (run.file,)) < files:
                     self._remember_separate_run(self._with_file_doubts(trace), run.file, in_memory)
+                is_read_here = run.file not in in_memory
+                if is_read_here and trace.execution_of:
+                    self._parts.add(trace.name)
+                elif is_read_here:
+                    result = with_delimiter_advice(result, run.file)
                 self._results.append(result)
             except TraceError as error:
                 self._report_unreadable(error)
@@ -246,10 +254,20 @@ class _Verification:
 
     def _read_again(self, trace: Trace, sources: Sequence[str | Trace], reading: ReadOptions) -> Trace | None:
         """Read a run with other options. Return None if it is then no longer one run."""
+        if trace.execution_of in reading.files:
+            return self._part_read_again(trace, reading)
         files = {file for one in (trace, *trace.companions) for file in one.files or (one.name,)}
         own = [source for source in sources if not files.isdisjoint((name_of(source), *files_of(source)))]
         runs = self._runs_in(own, reading, merge=reading.merge)
         return runs[0].trace if len(runs) == 1 else None
+
+    def _part_read_again(self, trace: Trace, reading: ReadOptions) -> Trace | None:
+        """Return one run of a delimited log, which is read again only once for all its runs."""
+        key = (trace.execution_of, reading)
+        if key not in self._parts_read_again:
+            runs = self._runs_in([file for file in reading.files if file == trace.execution_of], reading, merge=False)
+            self._parts_read_again = {key: {run.trace.name: run.trace for run in runs}}
+        return self._parts_read_again[key].get(trace.name)
 
     def _runs_in(self, sources: Sequence[str | Trace], reading: ReadOptions, *, merge: bool | None) -> list[Part]:
         """Read sources again, and group them."""

@@ -1,0 +1,66 @@
+"""Reviews the results of a log with several runs, such as the output of a test suite."""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from itertools import islice
+
+from dscheck.host.terminal import shell_command
+from dscheck.traces.account import Cause
+from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.errors import TraceError
+from dscheck.traces.finding import MISSING_FIELD, TraceFinding, TraceOutcome
+from dscheck.traces.formats.sources import open_source
+from dscheck.traces.verdict import TraceResult
+
+_GO_TEST = "=== RUN"
+_DECIDED = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
+
+
+def without_idle_checks(results: Sequence[TraceResult], parts: Collection[str]) -> Iterator[TraceResult]:
+    """Skip a check that has nothing to examine in one run, if it decides another run of the same log.
+
+    A test of elections commits nothing, for example. A run for which no check remains is skipped too.
+
+    Args:
+        parts: the names of the runs that a delimiter has separated.
+    """
+    decided: defaultdict[str, set[str]] = defaultdict(set)
+    for result in results:
+        decided[result.file].update(one.check for one in result.findings if one.outcome in _DECIDED)
+    for result in results:
+        checks = decided[result.file]
+        has_unreadable_lines = result.lines is not None and result.lines.unreadable > 0
+        if result.name not in parts or has_unreadable_lines or not checks:
+            yield result
+            continue
+        findings = tuple(_skipped_if_idle(finding, checks) for finding in result.findings)
+        reviewed = replace(result, findings=findings, asked=tuple(one for one in result.asked if one not in checks))
+        if reviewed.answered:
+            yield reviewed
+
+
+def _skipped_if_idle(finding: TraceFinding, decided: Collection[str]) -> TraceFinding:
+    no_check_applies = (finding.check, finding.kind) == (INPUT, MISSING_FIELD)
+    if finding.cause is Cause.VACUOUS and (finding.check in decided or no_check_applies):
+        return TraceFinding(finding.check, TraceOutcome.NOT_ASKED, "this run gives it nothing to examine")
+    return finding
+
+
+def with_delimiter_advice(result: TraceResult, file: str) -> TraceResult:
+    """Suggest the option if the output of several Go tests is rejected as one run."""
+    if result.outcome is not TraceOutcome.REJECTED or not _has_several_tests(file):
+        return result
+    option = shell_command(["--delimiter", f"^{_GO_TEST}"])
+    note = f"The log holds several tests. If each starts its own nodes, pass {option}."
+    return replace(result, notes=(*result.notes, note))
+
+
+def _has_several_tests(file: str) -> bool:
+    with suppress(TraceError):  # The file may have changed since it was checked.
+        source = open_source(file)
+        if _GO_TEST in source.head:
+            starts = (line for _, line in source.lines("replace") if line.startswith(_GO_TEST))
+            return len(list(islice(starts, 2))) == 2
+    return False

@@ -1,0 +1,38 @@
+"""With `--finished`, the replicas that have not crashed end at the same entry."""
+
+import pytest
+
+import dscheck
+
+EVENTS = """event applies = "{node} applies {i}" as "entry=x{i} index={i}"
+optional event fault = "{node} does {a}" as "action={a}"
+optional event follows = "{node} follows" as "role=follower term=1"
+"""
+AHEAD = "n1 applies 1; n1 applies 2; n2 applies 1"
+
+
+@pytest.mark.parametrize(
+    ("log", "outcome"),
+    [
+        (f"{AHEAD}; n2 applies 2", "accepted"),
+        (AHEAD, "rejected"),
+        (f"{AHEAD}; n2 does crash", "accepted"),
+        (f"{AHEAD}; n1 does crash", "accepted"),
+        (f"{AHEAD}; n3 applies 1; n3 does crash", "rejected"),
+        (f"{AHEAD}; n2 does crash; n2 does recover", "unknown"),
+        (f"{AHEAD}; n2 does crash; n2 does recover; n2 applies 1", "rejected"),
+        (f"{AHEAD}; n2 applies 2; n2 does crash; n2 does recover", "accepted"),
+        (f"{AHEAD}; n2 applies 2; n3 does work", "unknown"),
+        (f"{AHEAD}; n2 applies 2; n3 is ready", "unknown"),
+        (f"{AHEAD}; n2 applies 2; spare follows", "unknown"),
+        (f"{AHEAD}; n2 applies 2; n3 does crash; client does work", "accepted"),
+    ],
+)
+def test_live_replicas_end_at_the_same_entry(tmp_path, log, outcome):
+    (tmp_path / "events.dsc").write_text(EVENTS, "utf-8")
+    (tmp_path / "run.log").write_text(log.replace("; ", "\n") + "\n", "utf-8")
+    for finished, expected in ((False, "accepted"), (True, outcome)):
+        report = dscheck.verify(
+            tmp_path / "run.log", rules=tmp_path / "events.dsc", checks=["replicated-log"], finished=finished
+        )
+        assert report.outcome == expected, str(report)
