@@ -123,6 +123,9 @@ def spec_index() -> str:
         for name in dict.fromkeys(re.findall(r"\[`(\w+)`\]\(\.\./specs/\1\.dsc\)", section)):
             title = (DOCS.parent / "specs" / f"{name}.dsc").read_text("utf-8").split('"')[1]
             rows.append(f"| [{name}]({name}.dsc) | {title} |")
+        for name in re.findall(r"\(\.\./specs/rules/(\w+)\.dsc\)", section):
+            comment = (DOCS.parent / "specs" / "rules" / f"{name}.dsc").read_text("utf-8").splitlines()[0]
+            rows.append(f"| [{name}](rules/{name}.dsc) | {comment.removeprefix('# ')} |")
         sections += [f"## {section.splitlines()[0]}", "\n".join(rows)]
     return "\n\n".join(sections) + "\n"
 

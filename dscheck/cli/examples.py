@@ -14,7 +14,8 @@ from dscheck.cli.console import os_error_text, write_stdout
 from dscheck.host.terminal import dscheck_command
 from dscheck.results.verdict import EXIT_MET
 
-_INDEX_ROW = re.compile(r"\| \[(\w+)\]\(\1\.dsc\) \| (.*) \|")
+_RULES = "rules"  # the subfolder of the rule files
+_INDEX_ROW = re.compile(r"\| \[(\w+)\]\((?:rules/)?\1\.dsc\) \| (.*) \|")
 
 
 def _complete_name(_context: click.Context, _parameter: click.Parameter, prefix: str) -> list[str]:
@@ -37,12 +38,19 @@ def examples(name: str | None) -> int:
     files = _files_of(name.removesuffix(".dsc"))
     _copy_here(files)
     command = dscheck_command("check", [files[0].name])
+    if files[0].parent.name == _RULES:
+        command = f"edit its templates, and run {dscheck_command('verify', ['LOG', '--rules', files[0].name])}"
     write_stdout(f"wrote {' and '.join(file.name for file in files)}\nnext:  {command}\n")
     return EXIT_MET
 
 
+def _paths() -> dict[str, Path]:
+    folders = (examples_folder(), examples_folder() / _RULES)
+    return {path.stem: path for folder in folders for path in folder.glob("*.dsc")}
+
+
 def _names() -> list[str]:
-    return sorted(path.stem for path in examples_folder().glob("*.dsc"))
+    return sorted(_paths())
 
 
 def _listing() -> str:
@@ -58,14 +66,14 @@ def _listing() -> str:
 
 
 def _files_of(name: str) -> list[Path]:
-    """Return an example's spec, followed by its certificate if it has one."""
+    """Return an example's spec or rule file, followed by its certificate if it has one."""
     if name not in _names():
         word = name.lower().replace("-", "_")
         containing = sorted((known for known in _names() if word in known), key=len)
         similar = next(iter(containing), "") or closest(word, _names())
         remedy = f"did you mean `{similar}`?" if similar else "run `dscheck examples` to list them"
         raise UserError(f"there is no example `{name}`", remedy)
-    paths = (examples_folder() / f"{name}.dsc", examples_folder() / f"{name}.proofs.json")
+    paths = (_paths()[name], examples_folder() / f"{name}.proofs.json")
     return [path for path in paths if path.exists()]
 
 

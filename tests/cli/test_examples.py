@@ -18,7 +18,7 @@ def test_every_spec_is_listed_under_a_topic(capsys):
     assert run(["examples"]) == 0
     lines = capsys.readouterr().out.splitlines()
     assert "Consensus" in lines
-    assert {line.split()[0] for line in lines if line.startswith("  ")} == {path.stem for path in SPECS.glob("*.dsc")}
+    assert {line.split()[0] for line in lines if line.startswith("  ")} == {path.stem for path in SPECS.rglob("*.dsc")}
 
 
 @pytest.mark.parametrize(
@@ -28,6 +28,12 @@ def test_a_spec_is_copied_with_its_certificate(name, files, tmp_path):
     assert run(["examples", name]) == 0
     copies = {path.name: path.read_bytes() for path in tmp_path.iterdir()}
     assert copies == {file: (SPECS / file).read_bytes() for file in files}
+
+
+def test_rule_file_is_copied_with_advice_to_verify(tmp_path, capsys):
+    assert run(["examples", "raft_rules"]) == 0
+    assert (tmp_path / "raft_rules.dsc").read_bytes() == (SPECS / "rules" / "raft_rules.dsc").read_bytes()
+    assert "--rules raft_rules.dsc" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("existing", ["paxos.dsc", "paxos.proofs.json"])

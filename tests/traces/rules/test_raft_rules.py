@@ -1,0 +1,108 @@
+"""The ready-made rules for Raft, on the logs of the example program and of a simulated cluster."""
+
+import re
+from pathlib import Path
+
+import pytest
+
+import dscheck
+from tests.support.fixtures.manual import ROOT
+from tests.support.generators.raft_logs import Cluster
+
+RULES = (ROOT / "specs" / "rules" / "raft_rules.dsc").read_text("utf-8")
+LOGS = ROOT / "traces" / "raft"
+HEALTHY = (LOGS / "healthy.log").read_text("utf-8")
+WITHOUT_TERM = RULES.replace("wins term {term}", "wins")
+
+
+def failures(folder: Path, log: str, rules: str = RULES) -> set[str]:
+    """Return the rules that reject some test, and the unknown ones with a question mark."""
+    (folder / "test.log").write_text(log, "utf-8")
+    (folder / "rules.dsc").write_text(rules, "utf-8")
+    report = dscheck.verify(folder / "test.log", rules=folder / "rules.dsc", delimiter="^=== RUN", order="total")
+    assert not report.errors, str(report)
+    failed = [one for result in report.traces for one in result.answered if one.outcome != "accepted"]
+    assert report.ok == (not failed)
+    return {one.check + "?" * (one.outcome != "rejected") for one in failed}
+
+
+@pytest.mark.parametrize("rules", [RULES, WITHOUT_TERM], ids=["as shipped", "wins without a term"])
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("healthy", set()),
+        ("double_vote", {"one_vote"}),
+        ("stale_vote", {"up_to_date", "complete_leader"}),
+        ("early_commit", {"stored_first"}),
+    ],
+)
+def test_logs_of_the_example(tmp_path, rules, name, expected):
+    assert failures(tmp_path, (LOGS / f"{name}.log").read_text("utf-8"), rules) == expected
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(1, 12))])
+@pytest.mark.parametrize("is_verbose", [False, True])
+def test_correct_cluster_is_accepted(tmp_path, seed, is_verbose):
+    log = "".join(Cluster(seed, size, is_verbose=is_verbose).run(3000) for size in (3, 4, 5, 7))
+    assert failures(tmp_path, log, WITHOUT_TERM if seed % 2 else RULES) == set()
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("bug", "rule"),
+    [
+        ("forgets its vote", "one_vote"),
+        ("has no own vote", "own_vote"),
+        ("counts old votes", "real_votes"),
+        ("counts votes twice", "elected"),
+        ("commits early", "stored_first"),
+        ("ignores logs", "up_to_date"),
+    ],
+)
+def test_planted_bug_is_rejected(tmp_path, bug, rule):
+    cluster = Cluster(0, 5, is_verbose=rule in ("one_vote", "elected", "stored_first"), bug=bug)
+    assert rule in failures(tmp_path, cluster.run(8000))
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ("1 stands in term 2; 0 stands in term 2; 1 votes for 0 in term 2", {"own_vote"}),
+        ("1 stands in term 2; 1 starts; 0 stands in term 2; 1 votes for 0 in term 2", set()),
+        ("1 stands in term 2; 2 votes for 1 in term 2; 1 starts; 1 votes for 0 in term 2", {"own_vote"}),
+        ("1 stands in term 2; 1 votes for 0 in term 1; 1 votes for 0 in term 2", set()),
+        ("6 stands in term 9", set()),
+        ("6 votes for 0 in term 1", {"cluster_size"}),
+        ("0 wins term 1", {"elected"}),
+        ("0 stands in term 1; 0 votes for 0 in term 1; 0 wins term 1", {"elected"}),
+        ("0 stores up to 1 in term 1; 0 commits up to 1 in term 1", {"stored_first"}),
+        ("2 stores up to 1 in term 2; 1 commits up to 1 in term 2; 0 commits up to 1 in term 1", {"stored_first"}),
+    ],
+)
+def test_short_run_after_healthy_tests(tmp_path, lines, expected):
+    text = "".join(f"server {line}\n" for line in f"0 starts; 1 starts; 2 starts; {lines}".split("; "))
+    text = re.sub(r"votes for .*", r"\g<0>, last entry 0 of term 0", text)
+    assert failures(tmp_path, f"{HEALTHY}=== RUN   TestLast\n{text}") == expected
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("event", ["stands", "voted", "counted", "won", "stored", "committed"])
+def test_event_can_be_deleted_with_the_rules_that_its_comment_names(tmp_path, event):
+    ((advice, declaration),) = re.findall(rf"Without it, (.*)\n(?:#.*\n)?(event {event} .*)", RULES)
+    names = set(re.findall(r"`(\w+)`", advice))
+    if "all rules but" in advice:
+        names = set(re.findall(r"^rule (\w+)", RULES, re.MULTILINE)) - names
+    rules = re.sub(rf"^rule (?:{'|'.join(names)}):.*\n(?: .*\n)*", "", RULES, flags=re.MULTILINE)
+    assert failures(tmp_path, HEALTHY, rules.replace(declaration, "")) == set()
+
+
+@pytest.mark.parametrize(("log", "expected"), [(HEALTHY, {"cluster_size"}), (HEALTHY.split("=== RUN")[-1], set())])
+def test_stated_size_fails_only_for_larger_runs(tmp_path, log, expected):
+    rules = re.sub(r"event started .*\n\n.*\n.*\n", "", RULES).replace("#     def", "def")
+    assert failures(tmp_path, log, rules) == expected
+
+
+def test_guide_shows_the_shipped_templates():
+    shown = re.findall(r"^\| `(\w+)` \| `(.*?)` \|", (ROOT / "docs" / "raft.md").read_text("utf-8"), re.MULTILINE)
+    assert shown == re.findall(r'^event (\w+) = "(.*)"', RULES, re.MULTILINE)
