@@ -38,6 +38,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--update-golden", action="store_true", help="write the actual output to tests/golden/")
     parser.addoption("--require-tlc", action="store_true", help="run only the tests that need TLC, and fail without it")
     parser.addoption("--one-in", type=int, default=1, metavar="N", help="run a fixed sample of one test in N")
+    parser.addoption("--salt", default="", metavar="TEXT", help="with --one-in, the sample for this text")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -62,7 +63,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         from tests.support.oracles.tlc import needs_tlc
 
         items[:] = [item for item in items if needs_tlc.mark in item.iter_markers()]
-    items[:] = [item for item in items if is_sampled(item.nodeid, config.getoption("--one-in"))]
+    many = config.getoption("--one-in")
+    items[:] = [item for item in items if is_sampled(item.nodeid, many, config.getoption("--salt"))]
 
 
 @pytest.hookimpl(tryfirst=True)
