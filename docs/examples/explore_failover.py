@@ -19,7 +19,8 @@ async def standby(node):
     sock.bind((node.ip, 7000))
     with suppress(TimeoutError):
         while True:
-            await asyncio.wait_for(asyncio.get_running_loop().sock_recv(sock, 100), timeout=5)
+            async with asyncio.timeout(5):
+                await asyncio.get_running_loop().sock_recv(sock, 100)
     node.disk["epoch"] += 1  # The bug: the first takeover finds no epoch.
 
 

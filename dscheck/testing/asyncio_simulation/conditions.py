@@ -1,18 +1,17 @@
 """What the result of a scenario's condition means, and the values that explain its failure."""
 
-import dis
 import reprlib
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Collection, Iterator, Mapping, ValuesView
 from contextlib import suppress
 from functools import lru_cache, partial
 from inspect import isawaitable, isfunction, ismethod, ismodule, signature
-from itertools import pairwise
 from traceback import extract_tb, walk_tb
 from types import CodeType, FunctionType
 from typing import Any
 
 from dscheck.testing.asyncio_simulation.isolation import is_user_code
+from dscheck.testing.code_inspection import attributes_read, globals_read, has_assert_statement, returns_only_none
 
 Condition = Callable[[], object]
 
@@ -64,27 +63,16 @@ def _function_of(condition: Any) -> FunctionType | None:
 @lru_cache(maxsize=256)
 def _only_asserts(code: CodeType) -> bool:
     """Whether a function contains an assertion, and has no `return` whose value could be a None that means false."""
-    instructions = list(dis.get_instructions(code))
-    if not any(map(_is_assertion, instructions)):
+    names = (*code.co_names, *code.co_freevars)
+    if not has_assert_statement(code) and not any(map(_names_assertion, names)):
         return False
-    if code.co_name == "<lambda>":  # It returns what a function such as `assertEqual` does.
-        return True
-    for previous, instruction in pairwise(instructions):
-        if instruction.opname == "RETURN_CONST" and instruction.argval is not None:
-            return False
-        loads_none = previous.opname == "LOAD_CONST" and previous.argval is None
-        if instruction.opname == "RETURN_VALUE" and (instruction.is_jump_target or not loads_none):
-            return False
-    return True
+    is_lambda = code.co_name == "<lambda>"  # It returns what a function such as `assertEqual` does.
+    return is_lambda or returns_only_none(code)
 
 
-def _is_assertion(instruction: dis.Instruction) -> bool:
-    """Recognize `assert`, also as pytest rewrites it, and calls such as `assertEqual` and `assert_called_once`."""
-    if instruction.opname in ("LOAD_GLOBAL", "LOAD_DEREF", "LOAD_ATTR", "LOAD_METHOD"):
-        name = str(instruction.argval)
-        return name == "AssertionError" or name.startswith("assert_") or (name[:6] == "assert" and name[6:7].isupper())
-    is_common_constant = instruction.opname == "LOAD_COMMON_CONSTANT" and instruction.argrepr == "AssertionError"
-    return is_common_constant or instruction.opname == "LOAD_ASSERTION_ERROR"
+def _names_assertion(name: str) -> bool:
+    """Recognize `assert` as pytest rewrites it, and calls such as `assertEqual` and `assert_called_once`."""
+    return name == "AssertionError" or name.startswith("assert_") or (name[:6] == "assert" and name[6:7].isupper())
 
 
 def false_condition(condition: Condition, name: str, *, value: bool | None) -> ConditionFailed:
@@ -114,7 +102,7 @@ def _arguments_of(condition: Any, function: FunctionType) -> dict[str, object]:
 
 
 def _globals_in(code: CodeType, namespace: Mapping[str, object]) -> dict[str, object]:
-    return {name: namespace[name] for name in _names_in(code, ("LOAD_GLOBAL",)) if name in namespace}
+    return {name: namespace[name] for name in globals_read(code) if name in namespace}
 
 
 def explain_assertion(error: AssertionError) -> None:
@@ -129,19 +117,12 @@ def explain_assertion(error: AssertionError) -> None:
 
 
 def _note_values(error: BaseException, variables: Mapping[str, object], code: CodeType) -> None:
-    shortener = _Shortener(set(_names_in(code, ("LOAD_ATTR", "LOAD_METHOD"))))
+    shortener = _Shortener(set(attributes_read(code)))
     names = [
         name for name, value in variables.items() if name.isidentifier() and not (callable(value) or ismodule(value))
     ]
     for name in names[:_MAX_VALUES]:
         error.add_note(f"{name} = {shortener.repr(variables[name])[:_MAX_VALUE_LENGTH]}")
-
-
-def _names_in(code: CodeType, operations: Collection[str]) -> Iterator[str]:
-    yield from (instruction.argval for instruction in dis.get_instructions(code) if instruction.opname in operations)
-    for constant in code.co_consts:
-        if isinstance(constant, CodeType):
-            yield from _names_in(constant, operations)
 
 
 class _Shortener(reprlib.Repr):
