@@ -11,7 +11,7 @@ from dscheck.testing.pytest_support.selection import RECORDED, SIDECAR, sidecar_
 from dscheck.traces.account import Cause
 from dscheck.traces.errors import NothingRecognized, TraceError
 from dscheck.traces.formats.json_text import object_or_none
-from dscheck.traces.formats.readers import READERS, choose, read_source
+from dscheck.traces.formats.readers import READERS, choose, json_lines, read_source
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.spans import jaeger, otlp
@@ -51,10 +51,18 @@ def has_nothing_to_check(path: Path, report: TraceReport, *, is_listed: bool) ->
     if is_listed or any(error.is_fault for error in report.errors):
         return False
     try:
+        if report.errors and _has_recognized_format(str(path)):
+            return False
         records = [object_or_none(line) for _, line in open_source(str(path)).lines() if line.strip()]
     except TraceError:
         return False
     return bool(records) and not any(record is None or _is_meant_for_a_check(record) for record in records)
+
+
+def _has_recognized_format(path: str) -> bool:
+    """Whether a file is, for example, a Jepsen history. Any tool's records may have the `node` of a native trace."""
+    reader, _ = choose(open_source(path))
+    return reader.is_detected and reader.name != json_lines.NAME
 
 
 def _is_meant_for_a_check(record: dict[str, Any]) -> bool:

@@ -352,3 +352,17 @@ def test_a_setting_that_contains_a_sweep_is_refused(tmp_path):
 def test_a_model_of_the_wrong_type_is_refused_with_a_remedy():
     with pytest.raises(TypeError, match="pass its class"):
         dscheck.assert_linearizable([{"node": "a", "kind": "invoke", "f": "read"}], model=object())
+
+
+@pytest.mark.parametrize("keyword", ["complete", "finished", "durations", "slack", "skew"])
+@pytest.mark.parametrize("spec", ["gate.dsc", None])
+def test_keyword_that_names_a_constant_sets_the_constant(tmp_path, monkeypatch, keyword, spec):
+    monkeypatch.chdir(tmp_path)
+    Path("gate.dsc").write_text(
+        f"protocol Gate\nconst {keyword} = 1\nprocess Door:\n    action open when {keyword} == 0:\n        pass\n"
+    )
+    Path("run.jsonl").write_text(
+        '{"format": "dscheck-trace/1", "spec": "gate.dsc"}\n{"node": "Door", "action": "open"}\n'
+    )
+    assert dscheck.assert_conforms("run.jsonl", spec, **{keyword: 0}).ok
+    assert "rejected" in text_of(dscheck.assert_conforms, "run.jsonl", spec, **{keyword: 2})

@@ -285,6 +285,7 @@ NEVER_GREEN = {
     "gzip_without_suffix.trace.jsonl": gzip.compress((HEADER + EXCHANGE).encode()),
     "array.trace.jsonl": ("[" + ",".join((HEADER + EXCHANGE).splitlines()) + "]").encode(),
     "later_header.trace.jsonl": ('{"format": "dscheck-trace/1"}\n' + EXCHANGE + HEADER + EXCHANGE).encode(),
+    "jepsen.trace.jsonl": b'{"type": "invoke", "process": 1, "f": "read"}\n{"type": "done", "process": 1, "f": "read"}',
     "misspelled.dsc": b"protocl Door\n",
 }
 
