@@ -11,7 +11,7 @@ from dscheck.base.diagnostics import SpecError, UserError
 from dscheck.base.wording import closest
 from dscheck.cli.console import prepare_streams, print_error, style_for, write_stderr
 from dscheck.cli.defaults import defaults_for
-from dscheck.results.verdict import EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET
+from dscheck.results.verdict import EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, EXIT_INVALID_INPUT, EXIT_MET, EXIT_UNKNOWN
 from dscheck.version import version
 
 if TYPE_CHECKING:
@@ -156,6 +156,10 @@ def run(arguments: Sequence[str]) -> int:
     except (click.Abort, KeyboardInterrupt):
         write_stderr("interrupted")
         return EXIT_INTERRUPTED
+    except MemoryError as error:
+        error.__traceback__ = None  # Its frames hold what has filled the memory.
+        print_error("the system ran out of memory", help="use a smaller input, such as the first lines of a log")
+        return EXIT_UNKNOWN
     except Exception as error:  # noqa: BLE001 - every internal error becomes an exit code here
         from dscheck.cli.console import print_internal_error
 
