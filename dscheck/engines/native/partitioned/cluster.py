@@ -3,12 +3,15 @@
 Actors are reused between searches and exit with this process.
 """
 
+import os
 import socket
 import threading
 import time
 import zlib
 from collections.abc import Callable
 from contextlib import suppress
+from pathlib import Path
+from tempfile import NamedTemporaryFile
 from typing import Any
 
 import ray
@@ -16,6 +19,7 @@ from ray.exceptions import RayError, RayTaskError
 from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 
 from dscheck.base.limits import memory_limit
+from dscheck.engines.checkpoints import checkpoint_errors
 from dscheck.engines.errors import PlaceError
 from dscheck.engines.native.library import runtime_library
 from dscheck.engines.native.partitioned.partition import Partition, PartitionSettings, PartitionStatus, Placement
@@ -46,6 +50,10 @@ class Worker:
     def location(self) -> tuple[str, str]:
         """Return the Ray node ID and the runtime version."""
         return ray.get_runtime_context().get_node_id(), _runtime_version()
+
+    def host_without(self, file: Path) -> str | None:
+        """Return the name of this machine if it does not see a file."""
+        return None if os.access(file, os.F_OK) else socket.gethostname()
 
     def open(self, settings: PartitionSettings, placement: Placement, neighbours: int) -> None:
         """Create the partition. If `placement` gives no limits, `neighbours` workers share the machine equally."""
@@ -99,6 +107,7 @@ class RayPool:
         self._memory = 0 if memory is None else max(1, memory)
         self._is_stopped = False
         self.actors: list[Any] = []
+        self.machines = 0
         if is_new:
             _idle.clear()
 
@@ -122,7 +131,8 @@ class RayPool:
                 self.actors.append(actor)
         while len(self.actors) < count:
             places.append(min(nodes, key=places.count))
-            strategy = NodeAffinitySchedulingStrategy(places[-1], soft=True)
+            # Soft affinity lets Ray choose any machine. If this one has died, the loss restarts the search.
+            strategy = NodeAffinitySchedulingStrategy(places[-1], soft=False)
             self.actors.append(ray.remote(num_cpus=0, max_concurrency=2, scheduling_strategy=strategy)(Worker).remote())
         locations = self._results([actor.location.remote() for actor in self.actors])
         if others := {edition for _, edition in locations} - {_runtime_version()}:
@@ -130,6 +140,9 @@ class RayPool:
                 f"a worker has dscheck {min(others)}, not {_runtime_version()}",
                 "install the same version on all machines",
             )
+        self.machines = len(set(locations))
+        if settings.journals is not None:
+            self._require_shared(settings.journals)
         self._results(
             [
                 actor.open.remote(
@@ -138,6 +151,16 @@ class RayPool:
                 for at, actor in enumerate(self.actors)
             ]
         )
+
+    def _require_shared(self, journals: Path) -> None:
+        """Raise `PlaceError` unless all workers see a new file. A local folder of the same name would split them."""
+        with checkpoint_errors(journals), NamedTemporaryFile(dir=journals, prefix="probe.") as probe:
+            hosts = self._results([actor.host_without.remote(Path(probe.name)) for actor in self.actors])
+        if names := sorted(set(filter(None, hosts))):
+            raise PlaceError(
+                f"the checkpoint folder {journals.parent} is not shared with {', '.join(names)}",
+                "mount it under the same path on all machines, or omit --checkpoint",
+            )
 
     def each(self, method: Callable[..., Result], *arguments: Any) -> list[Result]:
         """See `WorkerPool`."""

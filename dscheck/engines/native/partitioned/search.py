@@ -5,6 +5,7 @@ from dataclasses import replace
 from importlib.util import find_spec
 
 from dscheck.base.limits import SearchEnd
+from dscheck.base.wording import counted
 from dscheck.engines.errors import CheckpointError, PlaceError
 from dscheck.engines.native.ffi import NO_LIMIT, Status
 from dscheck.engines.native.findings import results_of
@@ -49,7 +50,8 @@ def search_partitioned(
     supervisor.is_compact = True
     if options.disk is not None:
         supervisor.memory = resident_bytes_without_files
-    levels = Levels(worker_pool_of(job, supervisor), settings, model, supervisor, checkpoints)
+    pool = worker_pool_of(job, supervisor)
+    levels = Levels(pool, settings, model, supervisor, checkpoints)
     end = supervisor.check_limits(levels) or supervisor.follow(levels, levels.run, levels.stop)
     if end is None or levels.status not in {Status.STOPPED, Status.OVERFLOW}:
         end = end if end is SearchEnd.INTERRUPTED else supervisor.end_of(levels.status)
@@ -81,7 +83,7 @@ def search_partitioned(
     result = replace(
         result,
         outcomes={**result.outcomes, **dict.fromkeys(unknown, Outcome.UNKNOWN)},
-        notes=(*result.notes, *_notes(levels, settings, on_cluster=options.cluster is not None)),
+        notes=(*result.notes, *_notes(levels, settings, pool.machines, on_cluster=options.cluster is not None)),
     )
     return job.finish(result, schedules, report)
 
@@ -104,11 +106,11 @@ def worker_pool_of(job: SearchJob, supervisor: Supervisor) -> WorkerPool:
     return RayPool(options.cluster, is_new, options.workers, supervisor.limits.max_memory)
 
 
-def _notes(levels: Levels, settings: PartitionSettings, *, on_cluster: bool) -> list[str]:
+def _notes(levels: Levels, settings: PartitionSettings, machines: int, *, on_cluster: bool) -> list[str]:
     statuses = levels.statuses
     notes = []
     if on_cluster and statuses:
-        notes.append(f"explored by {len(statuses)} {'worker' if len(statuses) == 1 else 'workers'} of the cluster")
+        notes.append(f"explored by {counted(len(statuses), 'worker')} on {counted(machines, 'machine')} of the cluster")
     if levels.losses:
         lost = "a worker was lost" if levels.losses == 1 else f"a worker was lost {levels.losses} times"
         then = "restarted, as there is no --checkpoint" if settings.journals is None else "resumed from the checkpoint"

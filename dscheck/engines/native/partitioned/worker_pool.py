@@ -15,7 +15,13 @@ class WorkerLost(Exception):
 
 
 class WorkerPool(Protocol):
-    """All partitions of one search. Every method except `stop` and `close` may raise `WorkerLost`."""
+    """All partitions of one search. Every method except `stop` and `close` may raise `WorkerLost`.
+
+    Attributes:
+        machines: the number of machines that hold the partitions, since the latest `open`.
+    """
+
+    machines: int
 
     def open(self, settings: PartitionSettings, partitions: int | None) -> None:
         """Create `partitions` empty partitions, or the pool's default number if it is None."""
@@ -41,6 +47,7 @@ class LocalPool:
 
     def __init__(self, runtime: Runtime, threads: int, memory: int, partitions: int = 1) -> None:
         """Create a pool whose partitions run in turn on all threads and share `memory` bytes equally."""
+        self.machines = 1
         self._runtime = runtime
         self._threads = threads
         self._memory = memory

@@ -9,7 +9,9 @@ import subprocess
 import sys
 import threading
 import time
+from contextlib import chdir
 from itertools import count, product
+from pathlib import Path
 
 import pytest
 
@@ -64,7 +66,7 @@ def test_a_worker_is_killed_at_a_random_moment(seed, monkeypatch, tmp_path, capf
     assert not capfd.readouterr().out
     then = "resumed from the checkpoint" if is_saved else "restarted, as there is no --checkpoint"
     assert found.notes == (
-        f"explored by {2 + seed % 2} workers of the cluster",
+        f"explored by {2 + seed % 2} workers on 1 machine of the cluster",
         f"a worker was lost; the search {then}",
     )
 
@@ -98,6 +100,13 @@ def test_limits_and_errors_of_workers_are_reported(tmp_path):
     assert "--disk" in raised.value.help
 
 
+def test_checkpoint_folder_that_a_worker_does_not_share_is_an_error(tmp_path):
+    """Each process has its own `/proc/self/cwd`, as each machine has its own local folders."""
+    connect("local:2")
+    with chdir(tmp_path), pytest.raises(PlaceError, match=f"not shared with {socket.gethostname()}"):
+        explored(checkpoint=Path("/proc/self/cwd"))
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("subject", [*SIZES, *range(50)])
 def test_cluster_sizes_memory_limits_and_disks(subject, monkeypatch, tmp_path):
@@ -107,7 +116,7 @@ def test_cluster_sizes_memory_limits_and_disks(subject, monkeypatch, tmp_path):
             taken = max(ray.get([worker.__ray_call__.remote(lambda _: resident_bytes()) for worker in cluster._idle]))
             monkeypatch.setattr(cluster, "RayPool", lambda *given, most=taken + 10**7: RayPool(*given[:-1], most))
         found = explored(system, f"local:{workers}", disk=disk)
-        assert found.notes[0] == f"explored by {workers} workers of the cluster"
+        assert found.notes[0] == f"explored by {workers} workers on 1 machine of the cluster"
         assert_matches_plain_store(system, found)
 
 
@@ -119,13 +128,17 @@ def test_a_whole_machine_is_lost(monkeypatch, tmp_path):
         machines = Cluster(initialize_head=True, head_node_args=head)
     try:
         second = machines.add_node(num_cpus=1, **NO_ACCELERATORS)
+        for _ in range(5):
+            cluster._idle.clear()
+            spread = explored(address=machines.address, limits=Limits(max_states=100))
+            assert "2 workers on 2 machines" in spread.notes[0]
         in_round(monkeypatch, 40, lambda _: machines.remove_node(second, allow_graceful=False))
         found = explored(address=machines.address, checkpoint=tmp_path)
     finally:
         ray.shutdown()
         machines.shutdown()
     assert_matches_plain_store(SYSTEM, found)
-    assert found.notes[0] == "explored by 2 workers of the cluster"
+    assert found.notes[0] == "explored by 2 workers on 1 machine of the cluster"
     assert found.notes[1].startswith("a worker was lost")
 
 
