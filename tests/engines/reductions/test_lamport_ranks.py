@@ -260,3 +260,18 @@ def test_ranks_agree_with_exact_clocks_on_generated_protocols(first_seed, wanted
     results = (proofs_that_agree(generated(seed), reductions[seed % 2]) for seed in count(first_seed))
     proofs = list(islice((result for result in results if result is not None), wanted))
     assert sum(proofs) >= wanted // 3
+
+
+def test_step_without_a_tick_may_read_the_previous_timestamp():
+    text = """protocol Unticked
+process A:
+    clock lamport
+    var first: stamp? = none
+    ghost var second: stamp? = none
+    action take when first == none:
+        first = now
+    action observe when first != none:
+        second = now
+invariant distinct: A.second == none or A.second != A.first
+"""
+    assert checked(text, "ranks").outcome == checked(text, "none").outcome == "violated"

@@ -133,3 +133,22 @@ def is_reduced_and_agrees(seed):
 def test_symmetry_agrees_with_the_whole_search_on_generated_protocols(first_seed, wanted):
     results = (result for result in map(is_reduced_and_agrees, count(first_seed)) if result is not None)
     assert sum(islice(results, wanted)) >= wanted // 2
+
+
+@pytest.mark.parametrize("engine", ["native", "reference"])
+def test_the_target_of_a_timer_is_permuted_with_its_process(engine):
+    system = system_of("""protocol Alarms
+process P[2]:
+    clock physical offset 2
+    var since: time? = none
+    timer alarm
+    action begin when since == none:
+        since = now
+        start alarm until now + 10
+    on timeout alarm:
+        assert now >= since + 10
+        since = none
+""")
+    reduced, exact = (searched(system, reduce, 2000, engine) for reduce in ("symmetry", "none"))
+    assert reduced.outcomes == exact.outcomes
+    assert reduced.statistics.states < exact.statistics.states
