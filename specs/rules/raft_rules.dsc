@@ -5,6 +5,7 @@
 #
 # Edit only the templates, and keep the names in braces. `dscheck events test.log` lists the lines that you print.
 # {term} is the current term of the server that prints. No template may match a pre-vote, which binds nobody.
+# {node}, {candidate} and {voter} must name a server in the same way: write `S{node}` for `S1 votes for 2`.
 # The membership must be fixed. Sections and figures are those of D. Ongaro, J. Ousterhout: In search of an
 # understandable consensus algorithm. USENIX ATC 2014.
 

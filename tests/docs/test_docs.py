@@ -3,6 +3,7 @@
 import os
 import re
 import runpy
+import shlex
 import subprocess
 import sys
 from pathlib import Path
@@ -37,7 +38,7 @@ TRANSCRIPTS = {name: text for name, text in blocks("console") if not name.starts
 @pytest.mark.parametrize("text", TRANSCRIPTS.values(), ids=TRANSCRIPTS)
 def test_documented_transcripts_match_the_output(text: str) -> None:
     command, _, expected = text.partition("\n")
-    words = command.removeprefix("$ dscheck ").split()
+    words = shlex.split(command.removeprefix("$ dscheck "))
     run = subprocess.run(
         [sys.executable, "-m", "dscheck", *words],
         capture_output=True, text=True, cwd=ROOT, check=False, env={**os.environ, "NO_COLOR": "1"},
