@@ -148,6 +148,8 @@ def _repetition_text(times: Times, begins: int, length: int) -> str:
     first = times.run.repeats_from
     assert first is not None
     rounds, skipped = (times.run.last - first) // length, (first - begins) // length
+    if times.run.timing.clocks:  # The period before `first` has the same times.
+        skipped -= rounds
     each = "each round of the cycle takes" if rounds == 1 else f"every {rounds} rounds of the cycle take"
     later = f"from round {skipped + 1} on, " if skipped else ""
     return f"{later}{each} {amount_text(times.real[-1] - times.real[first], times.run.timing.durations.unit)}"

@@ -18,9 +18,9 @@ from dscheck.results.links import RunLink
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.replay import Run, replay
 from dscheck.timing.runs.history import continuing
+from dscheck.verdicts.clock_searches import with_confirmed_runs
 from dscheck.verdicts.expectations import end_text, stop_text
 from dscheck.verdicts.next_command import moves_of
-from dscheck.verdicts.timed_runs import in_real_time
 
 
 def nearest(position: Position, goal: str, limits: Limits) -> tuple[RunLink, str]:
@@ -52,7 +52,7 @@ def nearest(position: Position, goal: str, limits: Limits) -> tuple[RunLink, str
 
     exploration = search(system)
     if system.timing is not None:
-        exploration = in_real_time(system, exploration, target.name.__eq__, search)
+        exploration = with_confirmed_runs(system, exploration, target.name.__eq__, search)
     violation = exploration.violations.get(target.name)
     if violation is None:
         if target.name in exploration.unconfirmed:

@@ -118,7 +118,6 @@ def lower(
     initial, hooks = _initial_values(lowering), _start_hooks(lowering)
     rules = with_pauses(lowering, rules)
     timing = has_come = None
-    bodies = [hooks, *(rule.body for rule in rules)]
     if deadlines:
         from dscheck.model.lowering.real_time import RealTime
 
@@ -161,7 +160,7 @@ def lower(
     if deadlines and configuration.durations.offsets:
         from dscheck.model.lowering.physical_clocks import with_physical_clocks
 
-        system = with_physical_clocks(lowering, deadlines, system, bodies)
+        system = with_physical_clocks(lowering, deadlines, system)
     return with_initial_counts(system)
 
 

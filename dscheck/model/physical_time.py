@@ -13,9 +13,23 @@ The bounds of these zones may be strict: 2c + 1 stands for "at most c", and 2c f
 W. Yi, "Timed Automata: Semantics, Algorithms and Tools", 2004). `semantics/clock_zones.py` defines the operations.
 """
 
+from collections.abc import Iterable
+
 from dscheck.base.source import Span
 from dscheck.base.time_units import RESOLUTIONS
-from dscheck.model.domains import Bool, Domain, Int, Map, Record, inner_domains
+from dscheck.model.domains import (
+    Bool,
+    Domain,
+    Int,
+    Map,
+    Message,
+    Optional,
+    Record,
+    Tuple,
+    Value,
+    element_of,
+    inner_domains,
+)
 from dscheck.model.expressions import Apply, Expression, Literal, Read, fields_of
 from dscheck.model.real_time import NATURAL
 
@@ -23,6 +37,8 @@ INTEGER = Int(-NATURAL.high, NATURAL.high)
 TIME = Record("time·", (("variable", INTEGER), ("shift", INTEGER)))
 DIFFERENCE = Record("difference·", (("end", TIME), ("start", TIME)))  # No variable of a spec holds one.
 TIME_KEY = Record("time", (("variable", INTEGER),))
+PULSE_KEY = Record("pulse·", ())  # Of the hidden timer that shows that time diverges; see `clock_variants.py`.
+EMPTY_CLOCK_ZONE: Value = ((), (1,))
 PRESENT = (TIME_KEY.name, 0)
 KNOWN = INTEGER.high  # In a run that has been given times, the variable of all of them. It stands for real time 0.
 # With units, it also tells the resolution, so that a time which a formula computes is printed with its unit.
@@ -45,6 +61,27 @@ def reading_variable(process: str) -> str:
 def holds_times(domain: Domain) -> bool:
     """Return whether values of the domain can contain times."""
     return domain == TIME or any(map(holds_times, inner_domains(domain)))
+
+
+def times_in(domain: Domain, value: Value) -> list[Value]:
+    """Return the times in a value, in order."""
+    parts: Iterable[tuple[Domain, Value]]
+    match domain:
+        case _ if value is None or not holds_times(domain):
+            return []
+        case _ if domain == TIME:
+            return [value]
+        case Optional(inner):
+            return times_in(inner, value)
+        case Message():
+            return times_in(domain.kind(value[0]), value[1:])
+        case Map(_, images):
+            parts = ((images, image) for _, image in value)
+        case Record(items=items) | Tuple(items):
+            parts = zip(items, value, strict=True)
+        case _:
+            parts = ((element_of(domain), item) for item in value)
+    return [time for part in parts for time in times_in(*part)]
 
 
 def later(time: Expression, amount: Expression, span: Span | None = None) -> Expression:

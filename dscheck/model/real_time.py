@@ -33,6 +33,7 @@ from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.model.domains import Domain, Int, List, Message, Optional, Record, Tuple, Value
 from dscheck.model.durations import Durations
+from dscheck.model.effects import Effects
 
 if TYPE_CHECKING:
     from fractions import Fraction
@@ -120,11 +121,12 @@ class Timing:
         ticks: The number of ticks in one unit of the spec. Zones count ticks, so that all bounds are integers.
         keys: The domain of the keys.
         sources: The duration of each `START` as it is written, or None if it has none.
-        monitors: The kind of the keys of each `within` property. Such a deadline never holds time back, and lies
-            one tick after the limit.
+        monitors: The kind of the keys of each `within` property. Such a deadline never holds time back.
+        longest: The greatest finite duration or amount that is added to a time, in real time and the unit of the spec.
         clocks: The variable of the zone that holds the reading of each physical clock, by process set and ID.
         ignored_drift: The process sets whose physical clock is read, and has a drift but no declared offset.
         targets: The variable that holds the time for which a timer of `start … until` waits, by the timer's key.
+        pulse: With clocks and liveness, the body of the step that restarts the hidden timer of `clock_variants.py`.
         lead_ins: If the system starts midway, the run that leads to each of its initial states.
     """
 
@@ -133,9 +135,11 @@ class Timing:
     keys: Message
     sources: tuple[syntax.Expression | None, ...]
     monitors: Mapping[str, str]
+    longest: "Fraction" = field(repr=False)
     clocks: Mapping[tuple[str, int], int] = field(default_factory=dict)
     ignored_drift: tuple[str, ...] = ()
     targets: Mapping[Value, int] = field(default_factory=dict, repr=False)
+    pulse: Effects = field(default=(), compare=False, repr=False)
     lead_ins: Mapping[tuple[Value, ...], History] = field(default_factory=dict, compare=False, repr=False)
 
     @property

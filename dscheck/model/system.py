@@ -7,8 +7,8 @@ A rule is a family of transitions, one for each binding of its parameters. It is
 guard is true and some path through its body is not stopped by a `Require`.
 """
 
-from collections.abc import Mapping
-from dataclasses import field
+from collections.abc import Container, Mapping
+from dataclasses import field, replace
 from math import prod
 from typing import Literal as OneOf
 
@@ -390,6 +390,11 @@ class System:
     def obligations(self) -> tuple[Obligation, ...]:
         """The distinct fairness obligations of all rules. Engines refer to them by index."""
         return tuple(dict.fromkeys(obligation for rule in self.rules for obligation in rule.obligations))
+
+    def without_checking(self, decided: Container[str]) -> "System":
+        """Remove the instances of these liveness properties. They then hold in a search, which still finds vacuity."""
+        properties = (replace(prop, instances=()) if prop.name in decided else prop for prop in self.properties)
+        return replace(self, properties=tuple(properties))
 
     def variable(self, name: str) -> Variable:
         """Return the variable with this name, or raise `KeyError`."""

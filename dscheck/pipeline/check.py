@@ -9,6 +9,7 @@ from contextlib import nullcontext
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from dscheck.base.diagnostics import SpecError
 from dscheck.base.limits import guarded
 from dscheck.base.options import CheckOptions, Limits, RandomRuns
 from dscheck.base.progress import Observer, Progress, quiet
@@ -123,24 +124,33 @@ def _check_by_random_runs(check: RunningCheck, runs: RandomRuns) -> CheckResult:
 def _check_by_search(check: RunningCheck) -> CheckResult:
     """Explore the state space."""
     options, expectation = check.options, check.plan.expectation
-    searched = constrained(check.system)
     recorder = None
     if any(prop.method is Method.PROBABILITIES for prop in check.system.properties):
         from dscheck.verdicts.probabilistic import recorder_for
 
         recorder = recorder_for(check.system, expectation)
-    exploration = explore_system(
-        searched,
-        options.engine,
-        check.remaining_limits(),
-        check.stops_at(),
-        check.observer,
-        options.native,
-        options.reduce,
-        explain=options.explain,
-        search=replace(options.search, needs_shortest=expected_steps(expectation) is not None),
-        recorder=recorder,
-    )
+
+    def search(of: RunningCheck) -> Exploration:
+        return explore_system(
+            constrained(of.system),
+            options.engine,
+            of.remaining_limits(),
+            of.stops_at(),
+            of.observer,
+            options.native,
+            options.reduce,
+            explain=options.explain,
+            search=replace(options.search, needs_shortest=expected_steps(expectation) is not None),
+            recorder=recorder,
+        )
+
+    if check.system.timing is not None and any(prop.instances for prop in check.system.properties):
+        from dscheck.pipeline.generous_deadlines import search_trying_deadlines
+
+        check, exploration = search_trying_deadlines(check, search, lower_plan)
+    else:
+        exploration = search(check)
+    searched = constrained(check.system)
     if exploration.has_unproven_lengths:
         from dscheck.explanations.shortening import with_shortened_runs
 
@@ -157,10 +167,22 @@ def _in_real_time(
     """Keep only the runs that are possible in real time. `search` looks for others in a variant of the system."""
     if check.system.timing is None or not (exploration.violations or exploration.witnesses):
         return exploration
-    from dscheck.verdicts.timed_runs import in_real_time
+    from dscheck.verdicts.clock_searches import with_confirmed_runs
 
     with check.finding_times():
-        return in_real_time(check.system, exploration, check.stops_at(), search)
+        return with_confirmed_runs(check.system, exploration, check.stops_at(), search, lambda: _without_drift(check))
+
+
+def _without_drift(check: RunningCheck) -> System | None:
+    """Lower a check at drift 0. Return None if it has no drift, or starts from a scenario that needs one."""
+    configuration = check.plan.configuration
+    if not configuration.durations.drift:
+        return None
+    steady = replace(configuration, durations=replace(configuration.durations, drift={}))
+    try:
+        return lower_plan(check.checked, replace(check.plan, configuration=steady))
+    except SpecError:
+        return None
 
 
 def _compare_with_expectation(

@@ -1,10 +1,14 @@
 """The reference semantics of fairness, used to confirm that the cycle of a liveness counterexample is fair."""
 
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from dscheck.base.record import record
 from dscheck.model.domains import Clock, Value
 from dscheck.model.layout import State, layout_of
+from dscheck.model.lowering.fairness import takes_message_with_times
+from dscheck.model.physical_time import TIME_KEY, times_in
+from dscheck.model.real_time import Operation, ZoneChange
 from dscheck.model.system import Obligation, Rule, System
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.normalise import Floors, clocks_within, floors_of, normalise
@@ -121,6 +125,46 @@ def passed_over(system: System, states: Sequence[State], steps: Sequence[Transit
             if identities(state, other, "strong") - taken and consumed(state, other) & consumed(state, step):
                 return system.rules[other.rule]
     return None
+
+
+class _Copy(NamedTuple):
+    """A message of an unordered channel: its kind, its obligation, and the zone's key for each of its times."""
+
+    kind: str
+    obligation: Identity
+    times: tuple[Value, ...]
+
+
+def starved_message(system: System, states: Sequence[State], steps: Sequence[Transition]) -> str | None:
+    """Return the kind of a message that stays deliverable forever on a cycle, while others overtake it.
+
+    Messages that differ only in their times share an obligation, so each is followed through the renumbering here.
+    """
+    obligations = system.obligations
+    numbers = {obligation: number for number, obligation in enumerate(obligations)}
+
+    def copies(state: State, step: Transition) -> set[_Copy]:
+        if not takes_message_with_times(system.rules[step.rule]):
+            return set()
+        message = next(one for one in step.bindings if one.name == "message")
+        times = tuple((TIME_KEY.name, variable) for variable, _ in times_in(message.domain, message.value))
+        of_network = obligations_of(system, state, step, numbers)[0]
+        return {_Copy(message.value[0], identity(obligations, of_network), times)}
+
+    def deliverable(state: State) -> set[_Copy]:
+        deliveries = (step for step in transitions(system, state) if not system.rules[step.rule].is_fault)
+        return {copy for step in deliveries for copy in copies(state, step)}
+
+    if not steps or not any(map(takes_message_with_times, system.rules)):
+        return None
+    passed = [deliverable(state) - copies(state, step) for state, step in zip(states, steps, strict=False)]
+    waiting = passed[0]
+    for _ in range(len(waiting) + 1):  # A copy that survives this many rounds has had the same numbers twice.
+        for step, left in zip(steps, passed, strict=True):
+            changes = map(ZoneChange._make, step.timing)
+            renamed = {one.key: one.after[0] for one in changes if one.operation == Operation.RENAME and not one.high}
+            waiting = {copy._replace(times=tuple(map(renamed.get, copy.times))) for copy in waiting & left}
+    return min((copy.kind for copy in waiting), default=None)
 
 
 def obligation_statuses(

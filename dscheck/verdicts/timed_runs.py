@@ -15,18 +15,14 @@ from dscheck.explanations.deadlocks import deadlock_reasons
 from dscheck.explanations.descriptions import describe_run
 from dscheck.explanations.real_time import explain_lateness, explain_times, with_times
 from dscheck.explanations.skew import Skew, explain_skew
-from dscheck.model.expressions import Literal
 from dscheck.model.layout import layout_of
-from dscheck.model.lowering.context import TRUE
-from dscheck.model.lowering.deadlines import number
-from dscheck.model.physical_time import HORIZON, KEEPS_SUMS
 from dscheck.model.system import Property, System
 from dscheck.results.counterexample import Counterexample, Reason
 from dscheck.results.verdict import Outcome
 from dscheck.search.exploration import Exploration, Violation
 from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
-from dscheck.semantics.fairness import is_fair_cycle, passed_over
+from dscheck.semantics.fairness import is_fair_cycle, passed_over, starved_message
 from dscheck.semantics.normalise import normalise
 from dscheck.semantics.replay import Run, Schedule, replay
 from dscheck.semantics.step import rule_transitions, transitions
@@ -35,13 +31,7 @@ from dscheck.timing.runs.patterns import Pattern, excluding, pattern_of
 from dscheck.timing.runs.times import claims_of, times_of, unrolled
 
 MAX_SEARCHES = 30
-MAX_DOUBLINGS = 3
-_WIDENED = "the search forgets the exact distance of times that are far apart"
-_ONE_CLOCK = "the search lets the timers of a process drift separately, but they share one clock"
-_ONE_RATE = (
-    "the search lets timers and sums such as `now + TTL` drift separately, although they share one clock; "
-    "count them from one stored reading, as in `start t until began + tries * PERIOD`"
-)
+ONE_CLOCK = "the search lets the timers of a process drift separately, but they share one clock"
 _REPEATED = "the search was repeated without runs that are impossible in real time; the counts are those of the first"
 
 
@@ -54,13 +44,11 @@ def in_real_time(
     """Replace the counterexamples and witnesses that are impossible in real time, or make their properties unknown.
 
     Args:
-        system: a timed system.
+        system: a timed system without clocks; see `clock_searches.py` for the others.
         exploration: the result of searching it.
         stops_at: whether a violation of the named property decides the check.
         search: searches a variant of the system in the same way.
     """
-    if system.timing is not None and system.timing.clocks:
-        return _with_larger_horizons(system, exploration, stops_at, search)
     result = replace(exploration, violations={}, witnesses={})
     doubtful = {*exploration.violations, *exploration.witnesses}
     patterns: list[Pattern] = []
@@ -91,54 +79,8 @@ def in_real_time(
         notes=(*result.notes, *([_REPEATED] if patterns else [])),
         end=found.end if found.end is SearchEnd.INTERRUPTED else result.end,
         outcomes={**result.outcomes, **dict.fromkeys(missing, Outcome.UNKNOWN)},
-        unconfirmed={name: result.unconfirmed.get(name, _ONE_CLOCK) for name in result.outcomes if name in missing},
+        unconfirmed={name: result.unconfirmed.get(name, ONE_CLOCK) for name in result.outcomes if name in missing},
     )
-
-
-def _with_larger_horizons(
-    system: System, first: Exploration, stops_at: Callable[[str], bool], search: Callable[[System], Exploration]
-) -> Exploration:
-    """Search again with twice the horizon while a run needs the widening. Each such search contains all real runs."""
-    searched, found, seconds = system, first, first.statistics.seconds
-    doublings = 0
-    while True:
-        violations = {name: one for name, one in found.violations.items() if has_times(searched, one)}
-        witnesses = {
-            name: one for name, one in found.witnesses.items() if shows_in_real_time(searched, replay(searched, one))
-        }
-        missing = {*found.violations, *found.witnesses} - {*violations, *witnesses}
-        is_decided = not missing or any(map(stops_at, violations))
-        if is_decided or doublings == MAX_DOUBLINGS or found.end is SearchEnd.INTERRUPTED:
-            break
-        searched = more_precise(searched)
-        found = search(searched)
-        seconds += found.statistics.seconds
-        doublings += 1
-    assert system.timing is not None
-    doubt = f"{_WIDENED}, or {_ONE_CLOCK}" if system.timing.durations.drift else _WIDENED
-    if not system.timing.durations.monotonic.isdisjoint(system.timing.durations.drift):
-        doubt = f"{_WIDENED}, or {_ONE_RATE}"
-    return replace(
-        found,
-        statistics=replace(found.statistics, seconds=seconds),
-        violations={
-            name: replace(one, schedule=_translated(system, searched, one.schedule)) for name, one in violations.items()
-        },
-        witnesses={name: _translated(system, searched, one) for name, one in witnesses.items()},
-        outcomes={**found.outcomes, **dict.fromkeys(missing, Outcome.UNKNOWN)},
-        unconfirmed=dict.fromkeys(sorted(missing), doubt),
-    )
-
-
-def more_precise(system: System) -> System:
-    """Return the system with twice the horizon, and with the sums of monotonic clocks kept between steps."""
-    definitions = dict(system.definitions)
-    horizon = definitions[HORIZON]
-    assert isinstance(horizon.body, Literal)
-    definitions[HORIZON] = replace(horizon, body=number(2 * horizon.body.value))
-    if KEEPS_SUMS in definitions:
-        definitions[KEEPS_SUMS] = replace(definitions[KEEPS_SUMS], body=TRUE)
-    return replace(system, definitions=definitions)
 
 
 def _with_possible_runs(
@@ -159,7 +101,7 @@ def _with_possible_runs(
             refuted[name] = _pattern(searched, reported.schedule, _claims(searched, reported))
             continue
         violation = replace(reported, schedule=_translated(system, searched, reported.schedule))
-        if searched is not system and not _is_maximal(system, violation):
+        if searched is not system and not is_maximal(system, violation):
             refuted[name] = None
             continue
         if doubt := doubt_about_fairness(system, violation):
@@ -185,6 +127,11 @@ def doubt_about_fairness(system: System, violation: Violation) -> str | None:
     if system.timing is None or violation.loop is None:
         return None
     run, begins = replay(system, violation.schedule), violation.loop.begins
+    if kind := starved_message(system, run.states[begins:], run.steps[begins:]):
+        return (
+            f"the cycle never delivers one `{kind}`, which others overtake that differ only in their times; "
+            "bound the `delay`, or use `order fifo`"
+        )
     rule = passed_over(system, run.states[begins:], run.steps[begins:])
     if rule is None:
         return None
@@ -221,7 +168,7 @@ def _pattern(system: System, schedule: Schedule, claims: Iterable[TimedRun]) -> 
 
 
 def _translated(system: System, variant: System, schedule: Schedule) -> Schedule:
-    """Return the same steps as a run of the system, which lacks the observers and may have larger zones."""
+    """Return the same steps as a run of the system, which lacks the observers."""
     run = None if variant is system else replay(variant, schedule)
     if run is None or run.initial is None:
         return schedule
@@ -232,15 +179,11 @@ def _translated(system: System, variant: System, schedule: Schedule) -> Schedule
         same = next(step for step in rule_transitions(system, taken.rule, state) if step.bindings == taken.bindings)
         state = same.successor or state
         successor = same.successor and normalise(layout, state)
-        if system.timing is not None and system.timing.clocks:
-            # In a larger zone, comparisons that are impossible in real time may lead to the same outcome.
-            steps.append(reported._replace(successor=successor, bindings=same.bindings))
-        else:
-            steps.append(reported._replace(successor=successor))
+        steps.append(reported._replace(successor=successor))
     return Schedule(normalise(layout, initial), tuple(steps))
 
 
-def _is_maximal(system: System, violation: Violation) -> bool:
+def is_maximal(system: System, violation: Violation) -> bool:
     """Return whether a deadlock or a lasso is one of the system itself, and not due to a step that was excluded."""
     run = replay(system, violation.schedule)
     if violation.loop is not None:

@@ -12,6 +12,7 @@ from dscheck.cli import commands
 from dscheck.engines.strategy import explore_system
 from dscheck.explorer.position import Position
 from dscheck.explorer.saving import export_run
+from dscheck.model.clock_variants import more_precise
 from dscheck.pipeline import check_text
 from dscheck.report.exports.scenario import report_as_scenarios
 from dscheck.results.links import RunLink
@@ -19,7 +20,7 @@ from dscheck.results.run_as_diagram import diagram_of
 from dscheck.results.verdict import Outcome
 from dscheck.semantics.moves import numbered_transitions
 from dscheck.semantics.step import initial_states
-from dscheck.verdicts.timed_runs import in_real_time, more_precise
+from dscheck.verdicts.clock_searches import with_confirmed_runs
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.native import same
 from tests.support.generators.protocols.clocks import faulty_protocol, random_protocol, spec_of
@@ -37,7 +38,7 @@ def reached_by_zones(system, reduce):
     def search(variant):
         return explore_system(variant, limits=Limits(max_states=20_000), reduce=reduce)
 
-    result = in_real_time(system, search(system), lambda _: False, search)
+    result = with_confirmed_runs(system, search(system), lambda _: False, search)
     if result.end is not SearchEnd.EXHAUSTED:
         raise TooLarge
     unknown = (name for name, outcome in result.outcomes.items() if outcome is Outcome.UNKNOWN)
@@ -129,8 +130,22 @@ REFUSED = {
     "clock of another process": ("DS0211", "    action a(p in others):\n        x = p.now"),
     "persistent": ("DS0513", "message Vote(ts: time) kept"),
     "byzantine": ("DS0513", "faults:\n    byzantine up to 1 of Node"),
-    "liveness": ("DS0513", "eventually e: exists p in Node: p.x != none"),
-    "within": ("DS0513", "progress e: true ~> (exists p in Node: p.x != none) within 5"),
+    "liveness": ("DS0513", "eventually e: exists p in Node: p.x != none and p.now > p.x"),
+    "within": ("DS0513", "progress e for p in Node: p.x != none and p.now > p.x ~> p.x == none within 5"),
+    "temporal": ("DS0513", "progress e for p in Node: eventually always (p.x != none and p.now > p.x)"),
+    "fair guard": ("DS0513", "    fair action a when x != none and now < x:\n        pass\neventually e: false"),
+    "fair require": ("DS0513", "    fair action a when x != none:\n        require now < x\neventually e: false"),
+    "fair blocking send": (
+        "DS0513",
+        (
+            "    fair action a when x != none:\n        if now > x:\n            send Put(now) to others\n"
+            "network:\n    capacity 1 block\neventually e: false"
+        ),
+    ),
+    "enabled in liveness": (
+        "DS0513",
+        "    action a when x != none and now > x:\n        pass\nprogress e for p in Node: eventually enabled(p.a)",
+    ),
     "always reachable": ("DS0513", "always reachable e: true"),
     "untimed": ("DS0513", "check c: timed = false expect holds"),
     "every size": ("DS0513", "check c: N = every expect holds"),

@@ -57,6 +57,8 @@ def _refuse_timestamps(system: System) -> None:
     But an edge of the graph for liveness records either a permutation or a shift.
     """
     liveness = next((prop for prop in system.properties if prop.instances), None)
+    if liveness is not None and has_physical_clocks(system):  # Its cycles would not close on the real zones.
+        raise Prevented(f"`{liveness.name}` is a liveness property of a spec with clocks", liveness.span)
     for variable in system.variables:
         for clock in clocks_in(variable.domain):
             if isinstance(clock, Vector):

@@ -16,6 +16,7 @@ from dscheck.engines.reductions.applicability import has_lamport_clocks
 from dscheck.engines.reductions.interface import AnalysisCache, Reduction, ReductionContext, SearchProblem
 from dscheck.engines.registry import coverage_of_walks, local_stepper, run_search
 from dscheck.engines.request import Request
+from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.host.memory import resident_bytes
 from dscheck.search.exploration import Exploration
 
@@ -34,6 +35,12 @@ def search_with_requested(request: Request, names: Sequence[str], cache: Analysi
     search = ReducedSearch(request, names, cache)
     result = search.run()
     return with_notes(result, *(f"reduction `{name}` was not applied: {why}" for name, why in search.refusals.items()))
+
+
+def search_hull_once(request: Request, max_states: int) -> Exploration:
+    """Search with the convex hull, and with symmetry if it applies. No exact search follows, so this can only prove."""
+    request = replace(request.limited_to(max_states), merging=ZoneMerging.HULL)
+    return ReducedSearch(request, ["symmetry"], AnalysisCache()).run()
 
 
 class ReducedSearch:
@@ -67,10 +74,10 @@ class ReducedSearch:
         Raises:
             NotConfirmed: a run of a reduced system is not a run of the original one.
         """
-        with showing_progress(self._request):
-            result = self._search(
-                _reductions(self._context), SearchProblem(self._request.system, self._request.stop_at)
-            )
+        request = self._request
+        problem = SearchProblem(request.system, request.stop_at, merging=request.merging)
+        with showing_progress(request):
+            result = self._search(_reductions(self._context), problem)
         if result.end in FINISHED:
             return result
         largest = max((searched.statistics for searched in self._passes), key=lambda counts: counts.states)

@@ -4,8 +4,9 @@ A step reads every clock after time has passed. A timer of `start … until x` h
 clock's offset of x, and a *target* that holds x. The clock cannot pass the target, and shows it at the deadline.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from fractions import Fraction
+from functools import reduce
 from itertools import count, product
 from math import lcm
 
@@ -13,11 +14,11 @@ from dscheck.base.source import Span
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.domains import Int, List, Map, Record, Set, Value, members
-from dscheck.model.effects import Effect, Effects, Write
+from dscheck.model.effects import Effect, Effects, If, Write
 from dscheck.model.expressions import Apply, Expression, Failure, Literal, Read, fields_of, tuple_of
 from dscheck.model.lowering.context import BOOL, Lowering
-from dscheck.model.lowering.deadlines import ZERO, Deadlines, kind_of_key, number, timer_kind
-from dscheck.model.physical_time import INTEGER, PRESENT, TIME_KEY
+from dscheck.model.lowering.deadlines import ZERO, Deadlines, kind_of_key, number, timer_kind, value_of_key
+from dscheck.model.physical_time import EMPTY_CLOCK_ZONE, INTEGER, PRESENT, PULSE_KEY, TIME_KEY
 from dscheck.model.real_time import CHANGES, ZONE, Operation
 from dscheck.model.timer_entries import Entry
 
@@ -34,7 +35,8 @@ class ClockDeadlines(Deadlines):
     """
 
     def __init__(self, lowering: Lowering, kinds: list[Record]) -> None:
-        super().__init__([*kinds, TIME_KEY])
+        pulse = [PULSE_KEY] if lowering.checks_liveness else []
+        super().__init__([*kinds, *pulse, TIME_KEY])
         durations = lowering.configuration.durations
         self.ticks = lcm(*(Fraction(1 + sign * one).numerator for one in durations.drift.values() for sign in (1, -1)))
         self._offsets = durations.offsets
@@ -66,7 +68,7 @@ class ClockDeadlines(Deadlines):
 
     def initial(self) -> Effects:
         """See `Deadlines`."""
-        empty = Write(ZONE, (), Literal(((), (1,)), self.zone.domain))
+        empty = Write(ZONE, (), Literal(EMPTY_CLOCK_ZONE, self.zone.domain))
         return (*super().initial(), empty, self.read_clocks())
 
     def is_due(self, key: Expression, ignored: Expression | None = None) -> Expression:
@@ -86,6 +88,29 @@ class ClockDeadlines(Deadlines):
     def advanced(self) -> Expression:
         """Return the zone after the recorded changes."""
         return Apply("advance_clocks", (self.zone, self.changes, Literal(PRESENT, self.keys)), self.zone.domain)
+
+    def commit_observing(self, observers: Sequence[Apply]) -> Effects:
+        """See `Deadlines`. The tests come first, since the update widens the zone."""
+        tests = (
+            If(self._can_pass(key, observers), (self._note_overdue(key), self.change(Operation.STOP, key)), ())
+            for key in observers
+        )
+        return (*tests, *self.commit())
+
+    def _can_pass(self, key: Apply, observers: Sequence[Apply]) -> Expression:
+        """Return the formula that time can pass strictly beyond one of the observers, none of which holds it back."""
+        reached = self.time_key(_REACHED)
+        present = self.time_key(ZERO)
+        others = (value_of_key(one) for one in observers if one != key)
+        changes = (
+            Literal(tuple((int(Operation.STOP), other, 0, 0, 0, ()) for other in others), self.changes.domain),
+            self._item(Operation.REACH, key),
+            self._item(Operation.ASSIGN, reached, present),
+            self._item(Operation.STOP, key),
+            self._passing(Operation.WAIT, self.now),
+            self._item(Operation.LIMIT, reached, present),
+        )
+        return self.is_possible(self._joined(self.changes, reduce(self._joined, changes)))
 
     def change(
         self,
@@ -192,4 +217,5 @@ class ClockDeadlines(Deadlines):
         return Write(CHANGES, (), self._joined(self.changes, changes))
 
 
+_REACHED = number(9_999)  # A variable for one test, whose number is between those of stored times and of sums.
 _NO_ENTRY = Failure("absent", "a timer has no entry {value}")

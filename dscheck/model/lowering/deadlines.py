@@ -1,6 +1,6 @@
 """Keys of deadlines, and the formulas and effects that read and change them. See `model/real_time.py`."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import count
 
 from dscheck.model import domains
@@ -132,6 +132,15 @@ class Deadlines:
         advance = Write(ZONE, (), Apply("advance", (self.zone, self.changes), self.zone.domain))
         return advance, Write(CHANGES, (), empty_collection(self.changes.domain))
 
+    def commit_observing(self, observers: Sequence[Apply]) -> Effects:
+        """Like `commit`, and move each of these deadlines to `OVERDUE` if it can be missed; see `within.py`."""
+        ignored = Literal(tuple(map(value_of_key, observers)), self.no_keys.domain)
+        tests = (If(self.is_due(key, ignored), (self._note_overdue(key), self.drop(key)), ()) for key in observers)
+        return (*self.commit(), *tests)
+
+    def _note_overdue(self, key: Expression) -> Write:
+        return Write(OVERDUE, (), Apply("add", (self.overdue, key), self.overdue.domain))
+
     # Queues, which consist of the waiting and then the pending deadlines with one key
 
     def is_waiting(self, key: Apply) -> Expression:
@@ -177,6 +186,11 @@ class Deadlines:
 
     def _may_wait(self, key: Apply) -> bool:
         return kind_of_key(key) in self.may_wait
+
+
+def value_of_key(key: Apply) -> domains.Value:
+    """Return the value of a key whose fields are literals."""
+    return tuple(part.value for part in key.arguments if isinstance(part, Literal))
 
 
 def kind_of_key(key: Apply) -> str:

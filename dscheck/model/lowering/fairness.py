@@ -31,7 +31,8 @@ The additional obligation of a handler is enabled only while its deadline waits.
 state class does not mean that it ever is in a run.
 
 Happens-before information is not part of a message's identity here, so fairness does not depend on which
-properties are checked.
+properties are checked. Nor are the times of physical clocks, which each step renumbers. That only adds fair runs, since
+no handler's guard compares times; `semantics.fairness.starved_message` recognises them.
 """
 
 from collections.abc import Callable, Iterable
@@ -45,6 +46,7 @@ from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunct
 from dscheck.model.lowering.deliveries import is_kind
 from dscheck.model.lowering.happens_before import FIELD
 from dscheck.model.lowering.timers import with_epochs, with_restarts_postponing, with_stops_discharging
+from dscheck.model.physical_time import TIME, holds_times
 from dscheck.model.system import Obligation, Rule
 
 ARRIVAL = "arrival "  # Followed by two process sets, this names the obligations of the network between them.
@@ -173,7 +175,8 @@ def _delivery_obligations(
         return (Obligation(group, "weak", (sender, receiver), condition, enables),)
     of = message.domain
     assert isinstance(of, domains.Message)
-    if not any(name.startswith(ignored) for kind in of.kinds for name, _ in kind.fields):
+    has_ignored_fields = any(name.startswith(ignored) for kind in of.kinds for name, _ in kind.fields)
+    if not has_ignored_fields and not holds_times(of):
         return (Obligation(group, "weak", (sender, receiver, message), condition, enables),)
     return tuple(
         Obligation(
@@ -188,9 +191,25 @@ def _delivery_obligations(
 
 
 def message_identity(message: Bound, kind: domains.Record, ignored: tuple[str, ...]) -> tuple[Expression, ...]:
-    """Return the kind and fields of a message, except those whose names begin with an `ignored` prefix."""
+    """Return the kind and fields of a message, without times and the fields that have an `ignored` prefix."""
     parts: list[Expression] = [Literal(kind.name, domains.Enum((kind.name,)))]
     for place, (name, field) in enumerate(kind.fields):
         if not name.startswith(ignored):
-            parts.append(Apply("payload", (message, Literal(place, domains.Int(place, place))), field))
+            value = Apply("payload", (message, Literal(place, domains.Int(place, place))), field)
+            parts.append(_without_times(value))
     return tuple(parts)
+
+
+def takes_message_with_times(rule: Rule) -> bool:
+    """Return whether a rule delivers, holds or loses a message of an unordered channel that carries times."""
+    of_network = (one for one in rule.obligations if one.group.startswith(ARRIVAL))
+    return any(holds_times(part.domain) for one in of_network for part in one.key)
+
+
+def _without_times(value: Expression) -> Expression:
+    """Make all times in a value equal. The rest stays, since a guard may read it, as in `when version.retry == 0`."""
+    if not holds_times(value.domain):
+        return value
+    from dscheck.model.lowering.renumbering import with_times_replaced
+
+    return with_times_replaced(value, lambda _: Literal((0, 0), TIME))

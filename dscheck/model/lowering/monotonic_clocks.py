@@ -9,6 +9,10 @@ A sum is normally forgotten after its step. If that leads to a run without exact
 `KEEPS_SUMS`, under which it lasts as long as it or x is stored. Then a stored y = x + c can be *unfolded*: y - d is
 also x + (c - d), so the two amounts cannot drift in opposite directions.
 
+Kept sums also anchor polling. If the zone shows that a step happens exactly at x + c, a timer of one duration d that it
+starts expires at x + (c + d), so three timeouts of 1s end at `began + 3s`. The zone shows no such thing for a timeout
+that has waited. These *anchors* end at the horizon, and each is forgotten once a later sum of x has passed.
+
 The *owner* of a time is the variable of its clock and an incarnation, which is 0 until the process next recovers.
 """
 
@@ -35,13 +39,14 @@ from dscheck.model.lowering.clock_deadlines import ClockDeadlines, UsingTime, Us
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.deadlines import UNLIMITED, ZERO, number, positions
 from dscheck.model.lowering.failure_conditions import item_at, length
-from dscheck.model.physical_time import INTEGER, KEEPS_SUMS, NUMBERS, TIME, reading_variable, variable_time
+from dscheck.model.physical_time import HORIZON, INTEGER, KEEPS_SUMS, NUMBERS, TIME, reading_variable, variable_time
 from dscheck.model.real_time import NATURAL, Operation
 from dscheck.model.system import Variable
 
 _PAIR = Tuple((INTEGER, INTEGER))
 _OWNERS = Read("owners·", (), Map(INTEGER, _PAIR))  # For the variable of each stored time.
 _SUMS = Read("sums·", (), Map(_PAIR, INTEGER))  # From the fields of a time to the variable that equals it.
+_ANCHORS = Read("anchors·", (), Set(_PAIR))  # The sums that only timers have used.
 _PHYSICAL = Literal((0, 0), _PAIR)  # The common owner of the times of all physical clocks.
 _FIRST_SUM = number(10_000)  # Above the number of any stored time, since a zone has fewer variables.
 _MISSING = Failure("absent", "a time has no entry {value}")
@@ -67,17 +72,17 @@ class MonotonicDeadlines(ClockDeadlines):
     @property
     def records(self) -> tuple[Read, ...]:
         """See `ClockDeadlines`."""
-        return (*super().records, _SUMS)
+        return (*super().records, _SUMS, _ANCHORS)
 
     def variables(self) -> Iterator[Variable]:
         """See `Deadlines`."""
-        for read in (_OWNERS, _SUMS):
+        for read in (_OWNERS, _SUMS, _ANCHORS):
             yield Variable(read.variable, (), read.domain, "time", hidden=True)
         yield from super().variables()
 
     def initial(self) -> Effects:
         """See `Deadlines`."""
-        empties = (Write(read.variable, (), empty_collection(read.domain)) for read in (_OWNERS, _SUMS))
+        empties = (Write(read.variable, (), empty_collection(read.domain)) for read in (_OWNERS, _SUMS, _ANCHORS))
         return (*empties, *super().initial())
 
     # Owners
@@ -118,7 +123,10 @@ class MonotonicDeadlines(ClockDeadlines):
         drifts = conjunction(_test(fields_of(pair)[1], "!=", ZERO), _test(clock, "in", self._rates))
         is_new = conjunction(drifts, negation(_test(pair, "in", _SUMS)))
         value = Conditional(drifts, variable_time(_image(_SUMS, pair)), _time(*fields_of(pair)), TIME)
-        body = (If(is_new, self._adding(pair, clock), ()), LetIn(real.name, value, using(real)))
+        body = (
+            If(is_new, self._adding(pair, clock), (_change_anchors("difference", pair),)),
+            LetIn(real.name, value, using(real)),
+        )
         with_clock = LetIn(clock.name, fields_of(self._owner(pair))[0], body)
         return (LetIn(pair.name, Apply("tuple", tuple(fields_of(time)), _PAIR), (with_clock,)),)
 
@@ -224,28 +232,88 @@ class MonotonicDeadlines(ClockDeadlines):
             effects += self.in_real_time(_time(clock, low), not_before)
         if high != UNLIMITED:
             effects += self.in_real_time(_time(clock, high), not_after)
+        if low == high and self._rates.value:
+            anchoring = self._anchoring(clock, low, lambda time: (*not_before(time), *not_after(time)))
+            effects += (If(Invoke(KEEPS_SUMS, (), BOOL), (anchoring,), ()),)
         return (If(_test(clock, "in", self._rates), (*effects, Require(self.is_possible(self.changes))), ()),)
+
+    def _anchoring(self, clock: Expression, duration: Expression, expiring: UsingTime) -> Effect:
+        """Run `expiring` with x + (c + duration) for each sum x + c that equals the reading of a clock."""
+        pair = self.fresh("sum", _PAIR)
+        origin, amount = fields_of(pair)
+        is_present = conjunction(
+            _test(self._owner(pair), "==", self._owner(variable_time(clock))),
+            _test(self.in_ticks(amount), "<=", Invoke(HORIZON, (), INTEGER)),
+            self._has_passed(pair),
+            negation(self.can_precede(_image(_SUMS, pair), ZERO)),
+        )
+        total = _integer(amount, "+", duration)
+        expiry = Apply("tuple", (origin, total), _PAIR)
+        is_anchor = self.fresh("is an anchor", BOOL)
+        is_unused = disjunction(negation(_test(expiry, "in", _SUMS)), _test(expiry, "in", _ANCHORS))
+        body = (
+            *self.in_real_time(_time(origin, total), expiring),
+            If(is_anchor, (_change_anchors("union", expiry),), ()),
+        )
+        return ForEach(pair.name, _SUMS, (If(is_present, (LetIn(is_anchor.name, is_unused, body),), ()),))
+
+    def _has_passed(self, pair: Expression) -> Expression:
+        """Return the formula that a sum is sure not to lie in the future."""
+        return negation(self.can_precede(ZERO, _image(_SUMS, pair)))
+
+    def _is_kept(self, pair: Expression) -> Expression:
+        """Return the formula that a sum outlasts the step, once `NUMBERS` has the stored times."""
+        origin, amount = fields_of(pair)
+        other = self.fresh("sum", _PAIR)
+        other_origin, other_amount = fields_of(other)
+
+        def some_sum_of_origin(*conditions: Expression) -> Expression:
+            return Quantified(
+                "exists", other.name, _SUMS, conjunction(_test(other_origin, "==", origin), *conditions), BOOL
+            )
+
+        # With `give_up_at = now + 3s`, only a sum of the origin is stored.
+        is_stored = disjunction(
+            _test(variable_time(origin), "in", NUMBERS), some_sum_of_origin(_test(_as_stored(other), "in", NUMBERS))
+        )
+        is_outdated = conjunction(
+            _test(pair, "in", _ANCHORS), some_sum_of_origin(_test(other_amount, ">", amount), self._has_passed(other))
+        )
+        return conjunction(Invoke(KEEPS_SUMS, (), BOOL), is_stored, negation(is_outdated))
 
     def renumbering(self, numbering: UsingTime) -> Effects:
         """Return the effects that move the sums and owners to the new `NUMBERS`, to which `numbering` adds a time."""
         pair = self.fresh("sum", _PAIR)
         variable, shift = fields_of(pair)
         base = variable_time(variable)
-        earlier = variable_time(_image(_SUMS, pair))  # How the sum appears if an earlier step has stored it.
-        total = Conditional(_test(earlier, "in", NUMBERS), earlier, _time(variable, shift), TIME)
-        is_stored = disjunction(_test(base, "in", NUMBERS), _test(total, "in", NUMBERS))
-        is_kept = conjunction(Invoke(KEEPS_SUMS, (), BOOL), is_stored)
+        total = _as_stored(pair)
+        is_kept = self._is_kept(pair)
         kept = Collected("map", pair.name, _SUMS, is_kept, tuple_of((pair, _image(_SUMS, pair))), _SUMS.domain)
-        renamed = tuple_of((Apply("tuple", (_image(NUMBERS, base), shift), _PAIR), _image(NUMBERS, total)))
+        new_pair = Apply("tuple", (_image(NUMBERS, base), shift), _PAIR)
+        renamed = tuple_of((new_pair, _image(NUMBERS, total)))
+        saved = self.fresh("anchors", _ANCHORS.domain)
+        anchors = Collected("set", pair.name, saved, _test(pair, "in", _SUMS), new_pair, _ANCHORS.domain)
         time = self.fresh("time", TIME)
         both = ForEach(time.name, Apply("list", (base, total), List(TIME, 2)), numbering(time))
         owned = tuple_of((_image(NUMBERS, time), self._owner(time)))
         return (
             Write(_SUMS.variable, (), kept),
-            ForEach(pair.name, _SUMS, (both,)),
+            # Numbering a sum is no use of it, so the anchors stay.
+            LetIn(saved.name, _ANCHORS, (ForEach(pair.name, _SUMS, (both,)), Write(_ANCHORS.variable, (), anchors))),
             Write(_SUMS.variable, (), Collected("map", pair.name, _SUMS, None, renamed, _SUMS.domain)),
             Write(_OWNERS.variable, (), Collected("map", time.name, NUMBERS, None, owned, _OWNERS.domain)),
         )
+
+
+def _as_stored(pair: Expression) -> Expression:
+    """Return how a sum appears in `NUMBERS`: as its variable if an earlier step has stored it, or else as x + c."""
+    earlier = variable_time(_image(_SUMS, pair))
+    return Conditional(_test(earlier, "in", NUMBERS), earlier, _time(*fields_of(pair)), TIME)
+
+
+def _change_anchors(operator: str, pair: Expression) -> Write:
+    single = Apply("set", (pair,), _ANCHORS.domain)
+    return Write(_ANCHORS.variable, (), Apply(operator, (_ANCHORS, single), _ANCHORS.domain))
 
 
 def _time(variable: Expression, shift: Expression) -> Expression:

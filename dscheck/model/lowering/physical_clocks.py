@@ -3,9 +3,9 @@
 A property that compares times must hold between steps too. It gets an *observation*: a step in which time passes, the
 clocks are read, and a variable records that the invariant is false or the goal is true. The next step clears that.
 
-Zones forget the distance of two times beyond a *horizon*: the largest duration or amount that is added to a time, plus
-twice the largest offset. The cost grows with the horizon divided by the period of a repeating timer. If a run has no
-exact times, the search is repeated with twice the horizon, up to three times.
+Zones forget the distance of two times beyond a *horizon*: the largest duration, limit of `within` or amount that is
+added to a time, plus twice the largest offset. The cost grows with the horizon divided by the period of a repeating
+timer. If a run has no exact times, `verdicts/clock_searches.py` searches again.
 """
 
 from collections.abc import Iterator, Sequence
@@ -17,38 +17,47 @@ from math import ceil
 from dscheck.base.property_kinds import Claim, Method
 from dscheck.base.source import Span
 from dscheck.language import syntax
-from dscheck.language.formatting.expressions import format_expression
 from dscheck.model.analysis.intervals import as_interval
 from dscheck.model.analysis.rewriting import map_effects, rewritten_in
-from dscheck.model.analysis.traversal import Tree, conjuncts, effects_in, parts_of
+from dscheck.model.analysis.traversal import Tree, conjuncts, parts_of
 from dscheck.model.domains import Domain, Enum, Map, Optional, Set, element_of, inner_domains
-from dscheck.model.effects import Effect, Effects, Require, Write
+from dscheck.model.effects import Effect, Effects, If, Require, Write
 from dscheck.model.expressions import Apply, Expression, Invoke, Literal, Read
 from dscheck.model.lowering.clock_deadlines import ClockDeadlines
 from dscheck.model.lowering.clock_steps import clock_assumptions, clock_back_rules
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, Lowering, conjunction, disjunction, negation
 from dscheck.model.lowering.deadlines import UNLIMITED, ZERO, Deadlines, number
 from dscheck.model.lowering.renumbering import Renumbering
-from dscheck.model.lowering.starts import start_in, until_in
+from dscheck.model.lowering.starts import until_in
 from dscheck.model.lowering.time_comparisons import Comparisons, first_comparison, is_comparison
 from dscheck.model.lowering.time_sets import without_sets_of_times
 from dscheck.model.lowering.timed_properties import TimedProperties
+from dscheck.model.lowering.within import observed
 from dscheck.model.physical_time import (
     CHECKING,
     HORIZON,
     KEEPS_SUMS,
     NUMBERS,
+    PULSE_KEY,
     START,
     TIME,
     amount_of,
     holds_times,
     reading_variable,
 )
-from dscheck.model.real_time import BOUND, CHANGES, OVERDUE, ZONE, Operation
-from dscheck.model.system import Definition, Property, Rule, System, Variable
+from dscheck.model.real_time import BOUND, CHANGES, NATURAL, OVERDUE, ZONE, Operation
+from dscheck.model.system import Definition, Property, Rule, System, TimeLimit, Variable
+from dscheck.model.temporal import atoms_of
 
 _OBSERVED = "observed·"
-_UNSUPPORTED = frozenset({Method.FAIR_CYCLES, Method.TRAPS, Method.PROBABILITIES})
+_UNSUPPORTED = frozenset({Method.TRAPS, Method.PROBABILITIES})
+_TIMER_FOR_PROPERTY = (
+    "let a timer mark the instant: `start expiry until x`, set a flag in `on timeout expiry:`, and read that flag here"
+)
+_TIMER_FOR_ACTION = (
+    "wait with a timer, as in `start t until x` and `on timeout t:`, or compare the times in an `if` "
+    "that contains no `require` and no send that can block"
+)
 
 
 def validate_physical_clocks(lowering: Lowering) -> None:
@@ -61,9 +70,8 @@ def validate_physical_clocks(lowering: Lowering) -> None:
             "DS0513", message, clock.span, "remove the setting; a large offset or drift comes closest"
         )
     for name, item in lowering.selected_properties.items():
-        is_deadline = isinstance(item, syntax.Progress) and item.within is not None
-        if is_deadline or isinstance(item, syntax.Refines) or syntax.described(item).method in _UNSUPPORTED:
-            advice = _without_liveness(item)
+        if isinstance(item, syntax.Refines) or syntax.described(item).method in _UNSUPPORTED:
+            advice = "leave it out with `only = {…}`"
             raise lowering.refuse(
                 "DS0513", f"`{name}` cannot be checked with `clock {clock.kind}`", item.name.span, advice
             )
@@ -77,22 +85,6 @@ def validate_physical_clocks(lowering: Lowering) -> None:
             raise lowering.refuse("DS0513", message, declared.span, "model a wrong clock with a large `offset`")
 
 
-def _without_liveness(item: syntax.Property) -> str:
-    """Say what to write instead of a property that physical clocks exclude."""
-    omit = "leave it out with `only = {…}`"
-    if isinstance(item, syntax.Progress) and item.within is not None:
-        return f"state the deadline as an invariant, such as `p.done or p.now - p.since <= LIMIT`, or {omit}"
-    if syntax.described(item).claim is not Claim.LIVENESS:
-        return omit
-    goal = "…"
-    if isinstance(item, syntax.Eventually) and not item.binders:
-        goal = f"({format_expression(item.condition)})"
-    return (
-        f"state what holds once no message or timer is left: `invariant {item.name.name}: quiet implies {goal}`, "
-        f"which does not show that this ever happens; or {omit}"
-    )
-
-
 def _refuse_unordered(lowering: Lowering, domain: Domain, span: Span | None) -> None:
     if isinstance(domain, Set | Map) and holds_times(element_of(domain)):
         advice = "keep times in a list or as the values of a map, and aggregate them as in `max(m[k] for k in m)`"
@@ -101,25 +93,22 @@ def _refuse_unordered(lowering: Lowering, domain: Domain, span: Span | None) -> 
         _refuse_unordered(lowering, inner, span)
 
 
-def _longest_duration(lowering: Lowering, bodies: Sequence[Effects]) -> Fraction:
-    """Return the greatest finite bound of a delay, a pause or a timer that these bodies start, in real time."""
-    durations = lowering.configuration.durations
-    real = [*durations.pauses.values(), *filter(None, [durations.delay])]
-    starts = [start for body in bodies for effect in effects_in(body) if (start := start_in(effect))]
-    bounds = [as_interval((start.low if start.high == UNLIMITED else start.high).domain).high for start in starts]
-    slowest = 1 - max(durations.drift.values(), default=Fraction(0))
-    return max([Fraction(1), *(Fraction(one.high or one.low) for one in real), *(bound / slowest for bound in bounds)])
+def _atoms(prop: Property) -> tuple[Expression, ...]:
+    """Return the state formulas of a liveness property or a deadline, which are evaluated only after steps."""
+    instances = prop.origin.instances if isinstance(prop.origin, TimeLimit) else prop.instances
+    sides = (side for one in instances for side in (one.left, one.right))
+    return (*sides, *(atom for one in instances if one.formula is not None for atom in atoms_of(one.formula)))
 
 
-def with_physical_clocks(lowering: Lowering, deadlines: Deadlines, system: System, bodies: Sequence[Effects]) -> System:
-    """Make the steps and properties of a system compare times by their zone. `bodies` still have their durations.
+def with_physical_clocks(lowering: Lowering, deadlines: Deadlines, system: System) -> System:
+    """Make the steps and properties of a system compare times by their zone.
 
     Raises:
         SpecError: Times are compared or kept where that is not supported.
     """
     assert isinstance(deadlines, ClockDeadlines)
     system = without_sets_of_times(system)
-    return _PhysicalClocks(lowering, deadlines, system).system(_longest_duration(lowering, bodies))
+    return _PhysicalClocks(lowering, deadlines, system).system()
 
 
 class _PhysicalClocks:
@@ -138,7 +127,7 @@ class _PhysicalClocks:
         self._flag = Read(_OBSERVED, (), Optional(Enum(tuple(prop.name for prop in self._observed))))
         self._none = Literal(None, self._flag.domain)
 
-    def system(self, longest: Fraction) -> System:
+    def system(self) -> System:
         system, deadlines = self._system, self._deadlines
         parts = parts_of((system.rules, system.initial, system.properties))
         self._validate(parts)
@@ -158,7 +147,8 @@ class _PhysicalClocks:
             first = no_checks if rule.kind == "observation" else checks
             return replace(rule, body=self._finished(rule.body, (*first, *ending)))
 
-        definitions = {one.name: one for one in (*self._precision(parts, longest), *self._in_steps.definitions())}
+        longest = self._longest(parts)
+        definitions = {one.name: one for one in (*self._precision(longest), *self._in_steps.definitions())}
         hidden = (
             Variable(read.variable, (), read.domain, "time", hidden=True) for read in (START, NUMBERS, self._flag)
         )
@@ -179,19 +169,37 @@ class _PhysicalClocks:
             assumptions=(*system.assumptions, *clock_assumptions(self._lowering)),
             timing=replace(
                 system.timing,
+                longest=longest,
+                pulse=self._finished(self._pulse(), (*no_checks, *ending)),
                 clocks=deadlines.clocks,
                 targets=deadlines.targets(),
                 ignored_drift=self._ignored_drift(parts),
             ),
         )
 
-    def _precision(self, parts: Sequence[Expression], longest: Fraction) -> Iterator[Definition]:
-        """Yield the definitions that say how much the zones of the first search remember."""
+    def _longest(self, parts: Sequence[Expression]) -> Fraction:
+        """Return `Timing.longest`."""
+        assert self._system.timing is not None
         durations = self._lowering.configuration.durations
         amounts = [as_interval(amount.domain) for amount in map(amount_of, parts) if amount is not None]
         slowest = 1 - max((durations.drift.get(name, Fraction(0)) for name in durations.monotonic), default=Fraction(0))
-        greatest = max([longest, *(max(amount.high, -amount.low) / slowest for amount in amounts)])
-        horizon = greatest + 2 * max(durations.offsets.values())
+        return max([self._system.timing.longest, *(max(amount.high, -amount.low) / slowest for amount in amounts)])
+
+    def _pulse(self) -> Effects:
+        """Return `Timing.pulse`. Without an upper bound, the timer has no phase that would multiply the zones."""
+        if not self._lowering.checks_liveness:
+            return ()
+        deadlines = self._deadlines
+        key = deadlines.key(PULSE_KEY.name)
+        expiry = deadlines.change(Operation.REACH, key), deadlines.change(Operation.STOP, key)
+        restart = deadlines.change(Operation.START, key, bounds=(Invoke(HORIZON, (), NATURAL), UNLIMITED))
+        return (If(deadlines.is_pending(key), expiry, ()), restart, *deadlines.commit())
+
+    def _precision(self, longest: Fraction) -> Iterator[Definition]:
+        """Yield the definitions that say how much the zones of the first search remember."""
+        durations = self._lowering.configuration.durations
+        limits = (Fraction(durations.within[name]) for name in observed(self._lowering))
+        horizon = max([longest, *limits]) + 2 * max(durations.offsets.values())
         yield Definition(HORIZON, (), number(ceil(horizon * self._deadlines.ticks)))
         if durations.monotonic:
             yield Definition(KEEPS_SUMS, (), FALSE)
@@ -218,13 +226,21 @@ class _PhysicalClocks:
                     "use an `if` or `start t until x`; `require`, `defer` and a channel that blocks are conditions too"
                 )
                 self._refuse(rule.guard, "the condition under which a handler runs", advice, rule.span)
+            elif rule.fairness and lowering.checks_liveness:
+                # A zone may enable it for only some of its times, so fairness would exclude real runs.
+                where = f"the condition under which the fair action `{rule.name}` is enabled, in a check of liveness"
+                self._refuse(rule.guard, where, _TIMER_FOR_ACTION, rule.span)
+        atoms = {prop.name: _atoms(prop) for prop in system.properties}
+        for prop in system.properties:
+            self._refuse(atoms[prop.name], f"`{prop.name}`", _TIMER_FOR_PROPERTY, prop.span)
         advice = "use an `invariant` or `reachable`, or record the result in a ghost variable"
         for prop in system.properties:
             if prop not in self._observed and not self._in_steps.flag_of(prop):
                 self._refuse((prop.condition, prop.limit), f"`{prop.name}`", advice)
         formulas = (system.constraint, *system.expectations)
         self._refuse(formulas, "a constraint or the `expect` of a scenario", advice)
-        invocations = [part for part in (*parts, *parts_of(formulas)) if isinstance(part, Invoke)]
+        used = (*parts, *parts_of((formulas, *atoms.values())))
+        invocations = [part for part in used if isinstance(part, Invoke) and part.definition in system.definitions]
         for invocation in invocations:
             body = system.definitions[invocation.definition].body
             invocations += {part for part in parts_of(body) if isinstance(part, Invoke)}.difference(invocations)

@@ -56,7 +56,7 @@ from dscheck.model.lowering.rules import index_parameter, self_parameter
 from dscheck.model.lowering.sending import channel, channel_name, channels, message_domain
 from dscheck.model.lowering.starts import Start, start_in
 from dscheck.model.lowering.timed_settings import channel_kind, timeout_may_wait
-from dscheck.model.lowering.within import key_kind, note_overdue, observe, observed
+from dscheck.model.lowering.within import commit_noting_overdue, key_kind, observe, observed
 from dscheck.model.real_time import NATURAL, Operation, Timing
 from dscheck.model.system import Obligation, Parameter, Rule, Variable
 from dscheck.model.timer_entries import Entry, entry_of, entry_set_by, is_running, setting
@@ -111,9 +111,17 @@ class RealTime:
     def timing(self) -> Timing:
         """Describe the zones. Call this last."""
         monitors = {name: key_kind(name) for name in observed(self._lowering)}
-        return Timing(
-            self._durations, self._ticks, self._deadlines.keys, tuple(self._lowering.duration_sources), monitors
-        )
+        sources = tuple(self._lowering.duration_sources)
+        return Timing(self._durations, self._ticks, self._deadlines.keys, sources, monitors, self._longest_duration())
+
+    def _longest_duration(self) -> Fraction:
+        """Return the greatest finite bound of a delay, a pause or a timer, in real time."""
+        durations = self._durations
+        real = [*durations.pauses.values(), *filter(None, [durations.delay])]
+        bounds = (start.low if start.high == UNLIMITED else start.high for start in self._starts)
+        slowest = 1 - max(durations.drift.values(), default=Fraction(0))
+        timers = (as_interval(bound.domain).high / slowest for bound in bounds)
+        return max([Fraction(1), *(Fraction(one.high or one.low) for one in real), *timers])
 
     def has_come(self, rule: Rule) -> Expression:
         """Return the formula that the timeout or message of a step is there, whatever the actual times are."""
@@ -229,7 +237,7 @@ class RealTime:
             )
             effects.append(If(is_urgent, (deadlines.change(Operation.START, deadlines.now, source),), ()))
         effects.extend(observe(self._lowering, deadlines, self._ticks))
-        return (*effects, *deadlines.commit(), *note_overdue(self._lowering, deadlines))
+        return (*effects, *commit_noting_overdue(self._lowering, deadlines))
 
     # Waiting
 

@@ -26,6 +26,7 @@ from dscheck.model.lowering.deadlines import ZERO, number, positions
 from dscheck.model.lowering.deliveries import is_kind
 from dscheck.model.lowering.failure_conditions import item_at, length
 from dscheck.model.lowering.monotonic_clocks import MonotonicDeadlines
+from dscheck.model.lowering.scope import internal
 from dscheck.model.lowering.timed_settings import channel_kind
 from dscheck.model.physical_time import INTEGER, NUMBERS, TIME, holds_times, variable_time
 from dscheck.model.range_checks import as_member
@@ -110,29 +111,36 @@ class Renumbering:
 
     def _renamed(self, value: Expression) -> Expression:
         """Return a value with the new numbers of its times."""
-        match domain := value.domain:
-            case _ if not holds_times(domain):
-                return value
-            case _ if domain == TIME:
-                return variable_time(_image(NUMBERS, value))
-            case Optional(inner):
-                return Conditional(_is_none(value), value, self._renamed(as_member(value, inner)), domain)
-            case List(element):
-                item = self._deadlines.fresh("item", element)
-                return Collected("list", item.name, value, None, self._renamed(item), domain)
-            case Map(keys):
-                key = self._deadlines.fresh("key", keys)
-                return Collected(
-                    "map", key.name, value, None, tuple_of((key, self._renamed(_image(value, key)))), domain
-                )
-            case Message(kinds):
-                result = value
-                for kind in filter(holds_times, kinds):
-                    parts = Literal(kind.name, Enum((kind.name,))), *map(self._renamed, _payloads(value, kind))
-                    result = Conditional(is_kind(value, kind.name), Apply("message", parts, domain), result, domain)
-                return result
-            case _:
-                return Apply("tuple", tuple(map(self._renamed, fields_of(value))), domain)
+        return with_times_replaced(value, lambda time: variable_time(_image(NUMBERS, time)))
+
+
+def with_times_replaced(value: Expression, change: Callable[[Expression], Expression], depth: int = 0) -> Expression:
+    """Return a value with `change` applied to each of its times. `depth` keeps nested binders apart."""
+
+    def replaced(part: Expression) -> Expression:
+        return with_times_replaced(part, change, depth + 1)
+
+    match domain := value.domain:
+        case _ if not holds_times(domain):
+            return value
+        case _ if domain == TIME:
+            return change(value)
+        case Optional(inner):
+            return Conditional(_is_none(value), value, replaced(as_member(value, inner)), domain)
+        case List(element):
+            item = internal(f"item with times {depth}!", element)
+            return Collected("list", item.name, value, None, replaced(item), domain)
+        case Map(keys):
+            key = internal(f"key of times {depth}!", keys)
+            return Collected("map", key.name, value, None, tuple_of((key, replaced(_image(value, key)))), domain)
+        case Message(kinds):
+            result = value
+            for kind in filter(holds_times, kinds):
+                parts = Literal(kind.name, Enum((kind.name,))), *map(replaced, _payloads(value, kind))
+                result = Conditional(is_kind(value, kind.name), Apply("message", parts, domain), result, domain)
+            return result
+        case _:
+            return Apply("tuple", tuple(map(replaced, fields_of(value))), domain)
 
 
 def _is_none(value: Expression) -> Expression:

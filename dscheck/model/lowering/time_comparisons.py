@@ -171,7 +171,7 @@ class Comparisons:
         return (*first, *effects)
 
     def _choosing(self, left: Expression, right: Expression, result: Read, span: Span | None) -> Effects:
-        """Return the effects that choose whether `left <= right`."""
+        """Return the effects that choose whether `left <= right`. Two times of one variable need no zone."""
         deadlines = self._deadlines
         outcome = deadlines.fresh(f"{self._prefix}order", BOOL)
 
@@ -181,7 +181,10 @@ class Comparisons:
             return If(outcome, (yes,), (no,)), Require(deadlines.is_possible(deadlines.changes))
 
         body = (*deadlines.comparing(left, right, span, ordering), *self._into(result, outcome))
-        return (Choose(outcome.name, BOTH, body, Failure("choice", "no order")),)
+        by_zone = Choose(outcome.name, BOTH, body, Failure("choice", "no order"))
+        variables, shifts = zip(fields_of(left), fields_of(right), strict=True)
+        by_shifts = self._into(result, Apply("<=", shifts, BOOL))
+        return (If(Apply("==", variables, BOOL), by_shifts, (by_zone,)),)
 
     def _expanded(self, whole: Apply, operands: Sequence[Expression]) -> Expression:
         """Express an operator by simpler ones, and in the end by `<=` on two times."""

@@ -100,6 +100,7 @@ def deadlines_of(lowering: Lowering) -> Deadlines | None:
     for pair in channels(lowering) if durations.delay else ():
         content = () if lowering.configuration.order == "fifo" else (("message", message_domain(lowering, *pair)),)
         kinds.append(Record(channel_kind(*pair), (("from", ids(pair[0])), ("to", ids(pair[1])), *content)))
+    kinds += observer_kinds(lowering)
     if durations.monotonic:
         from dscheck.model.lowering.monotonic_clocks import MonotonicDeadlines
 
@@ -108,7 +109,7 @@ def deadlines_of(lowering: Lowering) -> Deadlines | None:
         from dscheck.model.lowering.clock_deadlines import ClockDeadlines
 
         return ClockDeadlines(lowering, kinds)
-    return Deadlines([*kinds, *observer_kinds(lowering)])
+    return Deadlines(kinds)
 
 
 def channel_kind(sender: str, receiver: str) -> str:

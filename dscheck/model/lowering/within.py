@@ -5,7 +5,8 @@ one, so the deadline belongs to the oldest request that is still open. The insta
 can come before the next step must. The invariant says that no instance is overdue.
 
 The limit is strict, but zones have closed bounds. So the deadline lies one tick after D. That is exact: all other
-bounds are whole ticks, so the longest time between two points of a run is a whole number of ticks.
+bounds are whole ticks, so the longest time between two points of a run is a whole number of ticks. Zones with
+clocks have strict bounds, so there the deadline is D itself, and is overdue if time can pass beyond it.
 
 The observer excludes no run. A deadline that could be the next is removed in the same step, and any other has a real
 deadline before it in every valuation.
@@ -18,7 +19,7 @@ from typing import TYPE_CHECKING
 from dscheck.base.time_units import time_text
 from dscheck.language import syntax
 from dscheck.model.domains import Enum, Record, element_of
-from dscheck.model.effects import If, Write
+from dscheck.model.effects import Effects, If
 from dscheck.model.expressions import Apply, Bound, Literal, Quantified, Read
 from dscheck.model.lowering.context import BOOL, Lowering, conjunction, negation
 from dscheck.model.lowering.deadlines import Deadlines, number
@@ -65,9 +66,10 @@ def within_property(lowering: Lowering, item: syntax.Progress) -> Property:
 def observe(lowering: Lowering, deadlines: Deadlines, ticks: "Fraction") -> Iterator[If]:
     """Yield the effects that start and stop the deadlines at the end of a step."""
     durations = lowering.configuration.durations
+    margin = 0 if durations.offsets else 1
     for name, item in observed(lowering).items():
         source = number(lowering.duration_source(durations.written["within", name]))
-        limit = number(int(durations.within[name] * ticks) + 1)
+        limit = number(int(durations.within[name] * ticks) + margin)
         instances = liveness_property(lowering, item).instances
         for instance, values in zip(instances, parameter_values(lowering, item), strict=True):
             key = deadlines.key(key_kind(name), *values)
@@ -78,15 +80,11 @@ def observe(lowering: Lowering, deadlines: Deadlines, ticks: "Fraction") -> Iter
             yield If(instance.right, (stop,), (If(conjunction(instance.left, is_new), (start,), ()),))
 
 
-def note_overdue(lowering: Lowering, deadlines: Deadlines) -> Iterator[If]:
-    """Yield the effects that find the overdue instances in the new zone, and remove their deadlines."""
+def commit_noting_overdue(lowering: Lowering, deadlines: Deadlines) -> Effects:
+    """Return the effects that update the zone, find the overdue instances in it, and remove their deadlines."""
     keys = [
         deadlines.key(key_kind(name), *values)
         for name, item in observed(lowering).items()
         for values in parameter_values(lowering, item)
     ]
-    constants = tuple(tuple(part.value for part in key.arguments if isinstance(part, Literal)) for key in keys)
-    ignored = Literal(constants, deadlines.no_keys.domain)
-    for key in keys:
-        note = Write(OVERDUE, (), Apply("add", (deadlines.overdue, key), deadlines.overdue.domain))
-        yield If(deadlines.is_due(key, ignored), (note, deadlines.drop(key)), ())
+    return deadlines.commit_observing(keys)

@@ -154,6 +154,7 @@ class RunConstraints:
         if first is None:
             return
         yield compare(elapsed(None, first, last), ">", number(0))
+        yield from self.clocks.repetition()
         for before, after in zip(self._first_round, self._pending(last), strict=True):
             ages = elapsed(before.clock, before.start, first), elapsed(after.clock, after.start, last)
             if (before.low, before.high) != (after.low, after.high):  # The same zone can stand for other durations.

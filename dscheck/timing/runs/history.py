@@ -25,6 +25,12 @@ def reading_name(clock: Clock | None, instant: int) -> str:
     return f"at {instant}" if clock is None else f"{clock[0]} {clock[1]} at {instant}"
 
 
+def owner_of(timer: Value) -> Clock:
+    """Return the process that has the timer with this key."""
+    process, _, _ = timer[0].removeprefix("timer ").partition(".")
+    return process, timer[1]
+
+
 def renamed(queues: Mapping[Value, _Queue], changes: Sequence[Value]) -> dict[Value, _Queue]:
     """Return the queues that are not empty, under the keys that they have after a step with these changes."""
     keys = {one.key: one.after[0] for one in map(ZoneChange._make, changes) if one.operation == Operation.RENAME}
@@ -78,9 +84,10 @@ class TimedRun:
 
     def clock_of(self, key: Value) -> Clock | None:
         """Return the drifting clock that measures a deadline, or None if it is in real time."""
-        kind, _, name = key[0].partition(" ")
-        process = name.partition(".")[0]
-        return (process, key[1]) if kind == "timer" and process in self.timing.durations.drift else None
+        if not key[0].startswith("timer "):
+            return None
+        owner = owner_of(key)
+        return owner if owner[0] in self.timing.durations.drift else None
 
     def drift(self, clock: Clock | None) -> Fraction:
         """Return the greatest relative error in the rate of a clock."""

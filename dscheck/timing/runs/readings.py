@@ -12,7 +12,7 @@ from dscheck.model.physical_time import PRESENT
 from dscheck.model.real_time import Operation, ZoneChange
 from dscheck.timing.formulas import Formula, compare
 from dscheck.timing.polynomial import Polynomial, add, number, scale, subtract, unknown
-from dscheck.timing.runs.history import Clock, TimedRun, reading_name
+from dscheck.timing.runs.history import Clock, TimedRun, owner_of, reading_name
 
 
 def now_name(clock: Clock, instant: int) -> str:
@@ -38,6 +38,7 @@ class Readings:
         self.offsets = {clock: offset for clock in run.timing.clocks if (offset := durations.offsets[clock[0]])}
         self._monotonic = [clock for clock in run.timing.clocks if clock[0] in durations.monotonic]
         self.drifting = [clock for clock in self._monotonic if clock[0] in durations.drift]
+        self._bounded: list[list[Polynomial]] = []  # For each instant, the differences that it bounds from above.
         self.during: list[Mapping[Value, Polynomial]] = []
         self.after: list[Mapping[Value, Polynomial]] = []
         self.expiries: list[dict[Value, tuple[Polynomial, Polynomial]]] = []
@@ -61,7 +62,10 @@ class Readings:
                 self.comparisons.append(compare(times[key], "<=", reading))
             stopped.discard(key)
             times[key] = reading
+        if not changes:  # The wait after the last step, in which no clock passes the target of `until` either.
+            self.comparisons += self._before_targets(times)
         stored, expiries = {}, {}
+        bounded = []
         for operation, key, _, spread, high, others in changes:
             amount = high or 0
             match operation:
@@ -69,7 +73,8 @@ class Readings:
                     bound = number(amount // 2 / timing.ticks)
                     if key in times:
                         sign = "<=" if amount % 2 else "<"
-                        self.comparisons.append(compare(subtract(times[key], times[others[0]]), sign, bound))
+                        bounded.append(subtract(times[key], times[others[0]]))
+                        self.comparisons.append(compare(bounded[-1], sign, bound))
                     elif key[0] != PRESENT[0] and others[0][1] < 0:
                         # The limits on the clock imply those on the deadline of `until`.
                         expiries[key] = self._expiry(key, times[others[0]], bound, instant)
@@ -87,6 +92,40 @@ class Readings:
         self.during.append(times)
         self.after.append({key: time for key, time in times.items() if key[1] <= 0} | stored)
         self.expiries.append(expiries)
+        self._bounded.append(bounded)
+
+    def _before_targets(self, times: Mapping[Value, Polynomial]) -> Iterator[Formula]:
+        timing = self._run.timing
+        for timer, target in timing.targets.items():
+            if (PRESENT[0], target) in times:
+                yield compare(times[PRESENT[0], timing.clocks[owner_of(timer)]], "<=", times[PRESENT[0], target])
+
+    def repetition(self) -> Iterator[Formula]:
+        """Yield the constraints under which the last two rounds of a lasso can be continued forever.
+
+        The second round is the first, shifted by its period; only a drifting monotonic clock has a shift of its own. A
+        stored time is a reading or an earlier stored time plus a constant. So if each gains the same in both rounds,
+        it does in all. Every compared difference then changes linearly, and must not move towards its bound.
+        """
+        run = self._run
+        if run.repeats_from is None or not run.timing.clocks:
+            return
+        second = run.repeats_from
+        length = run.last - second
+        first = second - length
+
+        def gain(key: Value, instant: int) -> Polynomial:
+            return subtract(self.after[instant + length][key], self.after[instant][key])
+
+        for key in self.after[second]:
+            yield compare(gain(key, first), "==", gain(key, second))
+        for clock, variable in ((None, 0), *run.timing.clocks.items()):
+            key = PRESENT[0], variable
+            shift = gain(key if clock in self.drifting else PRESENT, second)
+            yield from (compare(gain(key, instant), "==", shift) for instant in range(first, second))
+        for instant in range(first + 1, second + 1):
+            for earlier, later in zip(self._bounded[instant], self._bounded[instant + length], strict=True):
+                yield compare(later, "<=", earlier)
 
     def _expiry(
         self, key: Value, target: Polynomial, offset: Polynomial, instant: int

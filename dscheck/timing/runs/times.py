@@ -19,6 +19,7 @@ from dscheck.timing.solver import Extreme, Model, QueryDeadline, Solver, maximiz
 
 MAX_ROUNDED_STEPS = 300  # Rounding takes a few queries for each step, so longer runs keep the times that z3 finds.
 _ROUNDS = (1, 2, 12)  # How often the cycle of a lasso is unrolled, in search of times that repeat.
+_ROUNDS_WITH_CLOCKS = (2, 3, 8)
 
 
 def solver_of(formulas: Iterable[Formula]) -> Solver:
@@ -57,9 +58,11 @@ def claims_of(system: System, run: Run, prop: Property | None = None) -> Iterato
 def unrolled(system: System, lasso: Schedule, begins: int) -> Iterator[TimedRun]:
     """Yield the ways in which the cycle after `begins` steps can repeat forever. The longest run comes last."""
     cycle = lasso.steps[begins:]
-    for rounds in _ROUNDS:
+    assert system.timing is not None
+    copies = 2 if system.timing.clocks else 1  # of the period; see `Readings.repetition`
+    for rounds in _ROUNDS_WITH_CLOCKS if system.timing.clocks else _ROUNDS:
         timed = timed_run(system, replay(system, replace(lasso, steps=lasso.steps[:begins] + cycle * rounds)))
-        for period in range(1, rounds + 1):
+        for period in range(1, rounds // copies + 1):
             yield replace(timed, repeats_from=timed.last - period * len(cycle))
 
 
@@ -80,7 +83,7 @@ def times_of(runs: Iterable[TimedRun], *, rounded: bool = False) -> Times | None
         }
         real = tuple(values[reading_name(None, instant)] for instant in range(run.last + 1))
         clocks = constraints.clocks
-        if not all(holds(formula, values) for formula in (*clocks.comparisons, *clocks.within())):
+        if not all(holds(formula, values) for formula in (*clocks.comparisons, *clocks.within(), *clocks.repetition())):
             raise NotConfirmed("the times that z3 found for a run violate the rules of physical clocks")
         expiries = {
             (instant, key): (value_at(earliest, values), value_at(latest, values))

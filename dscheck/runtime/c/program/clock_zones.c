@@ -3,6 +3,8 @@
 
 #define MAX_TICKS ((number)1 << 50) /* a bound is the sum of fewer than MAX_DEADLINES such numbers, doubled */
 #define AT_MOST_0 1
+#define KEPT_ROWS 32
+#define KEPT_CHANGES 128
 
 struct clock_zone {
     struct vm *vm;
@@ -27,6 +29,11 @@ static number ticks_of(struct vm *vm, value ticks)
     if (ticks != NONE && (result > MAX_TICKS || result < -MAX_TICKS))
         give_up(vm, OVERFLOW_INTEGER);
     return result;
+}
+
+static inline const struct zone_change *change_of(const struct vm *vm, value change)
+{
+    return (const struct zone_change *)items_of(&vm->pool, change);
 }
 
 static bool is_time(const struct clock_zone *self, value key)
@@ -194,19 +201,79 @@ static void apply(struct clock_zone *self, const struct zone_change *change)
     }
 }
 
+static void unpack(struct clock_zone *self, value zone, value present)
+{
+    const value *parts = items_of(&self->vm->pool, zone);
+    load_zone(self->vm, &self->zone, parts[0], parts[1]);
+    self->zone.keys[0] = present;
+    for (uint32_t row = 0; row < self->zone.rows; row++)
+        self->renamed[row] = NONE;
+}
+
+/* A zone after the first changes of a step. Each comparison of times appends a change, so the next one continues here. */
+struct kept_zone {
+    struct clock_zone unpacked;
+    value packed; /* the zone before the changes */
+    uint32_t applied;
+    value changes[KEPT_CHANGES];
+    uint32_t order[KEPT_ROWS];
+    value keys[KEPT_ROWS], renamed[KEPT_ROWS];
+    number bounds[KEPT_ROWS * KEPT_ROWS];
+};
+
+/* Bring the kept zone of this thread to `zone` after `count` changes. Returns NULL if that does not fit. */
+static const struct clock_zone *kept_after(struct vm *vm, value zone, const value *changes, uint32_t count, value present)
+{
+    if (count > KEPT_CHANGES || length_of(&vm->pool, items_of(&vm->pool, zone)[0]) >= KEPT_ROWS)
+        return NULL;
+    const bool is_new = vm->kept_zone.data == NULL;
+    struct kept_zone *kept = is_new ? array_for(vm, &vm->kept_zone, 1, sizeof *kept) : vm->kept_zone.data;
+    struct clock_zone *self = &kept->unpacked;
+    const bool continues = !is_new && kept->packed == zone && kept->applied <= count &&
+                           memcmp(kept->changes, changes, kept->applied * sizeof *changes) == 0;
+    if (!continues) {
+        const struct zone arrays = {.stride = KEPT_ROWS, .order = kept->order, .keys = kept->keys, .bounds = kept->bounds};
+        *self = (struct clock_zone){vm, arrays, kept->renamed, false};
+        unpack(self, zone, present);
+        kept->packed = zone;
+        kept->applied = 0;
+    }
+    for (; kept->applied < count && !self->is_empty; kept->applied++) {
+        if (self->zone.rows == KEPT_ROWS) /* a change adds at most one row */
+            return NULL;
+        kept->changes[kept->applied] = changes[kept->applied];
+        apply(self, change_of(vm, changes[kept->applied]));
+    }
+    return self;
+}
+
+/* Whether some times of the zone satisfy a ZONE_LIMIT. The zone stays as it is, for the opposite outcome. */
+static bool allows(const struct clock_zone *self, const struct zone_change *change)
+{
+    if (self->is_empty)
+        return false;
+    const int left = row_of(&self->zone, change->key);
+    const int right = row_of(&self->zone, items_of(&self->vm->pool, change->after)[0]);
+    if (left < 0 || right < 0)
+        return true;
+    return strict_sum(ticks_of(self->vm, change->high), *at(&self->zone, (uint32_t)right, (uint32_t)left)) >= AT_MOST_0;
+}
+
 value clock_zone_after(struct vm *vm, value zone, value changes, value present, bool only_tests)
 {
-    const value *parts = items_of(&vm->pool, zone), *items = items_of(&vm->pool, changes);
-    const uint32_t count = length_of(&vm->pool, changes), stride = stride_for(vm, parts[0], items, count);
+    const value *items = items_of(&vm->pool, changes);
+    const uint32_t count = length_of(&vm->pool, changes);
+    const bool is_comparison = only_tests && count > 0 && change_of(vm, items[count - 1])->operation == ZERO + ZONE_LIMIT;
+    const struct clock_zone *before = is_comparison ? kept_after(vm, zone, items, count - 1, present) : NULL;
+    if (before)
+        return allows(before, change_of(vm, items[count - 1])) ? zone : NONE;
+    const uint32_t stride = stride_for(vm, items_of(&vm->pool, zone)[0], items, count);
     uint32_t order[stride];
     value keys[stride], renamed[stride];
     number bounds[stride * stride];
     struct clock_zone self = {vm, {.stride = stride, .order = order, .keys = keys, .bounds = bounds}, renamed, false};
-    load_zone(vm, &self.zone, parts[0], parts[1]);
-    keys[0] = present;
-    for (uint32_t row = 0; row < stride; row++)
-        renamed[row] = NONE;
+    unpack(&self, zone, present);
     for (uint32_t i = 0; i < count && !self.is_empty; i++)
-        apply(&self, (const struct zone_change *)items_of(&vm->pool, items[i]));
+        apply(&self, change_of(vm, items[i]));
     return self.is_empty ? NONE : only_tests ? zone : packed_zone(vm, &self.zone);
 }

@@ -73,6 +73,7 @@ struct vm {
     struct renamed *renamed;
     const int32_t *times;       /* per slot, where times occur in it; NULL unless physical clocks are permuted */
     value *other;               /* a permuted state */
+    struct array kept_zone;     /* see `clock_zones.c` */
 };
 
 /* `if (CAUGHT(vm, here)) …` is entered when a later evaluation fails, and `vm->failed` gives the reason. The caller must

@@ -37,7 +37,8 @@ void context_free(struct context *context)
     void *arrays[] = {vm->reads,     vm->read_in,         vm->result,           vm->continuations, vm->branches,
                       vm->state,     vm->counts,          vm->floors,           vm->other,         vm->renamed,
                       context->rows, context->normal_row, context->normal_forms, context->normal.buffer.data,
-                      context->normal.ids.data, context->group.data, context->bounds.data, context->ranking};
+                      context->normal.ids.data, context->group.data, context->bounds.data, context->ranking,
+                      vm->kept_zone.data};
     for (size_t i = 0; i < sizeof arrays / sizeof *arrays; i++)
         free(arrays[i]);
     free(context);

@@ -6,8 +6,9 @@ other set. Sends and starts spend the shared `fuel`, except that a timeout may r
     time       (base, amount), where the base is "now", "ts", "x", or in a property ("now" | "x", set, index)
     condition  (operator, time, time), which is false if it reads an `x` that is none
     statement  ("set" | "raise" | "send" | "until", time), ("clear" | "start" | "again" | "stop",), ("mark", number),
-               ("put", time, key) or ("if", condition, block, block)
+               ("unmark", number), ("put", time, key) or ("if", condition, block, block)
 
+"pass", "wait" and "again" are "send", "until" and "start" without spending fuel.
 With a `collection`, each process also has up to two times in `m`, and the bases "min" and "max" read them.
 With monotonic clocks, `B` only echoes the times of `A`, so that no process compares the times of two clocks.
 """
@@ -30,6 +31,7 @@ class Role(NamedTuple):
     guard: tuple | None
     bodies: dict  # for "start", "action", "message" and "timeout"
     drifts: bool = False  # whether its monotonic clock runs at any rate from 1/2 to 3/2
+    is_fair: bool = False  # its action
 
 
 class Protocol(NamedTuple):
@@ -201,7 +203,7 @@ def spec_of(protocol):
             declaration, *helpers = _COLLECTIONS[protocol.collection]
             lines += [f"    {line}" for line in ("durable " * role.is_durable + declaration, *helpers)]
         guard = f" and {_condition(role.guard)}" if role.guard else ""
-        heads = {"start": "on start", "action": f"action go when fuel > 0{guard}"}
+        heads = {"start": "on start", "action": f"{'fair ' * role.is_fair}action go when fuel > 0{guard}"}
         for event, head in {**heads, "message": "on M(ts)", "timeout": "on timeout t"}.items():
             lines += [f"    {head}:", *_block(role.bodies[event], other, 2)] if role.bodies[event] else []
         lines += ["    action never when false:", f"        send M(now) to {other}", "        start t"]
@@ -303,7 +305,7 @@ def _block(statements, other, depth):
         if kind == "put":
             lines.append(f"put({operands[1]}, {_time(operands[0])})")
             continue
-        has_time = kind in {"set", "raise", "send", "until"}
+        has_time = kind in {"set", "raise", "send", "until", "pass", "wait"}
         value = _time(operands[0]) if has_time else ""
         text = {
             "set": f"x = {value}",
@@ -311,6 +313,9 @@ def _block(statements, other, depth):
             "send": f"send M({value}) to {other}",
             "until": f"start t until {value}",
             "mark": f"mark{operands[0] if operands else ''} = true",
+            "unmark": f"mark{operands[0] if operands else ''} = false",
+            "pass": f"send M({value}) to {other}",
+            "wait": f"start t until {value}",
             "clear": "x = none",
             "stop": "stop t",
         }.get(kind, "start t")

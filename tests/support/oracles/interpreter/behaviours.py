@@ -132,14 +132,14 @@ class _Graph:
         missed = self.everywhere - goal
         form = "progress" if isinstance(item, syntax.Progress) else item.form
         if form == "always reachable":
-            return _reachable(goal, _neighbours(self.edges, backwards=True)) == self.everywhere
+            return reachable(goal, neighbours_of(self.edges, backwards=True)) == self.everywhere
         if form == "eventually always":
             return not any(
-                component & missed for component in _fair_components(self.everywhere, self.edges, self.enabled)
+                component & missed for component in fair_components(self.everywhere, self.edges, self.enabled)
             )
         starts = self.where(item.left) if form == "progress" else self.initial if form == "eventually" else missed
         edges = [edge for edge in self.edges if edge.source in missed and edge.target in missed]
-        return not any(_fair_components(_reachable(starts & missed, _neighbours(edges)), edges, self.enabled))
+        return not any(fair_components(reachable(starts & missed, neighbours_of(edges)), edges, self.enabled))
 
     def formulas(self, item):
         """Return a general formula in reduced form, with its initial states. It varies with the Byzantine processes."""
@@ -170,7 +170,7 @@ class _Graph:
         ]
         enabled = [self.enabled[state] | (claimed & waiting) for state, claimed, waiting, _ in nodes]
         roots = [number for start in starts for number in by_state[start] if not nodes[number][3]]
-        return any(_fair_components(_reachable(roots, _neighbours(edges)), edges, enabled))
+        return any(fair_components(reachable(roots, neighbours_of(edges)), edges, enabled))
 
     def fair_lassos(self, max_length):
         """Yield (number of steps, states, start of the cycle) by increasing length."""
@@ -190,7 +190,7 @@ class _Graph:
             paths = [(*path, target) for path in paths for target in steps.get(path[-1], ())]
 
 
-def _fair_components(states, edges, enabled):
+def fair_components(states, edges, enabled):
     """Yield the sets of states that some fair run visits forever. A run may stutter."""
     for component, inner in _components(states, edges):
         sent = {send for edge in inner for send in edge.sends}
@@ -199,7 +199,7 @@ def _fair_components(states, edges, enabled):
         unmet = [enabled[state] - satisfied for state in component]
         starving = {state for state, left in zip(component, unmet, strict=True) if any(map(_is_strong, left))}
         if starving or len(lasting) < len(inner):
-            yield from _fair_components(component - starving, lasting, enabled)
+            yield from fair_components(component - starving, lasting, enabled)
         elif not set.intersection(*unmet):
             yield component
 
@@ -212,7 +212,7 @@ def _is_strong(obligation):
     return obligation[0] == "strong fair"
 
 
-def _neighbours(edges, *, backwards=False):
+def neighbours_of(edges, *, backwards=False):
     result = {}
     for edge in edges:
         source, target = (edge.target, edge.source) if backwards else (edge.source, edge.target)
@@ -220,7 +220,7 @@ def _neighbours(edges, *, backwards=False):
     return result
 
 
-def _reachable(starts, neighbours, within=None):
+def reachable(starts, neighbours, within=None):
     seen = set(starts)
     waiting = list(seen)
     for state in waiting:
@@ -234,7 +234,7 @@ def _reachable(starts, neighbours, within=None):
 
 def _components(states, edges):
     """Yield each strongly connected component, with its edges, as the states on a cycle through a pivot."""
-    forwards, backwards = _neighbours(edges), _neighbours(edges, backwards=True)
+    forwards, backwards = neighbours_of(edges), neighbours_of(edges, backwards=True)
     outgoing = {}
     for edge in edges:
         outgoing.setdefault(edge.source, []).append(edge)
@@ -242,7 +242,7 @@ def _components(states, edges):
     while parts:
         if part := parts.pop():
             pivot = sorted(part)[len(part) // 2]
-            after, before = _reachable([pivot], forwards, part), _reachable([pivot], backwards, part)
+            after, before = reachable([pivot], forwards, part), reachable([pivot], backwards, part)
             component = after & before
             parts += [after - component, before - component, part - after - before]
             yield (

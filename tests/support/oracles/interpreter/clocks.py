@@ -30,10 +30,10 @@ def reached_goals(protocol, grid, max_states):
 
     The result also has "bad_step" and "deadlock" if a run violates the step property or `final`.
     """
-    return _Search(protocol, grid).goals(max_states)
+    return GridSearch(protocol, grid).goals(max_states)
 
 
-class _Search:
+class GridSearch:
     """A state is a dict. Per process p it has:
 
     ("x", p)        the variable, and ("x", p, key) for an entry of the collection
@@ -57,7 +57,7 @@ class _Search:
     def ticks(self, bounds):
         return bounds[0] * self.grid, bounds[1] * self.grid
 
-    def goals(self, max_states):
+    def initial_states(self):
         first = {"fuel": self.protocol.fuel, **self.protocol.faults}
         first |= {("x", p): 0 for p in self.processes if self.protocol.roles[p[0]].starts_at_zero}
         victim = self.protocol.roles[self.protocol.victim]
@@ -66,6 +66,10 @@ class _Search:
         stack = [first]
         for p in self.processes:
             stack = [after for state in stack for after in self.handle(state, p, "start")]
+        return stack
+
+    def goals(self, max_states):
+        stack = self.initial_states()
         for state in stack:
             state.pop("reader", None)
             self.check_end(state, self.processes)
@@ -91,7 +95,7 @@ class _Search:
         """Look for a deadlock on entering a state. The step has fixed the readings of the `readers`."""
         if not self.protocol.bad_end or not state["fuel"]:
             return
-        if any(key[0] in {"timer", "paused"} or (key[0] == "to" and _link(key) not in state) for key in state):
+        if any(key[0] in {"timer", "paused"} or (key[0] == "to" and link_of(key) not in state) for key in state):
             return
         _, condition = self.protocol.bad_end
         for readings in product(*(self.readings(state, p)[: 1 if p in readers else None] for p in self.processes)):
@@ -168,7 +172,7 @@ class _Search:
     def run(self, statements, state, p, names):
         for kind, *operands in statements:
             names["x"] = state.get(("x", p))
-            value = self.value(operands[0], names) if kind in {"set", "raise", "send", "until"} else 0
+            value = self.value(operands[0], names) if kind in {"set", "raise", "send", "until", "pass", "wait"} else 0
             if value is None or (kind in {"send", "until", "start"} and not state["fuel"]):
                 continue
             state["fuel"] -= kind in {"send", "until", "start"}
@@ -177,16 +181,18 @@ class _Search:
                     self.run(operands[1 if self.test(operands[0], names) else 2], state, p, names)
                 case "set" | "raise":
                     state["x", p] = value if kind == "set" or names["x"] is None else max(value, names["x"])
-                case "send":
+                case "send" | "pass":
                     names["sent"] += [(channel, value) for channel in self.channels if channel[2] == p]
                 case "put":
                     self.store(state, p, operands[1], self.value(operands[0], names))
                     entries = [state[key] for key in _variables(p)[1:] if key in state]
                     names.update(min=min(entries), max=max(entries))
-                case "until":
+                case "until" | "wait":
                     state["timer", p] = ("until", value) if value > names["now"] else ("for", 0, 0, self.unit)
                 case "start" | "again":
                     state["timer", p] = ("for", 0, *(bound * self.unit for bound in self.protocol.roles[p[0]].duration))
+                case "unmark":
+                    state.pop(("mark", operands[0]), None)
                 case "mark":
                     state["mark", operands[0]] = True
                 case _:
@@ -248,7 +254,7 @@ class _Search:
 
     def of_channel(self, state, channel):
         _, p, sender = channel
-        link, messages = _link(channel), state.get(channel, ())
+        link, messages = link_of(channel), state.get(channel, ())
         if state.get("cut"):
             yield {**state, "cut": 0, link: True}
         if link in state and state["heal"]:
@@ -296,7 +302,7 @@ class _Search:
                 case ("timer", p), _ if ("paused", p) not in state:
                     return
                 case ("to", p, _), _:
-                    moves = self.delay and _link(key) not in state
+                    moves = self.delay and link_of(key) not in state
                     blocking = {self.delay[1], *([] if ("paused", p) in state else [WAITS])} if moves else ()
                     if any(age in blocking for _, age in value):
                         return
@@ -328,7 +334,7 @@ def _variables(p):
     return ("x", p), ("x", p, 0), ("x", p, 1)
 
 
-def _link(channel):
+def link_of(channel):
     return "link", *sorted(channel[1:])
 
 

@@ -1,0 +1,105 @@
+"""Proves the liveness properties of a large timed check as deadlines.
+
+`P ~> Q within D` implies `P ~> Q`, and `not Q ~> Q within D` implies `eventually Q` and `always eventually Q`. A
+deadline is a safety property, so its search can merge zones, which a search for cycles cannot. A failed attempt
+shows nothing, and leaves no trace in the result.
+"""
+
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from math import ceil, inf
+
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.limits import SearchEnd, end_of
+from dscheck.base.time_units import time_text
+from dscheck.engines.merging import with_notes
+from dscheck.engines.request import Request
+from dscheck.engines.strategy.reduced import search_hull_once
+from dscheck.language import syntax
+from dscheck.language.checked import CheckedSpec
+from dscheck.model.plans import Plan
+from dscheck.model.system import System
+from dscheck.results.verdict import Outcome
+from dscheck.search.exploration import Exploration
+from dscheck.verdicts.running_check import RunningCheck
+
+LARGE = 20_000  # states of the search for cycles, before the attempt
+BUDGET = 20_000  # states of the attempt
+# D as a multiple of the longest duration. With clocks it is part of the horizon, so a larger one costs states.
+_FACTOR = 1_000
+_FACTOR_WITH_CLOCKS = 20
+_IMPLIED_KINDS = frozenset({"progress", "eventually", "always eventually"})
+
+
+def search_trying_deadlines(
+    check: RunningCheck, search: Callable[[RunningCheck], Exploration], lower: Callable[[CheckedSpec, Plan], System]
+) -> tuple[RunningCheck, Exploration]:
+    """Search a timed check. Return the result, and the check without what deadlines have proved."""
+    if not _may_try(check):
+        return check, search(check)
+    is_limited = (check.limits.max_states or inf) <= LARGE
+    small = search(check if is_limited else replace(check, limits=replace(check.limits, max_states=LARGE)))
+    if small.end is not SearchEnd.MAX_STATES:
+        return check, small
+    names = [prop.name for prop in check.system.properties if prop.instances]
+    timing = check.system.timing
+    assert timing is not None
+    limit = ceil(timing.longest) * (_FACTOR_WITH_CLOCKS if timing.clocks else _FACTOR)
+    try:
+        if _hold_within(check, names, limit, lower):
+            check = replace(check, system=check.system.without_checking(names))
+            stronger = f"`within {time_text(limit, timing.durations.unit)}`"
+            result = with_notes(search(check), f"{', '.join(names)}: proved {stronger} in a separate search")
+        else:
+            result = small if is_limited else search(check)
+    except KeyboardInterrupt as interrupt:
+        return check, replace(small, end=end_of(interrupt))
+    seconds = time.monotonic() - check.start_time - check.lowering_seconds
+    return check, replace(result, statistics=replace(result.statistics, seconds=seconds))
+
+
+def _may_try(check: RunningCheck) -> bool:
+    """Zones can be merged only if no liveness property remains. A checkpoint holds the search of one system."""
+    options = check.options
+    kinds = {prop.kind for prop in check.system.properties if prop.instances}
+    has_durations = check.plan.configuration.durations.restricts_runs
+    is_automatic = options.reduce == "auto" and options.search.kind != "guided" and options.native.checkpoint is None
+    is_whole = check.limits.max_depth is None and check.system.constraint is None
+    can_merge = _request(check, check.system).has_plain_store
+    return kinds <= _IMPLIED_KINDS and has_durations and is_automatic and is_whole and can_merge
+
+
+def _hold_within(
+    check: RunningCheck, names: list[str], limit: int, lower: Callable[[CheckedSpec, Plan], System]
+) -> bool:
+    """Return whether one hull search proves that these properties hold within `limit`, in the unit of the spec."""
+    deadline = syntax.Number(limit)
+    declared = check.checked.properties
+    checked = replace(check.checked, properties={name: _with_deadline(declared[name], deadline) for name in names})
+    configuration = check.plan.configuration
+    written = {**configuration.durations.written, **{("within", name): deadline for name in names}}
+    durations = replace(configuration.durations, within=dict.fromkeys(names, limit), written=written)
+    plan = replace(check.plan, configuration=replace(configuration, durations=durations, deadlock=False))
+    try:
+        system = lower(checked, plan)
+    except SpecError:  # The scenario from which the check starts may name another property.
+        return False
+    found = search_hull_once(_request(check, system), BUDGET)
+    if found.end is SearchEnd.INTERRUPTED:
+        raise KeyboardInterrupt
+    return found.end is SearchEnd.EXHAUSTED and all(outcome is Outcome.HOLDS for outcome in found.outcomes.values())
+
+
+def _with_deadline(item: syntax.Property, deadline: syntax.Number) -> syntax.Progress:
+    if isinstance(item, syntax.Progress):
+        return replace(item, within=deadline)
+    assert isinstance(item, syntax.Eventually)
+    is_missing = syntax.Unary("not", item.condition, span=item.condition.span)
+    return syntax.Progress(item.name, item.binders, is_missing, item.condition, deadline, span=item.span)
+
+
+def _request(check: RunningCheck, system: System) -> Request:
+    options = check.options
+    limits = replace(check.remaining_limits(), max_states=None)
+    return Request(system, options.engine, limits, lambda _: True, check.observer, options.native, time.monotonic())
