@@ -118,6 +118,7 @@ GROUPS = {
         "lamport-4": Row(SHIPPED / "lamport_mutex.dsc", f"N = 4, {LOCK_SAFETY}", CLOCK_LIMIT),
         "lock-row-5": check_of(SHIPPED / "lock_row.dsc", f"enough --set N=5 {TIMED_LIMIT}"),
     },
+    "comparisons": {"many-comparisons": check_of(MODELS / "many_comparisons.dsc", "c")},
     "timed-shipped": {
         f"{name}:{check}": check_of(SHIPPED / f"{name}.dsc", check)
         for name in TIMED_SPECS

@@ -3,13 +3,16 @@
 The rules of the system keep their numbers in each variant.
 """
 
+from collections.abc import Iterator
 from dataclasses import replace
+from typing import NamedTuple
 
 from dscheck.model.domains import List
-from dscheck.model.effects import Write
-from dscheck.model.expressions import Apply, Bound, Literal, Read, fields_of
-from dscheck.model.lowering.context import BOOL, FALSE, TRUE, conjunction, disjunction, negation
+from dscheck.model.effects import Effect, Write
+from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read, fields_of
+from dscheck.model.lowering.context import BOOL, FALSE, TRUE, conjunction, disjunction, implication, negation
 from dscheck.model.lowering.deadlines import number
+from dscheck.model.lowering.failure_conditions import true_or_failing
 from dscheck.model.lowering.fairness import takes_message_with_times
 from dscheck.model.physical_time import EMPTY_CLOCK_ZONE, HORIZON, KEEPS_SUMS, PRESENT, PULSE_KEY
 from dscheck.model.real_time import ZONE, Operation, change_domain
@@ -33,31 +36,24 @@ def more_precise(system: System) -> System:
 def with_diverging_time(system: System) -> System:
     """Return a system with only the liveness properties, in which time passes on every fair cycle.
 
-    A hidden timer, the *pulse*, is started first and restarts whenever it expires, after the horizon or later. Time
-    diverges in exactly the runs in which it can do so forever.
+    A hidden timer, the *pulse*, restarts whenever it expires, after the horizon or later. Time diverges in exactly the
+    runs in which it can do so forever. It multiplies the zones, so it runs only while some instance awaits its goal,
+    as one does all along a violating cycle. The steps that start and stop it precede all others.
 
     Fairness forces only what is enabled, and a cycle that stops time may keep the pulse from being due. So its
     obligation has a second step, which is always enabled and lies on no cycle: an escape to a dead end that meets
     every goal.
     """
-    assert system.timing is not None
-    keys = system.timing.keys
-    zone = Read(ZONE, (), system.variable(ZONE).domain)
-    key = (PULSE_KEY.name,)
-    is_running = Apply("in", (Literal(key, keys), fields_of(zone)[0]), BOOL)
-    reach = Literal(((int(Operation.REACH), key, 0, 0, 0, ()),), List(change_domain(keys), None))
-    is_due = Apply("is_possible", (zone, reach, Literal(PRESENT, keys)), BOOL)
-    is_first = negation(disjunction(is_running, _ESCAPED))
-    escape = Write(_ESCAPED.variable, (), TRUE), Write(ZONE, (), Literal(EMPTY_CLOCK_ZONE, zone.domain))
-    added = (
-        Rule(
-            "pulse", "action", None, (), disjunction(is_first, is_due), system.timing.pulse, obligations=(_TIME_PASSES,)
-        ),
-        Rule("escape", "action", None, (), is_running, escape, obligations=(_TIME_PASSES,)),
-    )
+    requests = list(_requests(system))
+    is_needed = conjunction(negation(_ESCAPED), disjunction(*(request.is_open for request in requests)))
+    is_ready, added = _pulse_rules(system, is_needed)
+    updates = tuple(Write(request.is_open.variable, (), request.after_step) for request in requests)
+    initial = (Write(request.is_open.variable, (), request.at_start) for request in requests)
+    flags = (_ESCAPED, *(request.is_open for request in requests))
 
     def restricted(rule: Rule) -> Rule:
-        return replace(rule, guard=FALSE if rule.kind == "observation" else conjunction(is_running, rule.guard))
+        guard = FALSE if rule.kind == "observation" else conjunction(is_ready, rule.guard)
+        return replace(rule, guard=guard, body=(*rule.body, *updates))
 
     def met_by_escape(prop: Property) -> Property:
         instances = (replace(one, right=disjunction(_ESCAPED, one.right)) for one in prop.instances)
@@ -65,11 +61,59 @@ def with_diverging_time(system: System) -> System:
 
     return replace(
         system,
-        variables=(*system.variables, Variable(_ESCAPED.variable, (), BOOL, "time", hidden=True)),
-        initial=(Write(_ESCAPED.variable, (), FALSE), *system.initial),
+        variables=(*system.variables, *(Variable(flag.variable, (), BOOL, "time", hidden=True) for flag in flags)),
+        initial=(Write(_ESCAPED.variable, (), FALSE), *system.initial, *initial),
         rules=(*map(restricted, system.rules), *added),
         properties=tuple(met_by_escape(prop) for prop in system.properties if prop.instances),
     )
+
+
+class _Request(NamedTuple):
+    """The flag that an instance of a liveness property awaits its goal, with its first and its next value."""
+
+    is_open: Read
+    at_start: Expression
+    after_step: Expression
+
+
+def _requests(system: System) -> Iterator[_Request]:
+    instances = (instance for prop in system.properties for instance in prop.instances)
+    for position, instance in enumerate(instances):
+        is_open = Read(f"request {position}·", (), BOOL)
+        if instance.lasting:
+            yield _Request(is_open, TRUE, TRUE)
+            continue
+        # A formula that fails is reported by its property, and must not make the step fail.
+        left = true_or_failing(instance.left, frozenset())
+        is_unmet = true_or_failing(negation(instance.right), frozenset())
+        was_made = is_open if instance.initially else disjunction(is_open, left)
+        yield _Request(is_open, conjunction(left, is_unmet), conjunction(was_made, is_unmet))
+
+
+def _pulse_rules(system: System, is_needed: Expression) -> tuple[Expression, tuple[Rule, ...]]:
+    """Return the formula that the steps of the system may happen, and the steps of the pulse."""
+    assert system.timing is not None
+    keys = system.timing.keys
+    zone = Read(ZONE, (), system.variable(ZONE).domain)
+    key = (PULSE_KEY.name,)
+
+    def operands(operation: Operation) -> tuple[Expression, ...]:
+        change = Literal(((int(operation), key, 0, 0, 0, ()),), List(change_domain(keys), None))
+        return zone, change, Literal(PRESENT, keys)
+
+    def step(name: str, guard: Expression, *body: Effect) -> Rule:
+        return Rule(name, "action", None, (), guard, body, obligations=(_TIME_PASSES,))
+
+    is_running = Apply("in", (Literal(key, keys), fields_of(zone)[0]), BOOL)
+    is_due = implication(is_running, Apply("is_possible", operands(Operation.REACH), BOOL))
+    stop = Write(ZONE, (), Apply("advance_clocks", operands(Operation.STOP), zone.domain))
+    forget = Write(ZONE, (), Literal(EMPTY_CLOCK_ZONE, zone.domain))
+    rules = (
+        step("start the pulse", conjunction(is_needed, is_due), *system.timing.pulse),
+        step("stop the pulse", conjunction(negation(is_needed), is_running), stop),
+        step("escape", is_running, Write(_ESCAPED.variable, (), TRUE), forget),
+    )
+    return conjunction(negation(_ESCAPED), Apply("iff", (is_needed, is_running), BOOL)), rules
 
 
 def with_fairness_for_each_copy(system: System) -> System:

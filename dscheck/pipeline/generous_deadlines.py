@@ -13,7 +13,7 @@ from math import ceil, inf
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.limits import SearchEnd, end_of
 from dscheck.base.time_units import time_text
-from dscheck.engines.merging import with_notes
+from dscheck.engines.merging import FINISHED, with_notes
 from dscheck.engines.request import Request
 from dscheck.engines.strategy.reduced import search_hull_once
 from dscheck.language import syntax
@@ -25,6 +25,7 @@ from dscheck.search.exploration import Exploration
 from dscheck.verdicts.running_check import RunningCheck
 
 LARGE = 20_000  # states of the search for cycles, before the attempt
+LARGE_IF_UNCONFIRMED = 2_000  # likewise, if only the further searches of `clock_searches.py` would decide
 BUDGET = 20_000  # states of the attempt
 # D as a multiple of the longest duration. With clocks it is part of the horizon, so a larger one costs states.
 _FACTOR = 1_000
@@ -40,7 +41,8 @@ def search_trying_deadlines(
         return check, search(check)
     is_limited = (check.limits.max_states or inf) <= LARGE
     small = search(check if is_limited else replace(check, limits=replace(check.limits, max_states=LARGE)))
-    if small.end is not SearchEnd.MAX_STATES:
+    is_large = small.end is SearchEnd.MAX_STATES
+    if not is_large and not _needs_larger_searches(check, small):
         return check, small
     names = [prop.name for prop in check.system.properties if prop.instances]
     timing = check.system.timing
@@ -52,7 +54,7 @@ def search_trying_deadlines(
             stronger = f"`within {time_text(limit, timing.durations.unit)}`"
             result = with_notes(search(check), f"{', '.join(names)}: proved {stronger} in a separate search")
         else:
-            result = small if is_limited else search(check)
+            result = search(check) if is_large and not is_limited else small
     except KeyboardInterrupt as interrupt:
         return check, replace(small, end=end_of(interrupt))
     seconds = time.monotonic() - check.start_time - check.lowering_seconds
@@ -68,6 +70,16 @@ def _may_try(check: RunningCheck) -> bool:
     is_whole = check.limits.max_depth is None and check.system.constraint is None
     can_merge = _request(check, check.system).has_plain_store
     return kinds <= _IMPLIED_KINDS and has_durations and is_automatic and is_whole and can_merge
+
+
+def _needs_larger_searches(check: RunningCheck, found: Exploration) -> bool:
+    """Return whether a search of some size has found only lassos without times, as of retries that take no time."""
+    if found.end not in FINISHED or not found.violations or found.statistics.states < LARGE_IF_UNCONFIRMED:
+        return False
+    from dscheck.verdicts.timed_runs import has_times
+
+    with check.finding_times():
+        return all(one.loop is not None and not has_times(check.system, one) for one in found.violations.values())
 
 
 def _hold_within(

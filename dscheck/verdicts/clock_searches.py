@@ -34,6 +34,9 @@ _ONE_RATE = (
     "the search lets timers and sums such as `now + TTL` drift separately, although they share one clock; "
     "count them from one stored reading, as in `start t until began + tries * PERIOD`"
 )
+_TOO_LARGE = (
+    "a limit ended the search for a cycle on which time passes; raise it, or state a deadline, as in `P ~> Q within D`"
+)
 _NO_PERIOD = "no times were found with which the cycle repeats forever; try a deadline, as in `P ~> Q within D`"
 
 
@@ -52,6 +55,8 @@ def with_confirmed_runs(
     searches.refine()
     if not searches.is_over() and (steady := without_drift()):
         searches.take_runs_from(steady)
+    if not searches.is_over():
+        searches.look_beyond_lassos()
     return searches.result()
 
 
@@ -73,6 +78,7 @@ class _Searches:
         self._witnesses: dict[str, Schedule] = {}
         self._proved: set[str] = set()  # the liveness properties that hold if time diverges
         self._unfair: dict[str, str] = {}  # why the latest lasso of a property is unfair
+        self._is_too_large = False  # whether a limit has ended the search for cycles on which time diverges
         self._note_end(first)
         self._confirm(system, first)
 
@@ -87,6 +93,8 @@ class _Searches:
         while not self.is_over():
             if any(self._is_lasso(name) for name in self._missing()):
                 self._search_diverging(searched)
+                if self._is_too_large:
+                    return
                 searched = searched.without_checking({*self._proved, *self._violations})
             if self._missing():
                 if doublings == MAX_DOUBLINGS:
@@ -103,6 +111,12 @@ class _Searches:
         """Add the counterexamples and witnesses of a variant that lacks some runs."""
         variant = variant.without_checking({*self._proved, *self._violations})
         self._confirm(variant, with_confirmed_runs(variant, self._search(variant), self._stops_at, self._search))
+
+    def look_beyond_lassos(self) -> None:
+        """If an unconfirmed lasso has ended the search early, look for runs of the other properties."""
+        lassos = set(filter(self._is_lasso, self._missing()))
+        if lassos and self._latest.end is SearchEnd.FOUND:
+            self.take_runs_from(self._system.without_checking(lassos))
 
     def result(self) -> Exploration:
         """Return the latest search for all properties, with what the others have added."""
@@ -152,6 +166,7 @@ class _Searches:
         diverging = with_diverging_time(searched.without_checking(self._violations))
         found = self._search(diverging)
         self._confirm(diverging, found)
+        self._is_too_large = found.end in {SearchEnd.MAX_STATES, SearchEnd.MAX_MEMORY, SearchEnd.TIMEOUT}
         self._proved |= {prop.name for prop in diverging.properties if found.outcomes[prop.name] is Outcome.HOLDS}
         may_starve = self._missing() & self._unfair.keys() and any(map(takes_message_with_times, searched.rules))
         if may_starve and not self._must_stop():
@@ -183,7 +198,7 @@ class _Searches:
 
     def _doubt(self, name: str) -> str:
         if self._is_lasso(name):
-            return self._unfair.get(name, _NO_PERIOD)
+            return self._unfair.get(name, _TOO_LARGE if self._is_too_large else _NO_PERIOD)
         assert self._system.timing is not None
         durations = self._system.timing.durations
         if not durations.monotonic.isdisjoint(durations.drift):

@@ -90,7 +90,7 @@ def _follow(
         assert state is not None, "only the last step fails"
         possible = numbered_transitions(system, wanted.rule, state)
         taken = next((step for step in possible if choices(step) == choices(wanted)), None)
-        if taken is None:
+        if taken is None or (taken.failed is None) != (wanted.failed is None):
             raise _NoSuchRun
         state = taken.successor
         # In a larger zone, comparisons that are impossible in real time may lead to the same successor.

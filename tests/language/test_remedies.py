@@ -1,7 +1,5 @@
 """A diagnostic names what to write, and offers nothing that means something else or is refused in turn."""
 
-import re
-
 import pytest
 
 from dscheck.base.options import CheckOptions
@@ -46,12 +44,6 @@ def test_a_quorum_that_cannot_be_persistent_is_told_to_count(kept, rest, member)
 
 def test_a_spec_with_a_physical_clock_is_not_told_to_ignore_time():
     assert "timed" not in error_of(spec("network: delay 0..5", member="clock physical", kept=" kept")).help
-
-
-def test_the_remedy_for_liveness_with_clocks_is_a_valid_invariant():
-    error = error_of(spec("eventually all_done: forall p in Node: p.done", member="clock physical"))
-    invariant = re.search(r"`(invariant .*?)`", error.help)[1]
-    assert check_text(spec(invariant, member="clock physical"), CheckOptions()).ok
 
 
 @pytest.mark.parametrize("block", OPTIONS)

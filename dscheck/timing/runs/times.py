@@ -8,7 +8,7 @@ from math import ceil, floor
 
 from dscheck.base.internal_errors import NotConfirmed
 from dscheck.model.system import Property, System, TimeLimit
-from dscheck.semantics.replay import Run, Schedule, replay
+from dscheck.semantics.replay import Run, Schedule, replay, replay_from
 from dscheck.timing.formulas import Formula, atoms_of, compare, holds
 from dscheck.timing.polynomial import Polynomial, number, scale, unknown, value_at
 from dscheck.timing.runs.confirm import Times, confirm
@@ -60,8 +60,11 @@ def unrolled(system: System, lasso: Schedule, begins: int) -> Iterator[TimedRun]
     cycle = lasso.steps[begins:]
     assert system.timing is not None
     copies = 2 if system.timing.clocks else 1  # of the period; see `Readings.repetition`
+    run = replay(system, replace(lasso, steps=lasso.steps[:begins]))
     for rounds in _ROUNDS_WITH_CLOCKS if system.timing.clocks else _ROUNDS:
-        timed = timed_run(system, replay(system, replace(lasso, steps=lasso.steps[:begins] + cycle * rounds)))
+        remaining = (cycle * rounds)[len(run.steps) - begins :]
+        run = replace(run, steps=run.steps + replay_from(system, run.states[-1], remaining).steps)
+        timed = timed_run(system, run)
         for period in range(1, rounds // copies + 1):
             yield replace(timed, repeats_from=timed.last - period * len(cycle))
 
@@ -107,6 +110,8 @@ def _solution(constraints: RunConstraints, *, rounded: bool) -> Mapping[str, Fra
     values |= {now_name(clock, instant): nominal[instant] for clock, instant, _ in constraints.clocks.errors()}
     if all(holds(formula, values) for formula in formulas):
         return values
+    if constraints.run.repeats_from is not None and solver_of(constraints.repetition()).check() is None:
+        return None  # Most cycles that stop time are refuted without the steps before them.
     solver = solver_of(formulas)
     model = solver.check()
     if model is None:

@@ -1,0 +1,119 @@
+"""Liveness, deadlines and polling with clocks."""
+
+import pytest
+
+from dscheck.base.options import CheckOptions, Limits
+from dscheck.pipeline import check_text, generous_deadlines
+from dscheck.results.verdict import Outcome
+from tests.support.fixtures.manual import ROOT
+from tests.support.generators.protocols.clock_cycles import cyclic_protocol, spec_with
+from tests.support.oracles.clock_liveness import compare_many
+
+CASES = {path.stem: path.read_text("utf-8") for path in sorted((ROOT / "tests" / "cases" / "clocks").glob("*.dsc"))}
+UNFAIR = ("stamped_oldest", "strong")
+
+
+def first_check(text, **options):
+    return check_text(text.partition("\ncheck ")[0] + "\n", CheckOptions(**options)).checks[0]
+
+
+@pytest.mark.parametrize("case", [case for case in CASES if case not in UNFAIR])
+def test_expectations_are_met(case):
+    checks = check_text(CASES[case], CheckOptions(limits=Limits(max_states=50_000))).checks
+    assert {check.met for check in checks} == {True}
+
+
+@pytest.mark.parametrize("case", UNFAIR)
+def test_unfair_cycle_is_not_reported(case):
+    assert first_check(CASES[case]).outcome is Outcome.UNKNOWN
+
+
+def test_liveness_is_unknown_if_the_search_for_diverging_time_is_cut_short():
+    assert first_check(CASES["retry_until"], limits=Limits(max_states=12), reduce="none").outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.parametrize(
+    "claim",
+    [
+        "eventually p: Generator.issued",
+        "progress p: Generator.fresh ~> Generator.issued",
+        "eventually always p: not Generator.looked",
+        "progress p: eventually Generator.issued",
+    ],
+)
+def test_real_cycle_is_found_behind_one_that_stops_time(claim):
+    text = f"""
+protocol Behind
+process Generator:
+    clock physical
+    var last: time = 0
+    var stage: 0..3 = 0
+    var fresh: bool = true
+    var looked: bool = false
+    var issued: bool = false
+    fair action look when not issued:
+        fresh = false, looked = not looked
+        if now > last and stage < 3:
+            stage += 1, last = now
+{claim}
+"""
+    assert first_check(text).outcome is Outcome.VIOLATED
+
+
+LATE_BUG = """
+protocol LateBug
+process Node:
+    var ticks: 0..30 = 0
+    var odd: bool = false
+    timer tick = 1
+    on start:
+        start tick
+    on timeout tick:
+        ticks = min(ticks + 1, 30), odd = not odd
+        start tick
+"""
+
+
+@pytest.mark.parametrize("budget", [5, 5_000])
+@pytest.mark.parametrize(
+    ("claims", "outcome"),
+    [
+        ("always eventually p: Node.odd", Outcome.HOLDS),
+        ("eventually p: Node.ticks == 20", Outcome.HOLDS),
+        ("always eventually p: Node.ticks < 30", Outcome.VIOLATED),
+        ("eventually always p: Node.odd", Outcome.VIOLATED),
+        ("always eventually p: Node.odd\ninvariant q: Node.ticks < 30", Outcome.VIOLATED),
+        ("always eventually p: 30 / (30 - Node.ticks) > 0", Outcome.VIOLATED),
+    ],
+)
+def test_generous_deadline_keeps_the_verdict(claims, outcome, budget, monkeypatch):
+    monkeypatch.setattr(generous_deadlines, "LARGE", 2)
+    monkeypatch.setattr(generous_deadlines, "BUDGET", budget)
+    assert first_check(LATE_BUG + claims).outcome is outcome
+
+
+def test_generous_deadline_keeps_the_warning_about_vacuity(monkeypatch):
+    text = f"{LATE_BUG}progress p: Node.ticks == 1 and not Node.odd ~> Node.ticks == 0"
+    warnings = first_check(text).warnings
+    monkeypatch.setattr(generous_deadlines, "LARGE", 2)
+    assert warnings
+    assert first_check(text).warnings == warnings
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    "first_seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(20, 1000, 20))]
+)
+def test_liveness_and_deadlines_agree_with_brute_force(first_seed):
+    counts = compare_many(20, first_seed)
+    assert counts["liveness unknown"] + counts["deadline unknown"] <= 2
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(40))
+def test_engines_and_generous_deadlines_agree_on_liveness(seed, monkeypatch):
+    protocol, claims = cyclic_protocol(seed)
+    text = spec_with(protocol, {"live": claims["live"]})
+    outcome = first_check(text, engine="reference").outcome
+    monkeypatch.setattr(generous_deadlines, "LARGE", 1)
+    assert first_check(text).outcome is outcome
