@@ -7,7 +7,6 @@ from dscheck.base.time_units import time_text
 from dscheck.explanations.real_time import amount_text, instant_text
 from dscheck.results.counterexample import Reason
 from dscheck.semantics.replay import Run
-from dscheck.semantics.step import Transition
 from dscheck.timing.formulas import compare
 from dscheck.timing.polynomial import number, scale, unknown, value_at
 from dscheck.timing.runs.confirm import Times
@@ -43,9 +42,7 @@ def explain_skew(run: Run, times: Times, start: int) -> Skew:
         (key, compare(scale(error, side), sign, number(amount))) for key, (*_, error, side) in sides.items()
     )
     # A clock never goes back, so its readings in the steps of other processes often explain just as much, but badly.
-    own = [
-        key for key, (clock, at, *_) in sides.items() if at <= start or _reads(times, run.steps[at - start - 1], clock)
-    ]
+    own = [key for key, (clock, at, *_) in sides.items() if _reads(times, run, at - start, clock)]
     because = []
     needed = set()
     for key in minimal_core(solver, sides if solver.is_satisfiable(own) else own)[:_MAX_ERRORS]:
@@ -54,13 +51,19 @@ def explain_skew(run: Run, times: Times, start: int) -> Skew:
         ahead = value_at(error, times.values)
         skew = f"{time_text(abs(ahead), unit)} {'ahead' if ahead > 0 else 'behind'}" if ahead else "real time"
         owner, shown = times.run.system.process_name(*clock), time_text(times.real[instant] + ahead, unit)
-        because.append(Reason(f"at {instant_text(instant, start)}, {owner} reads {shown}, which is {skew}", ""))
+        place = instant_text(instant, start)
+        if instant - start > len(run.steps):
+            place = "the end" if times.run.repeats_from is None else f"{place}, in a later round"
+        because.append(Reason(f"at {place}, {owner} reads {shown}, which is {skew}", ""))
     bound = f"{'at least' if least.attained else 'more than'} {amount_text(amount, unit)}"
     reason = Reason(f"possible only if a clock can be off by {bound}", "", tuple(because))
     return Skew((reason,), frozenset(needed))
 
 
-def _reads(times: Times, step: Transition, clock: Clock) -> bool:
-    """Return whether a step can use the reading of a clock."""
+def _reads(times: Times, run: Run, position: int, clock: Clock) -> bool:
+    """Return whether the step at a 1-based position can use the reading of a clock. One outside the run may."""
+    if not 1 <= position <= len(run.steps):
+        return True
+    step = run.steps[position - 1]
     rule = times.run.system.rules[step.rule]
     return rule.kind == "observation" or (rule.process == clock[0] and step.bindings[0].value == clock[1])

@@ -31,12 +31,12 @@ from dscheck.results.times_with_units import with_unit
 from dscheck.search.exploration import Loop
 from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.explain import explain_formula
-from dscheck.semantics.fairness import is_fair_cycle, passed_over
+from dscheck.semantics.fairness import is_fair_cycle, passed_over, starved_message
 from dscheck.semantics.moves import numbered_transitions
 from dscheck.semantics.replay import Run
 from dscheck.semantics.step import Transition, initial_states
 from dscheck.timing.runs.history import extended, timed_run
-from dscheck.timing.runs.times import last_gap
+from dscheck.timing.runs.times import can_repeat, last_gap
 from dscheck.verdicts.counterexamples import explain_bound
 from dscheck.verdicts.link_formats import LinkFormats
 from dscheck.verdicts.scenarios.replay import runs_before
@@ -358,7 +358,11 @@ def is_lasso(system: System, run: Run, begins: int) -> bool:
     has_failed = len(run.states) == len(run.steps)
     cycle = run.states[begins:], run.steps[begins:]
     is_fair = begins <= len(run.steps) and not has_failed and is_fair_cycle(system, *cycle)
-    return is_fair and (system.timing is None or passed_over(system, *cycle) is None)
+    if not is_fair or system.timing is None:
+        return is_fair
+    if passed_over(system, *cycle) or starved_message(system, *cycle):
+        return False
+    return not system.timing.clocks or begins == len(run.steps) or can_repeat(system, run, begins)
 
 
 def violation_of(

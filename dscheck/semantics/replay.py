@@ -10,6 +10,7 @@ from typing import NamedTuple
 
 from dscheck.base.internal_errors import NotConfirmed
 from dscheck.base.record import record
+from dscheck.model.domains import holds_stamps
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
 from dscheck.semantics.evaluate import Failed
@@ -111,7 +112,7 @@ def replay_from(
 
 
 def _confirms(system: System, state: State, transition: Transition, wanted: ScheduledStep) -> bool:
-    if wanted.bindings is not None and transition.bindings != wanted.bindings:
+    if wanted.bindings is not None and _unstamped(transition.bindings) != _unstamped(wanted.bindings):
         return False
     if transition.failed is not None or wanted.failed is not None:
         return (
@@ -124,6 +125,11 @@ def _confirms(system: System, state: State, transition: Transition, wanted: Sche
     if wanted.obligations is not None and _takes(system, state, transition) != wanted.obligations:
         return False
     return transition.successor is not None and normalise(layout_of(system), transition.successor) == wanted.successor
+
+
+def _unstamped(bindings: Sequence[Binding]) -> list[Binding]:
+    """Omit the values with logical timestamps, which grow with each round of a cycle. The successor shows them."""
+    return [one for one in bindings if not holds_stamps(one.domain)]
 
 
 def _takes(system: System, state: State, transition: Transition) -> frozenset[Identity]:

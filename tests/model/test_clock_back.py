@@ -41,7 +41,7 @@ def checked(text, settings):
         ("last_writer_wins", "N = 1, GAP", 495, "none_lost"),
         ("commit_wait", "N = 1, WAIT", 14_001, "external"),
         ("clock_ids", "only = {in_order}, WAIT", 500, "in_order"),
-        ("lock_row", "MARGIN", 500, "one_holder"),
+        ("lock_row", "only = {one_holder}, MARGIN", 500, "one_holder"),
         (None, "LEAD", 10, "near"),
     ],
 )

@@ -3,10 +3,14 @@
 import pytest
 
 from dscheck.base.options import CheckOptions, Limits
+from dscheck.engines.strategy import explore_system
+from dscheck.explorer.position import is_lasso
 from dscheck.pipeline import check_text, generous_deadlines
 from dscheck.results.verdict import Outcome
+from dscheck.semantics.replay import replay
 from tests.support.fixtures.manual import ROOT
 from tests.support.generators.protocols.clock_cycles import cyclic_protocol, spec_with
+from tests.support.oracles.agreement import system_of
 from tests.support.oracles.clock_liveness import compare_many
 
 CASES = {path.stem: path.read_text("utf-8") for path in sorted((ROOT / "tests" / "cases" / "clocks").glob("*.dsc"))}
@@ -58,6 +62,15 @@ process Generator:
 {claim}
 """
     assert first_check(text).outcome is Outcome.VIOLATED
+
+
+@pytest.mark.parametrize(
+    ("case", "is_real"), [("spin", False), ("stamped_oldest", False), ("alternating_versions", True)]
+)
+def test_explorer_accepts_only_cycles_that_can_repeat(case, is_real):
+    system = system_of(CASES[case])
+    (lasso,) = explore_system(system).violations.values()
+    assert is_lasso(system, replay(system, lasso.schedule), lasso.loop.begins) == is_real
 
 
 LATE_BUG = """

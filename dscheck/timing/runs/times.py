@@ -7,8 +7,10 @@ from fractions import Fraction
 from math import ceil, floor
 
 from dscheck.base.internal_errors import NotConfirmed
+from dscheck.model.layout import layout_of
 from dscheck.model.system import Property, System, TimeLimit
-from dscheck.semantics.replay import Run, Schedule, replay, replay_from
+from dscheck.semantics.normalise import normalise
+from dscheck.semantics.replay import Run, Schedule, ScheduledStep, replay, replay_from
 from dscheck.timing.formulas import Formula, atoms_of, compare, holds
 from dscheck.timing.polynomial import Polynomial, number, scale, unknown, value_at
 from dscheck.timing.runs.confirm import Times, confirm
@@ -67,6 +69,16 @@ def unrolled(system: System, lasso: Schedule, begins: int) -> Iterator[TimedRun]
         timed = timed_run(system, run)
         for period in range(1, rounds // copies + 1):
             yield replace(timed, repeats_from=timed.last - period * len(cycle))
+
+
+def can_repeat(system: System, run: Run, begins: int) -> bool:
+    """Return whether there are times with which the steps after the first `begins` repeat forever."""
+    initial, *successors = (normalise(layout_of(system), state) for state in run.states)
+    steps = (
+        ScheduledStep(step.rule, successor, bindings=step.bindings)
+        for step, successor in zip(run.steps, successors, strict=True)
+    )
+    return times_of(unrolled(system, Schedule(initial, tuple(steps)), begins)) is not None
 
 
 def times_of(runs: Iterable[TimedRun], *, rounded: bool = False) -> Times | None:

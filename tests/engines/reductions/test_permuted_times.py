@@ -14,7 +14,7 @@ from tests.support.generators.protocols.clocks import symmetric_spec_of
 from tests.support.oracles.agreement import system_of
 from tests.support.oracles.unreduced_search import lengths
 
-LOCK = (ROOT / "specs" / "lock_row.dsc").read_text("utf-8").partition("\ncheck ")[0]
+LOCK = (ROOT / "specs" / "lock_row.dsc").read_text("utf-8").partition("\nprogress ")[0] + "\nfinal: true"
 
 # The quantifier fails only if it meets the process without a time first.
 PARTIAL = """protocol Partial
