@@ -11,10 +11,12 @@ delivery whose id no send has may consume any message that is `kept` or was not 
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.host.interpreter import gc_paused
+from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, System
 from dscheck.semantics.step import initial_states
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
@@ -35,6 +37,7 @@ from dscheck.traces.conformance.coverage import (
 from dscheck.traces.conformance.endings.check import MAX_NOTE_STEPS, EndCheck
 from dscheck.traces.conformance.endings.ending import FINAL, Ending, final_of
 from dscheck.traces.conformance.endings.recordable import Recordable
+from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.event_classes import EventClasses, flat_value
 from dscheck.traces.conformance.event_translation import EventTranslator
 from dscheck.traces.conformance.explanation import NAME, rejected
@@ -376,7 +379,7 @@ def _validate_steps(
         return replace(rejected("initial", reason), counts=counts)
     properties = Properties(system if problem.invariants else replace(system, properties=()))
     moves = Moves(problem.steps, matcher, hidden, grouped, sends_only=problem.sends_only, habits=problem.habits)
-    end_check = _end_check(problem, grouped, moves, properties)
+    end_check = _end_check(problem, grouped, moves, properties, initial)
     finding = Validation(trace, grouped, moves, properties, initial, problem.effort, end_check).run()
     finding = replace(finding, counts={**counts, **finding.counts})
     if finding.outcome is TraceOutcome.REJECTED and grouped.detached:
@@ -406,7 +409,9 @@ def _validate_steps(
     return accepted(NAME, tested, *of_search, *assumptions, counts=finding.counts, data=data)
 
 
-def _end_check(problem: _Problem, grouped: GroupedSteps, moves: Moves, properties: Properties) -> EndCheck | None:
+def _end_check(
+    problem: _Problem, grouped: GroupedSteps, moves: Moves, properties: Properties, initial: list[State]
+) -> EndCheck | None:
     ending = problem.ending
     final = final_of(moves.steps.system)
     if ending is None or final is None:
@@ -416,7 +421,8 @@ def _end_check(problem: _Problem, grouped: GroupedSteps, moves: Moves, propertie
     recordable = Recordable(moves.matcher, grouped.steps.values(), ending.declarations, problem.words, problem.ignored)
     if problem.sends_only:
         recordable.skip_deliveries()
-    return EndCheck(moves, grouped, properties, final, recordable, is_finished=ending.is_finished)
+    settling = partial(Settling, moves, final, recordable, properties)
+    return EndCheck(grouped, initial, settling, is_finished=ending.is_finished)
 
 
 def _undeclared_sender(

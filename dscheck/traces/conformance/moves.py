@@ -128,11 +128,6 @@ class Moves:
         parts = (state, unrecorded, tags, votes, ledger)
         return self._configurations.setdefault(parts, Configuration(*parts))
 
-    @property
-    def comparisons(self) -> int:
-        """How often a recorded step has been compared with the spec. It measures the work that no cache has saved."""
-        return len(self._matches)
-
     # Initial configurations
 
     def initial(self, states: list[State], senders: Collection[Actor]) -> list[Configuration]:

@@ -43,7 +43,16 @@ from dscheck.traces.conformance.step_order import StepOrder, all_interleavings, 
 from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
-from dscheck.traces.finding import PRESUMED_DOWN, UNPRINTED, TraceFinding, TraceOutcome, accepted, unconfirmed, unknown
+from dscheck.traces.finding import (
+    PRESUMED_DOWN,
+    STUCK,
+    UNPRINTED,
+    TraceFinding,
+    TraceOutcome,
+    accepted,
+    unconfirmed,
+    unknown,
+)
 
 TOO_MANY = "too many"
 _RECORD_MORE = "Record more variables, events or message ids."
@@ -132,6 +141,8 @@ class Validation:
             return finding
         if UNPRINTED in finding.data:  # The caller hides those steps and starts again.
             return finding
+        if finding.kind == STUCK and self._end_check and self._end_check.is_stuck_in_any_order():
+            return _with_basis(finding, by_timestamps=False)
         certain = self._in_order(certain_order(trace))
         if certain.outcome is TraceOutcome.REJECTED:
             return certain
@@ -223,17 +234,17 @@ class Validation:
         search = ConformanceSearch(self._moves, order, self._properties, self._overtaken, self._crash_sensitive)
         end_check = self._end_check
         if end_check is not None:
-            search = replace(search, goal=end_check.goal(order))
+            search = end_check.with_goal(search)
         try:
             found = search.run(self._initial, self._limit)
         except SearchLimitExceeded as limit:
             problem = f"The search explored more than {limit} candidate executions without a result."
             undecided = unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, problem, _RECORD_MORE))
-            return end_check.at_limit(search, undecided) if end_check else undecided
+            return end_check.after_stop(undecided) if end_check else undecided
         if found.steps < order.length:
             finding = explain_rejection(self._trace, search, found)
         elif end_check and found.misses_goal:
-            finding = violation_finding(self._trace, search, found) or end_check.rejection(search, found.furthest)
+            finding = violation_finding(self._trace, search, found) or end_check.rejection()
         else:
             self._matched = found.furthest[0]
             finding = violation_finding(self._trace, search, found) or _acceptance(search, found)

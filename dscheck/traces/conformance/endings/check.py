@@ -2,79 +2,99 @@
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
-from dscheck.model.system import Property
+from dscheck.model.layout import State
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.conformance.endings.ending import FINAL
 from dscheck.traces.conformance.endings.explanation import OPEN, StuckRun, closest_end
-from dscheck.traces.conformance.endings.goal import Budget, FinalGoal
-from dscheck.traces.conformance.endings.recordable import Recordable
+from dscheck.traces.conformance.endings.goal import FinalGoal
+from dscheck.traces.conformance.endings.local_runs import LocalRuns
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.grouping import GroupedSteps
-from dscheck.traces.conformance.moves import Moves
-from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
-from dscheck.traces.conformance.step_order import StepOrder
 from dscheck.traces.conformance.steps import Process
 from dscheck.traces.finding import PRESUMED_DOWN, STUCK, TraceFinding, TraceOutcome, assuming, unconfirmed
 
-# The budget for the note on a run that may have been stopped.
-MAX_NOTE_STEPS = 2_500
-_MAX_NOTE_STATES = 5_000
-_MAX_NOTE_COMPARISONS = 500
-_MAX_NOTE_SETTLING = 300
 
-_MAX_SETTLING = 20_000
+class _Limits(NamedTuple):
+    settling: int  # states after the last event
+    local: int  # configurations of single processes
+
+
+_FOR_VERDICT = _Limits(settling=20_000, local=30_000)
+_FOR_NOTE = _Limits(settling=300, local=500)
+MAX_NOTE_STEPS = 1_000  # A longer trace gets no note.
+_MAX_NOTE_STATES = 2_000
+_STATES_BEFORE_PROOF = 200  # after the first invalid end; most ambiguities that matter are in the last events
 
 
 class EndCheck:
     """Gives the searches of one validation their goal, and explains why they miss it."""
 
     def __init__(
-        self,
-        moves: Moves,
-        grouped: GroupedSteps,
-        properties: Properties,
-        final: Property,
-        recordable: Recordable,
-        *,
-        is_finished: bool,
+        self, grouped: GroupedSteps, initial: list[State], settling: Callable[[int], Settling], *, is_finished: bool
     ) -> None:
-        self._moves = moves
+        """Prepare the check. `settling` takes its limit of states."""
         self._grouped = grouped
+        self._initial = initial
         self._is_finished = is_finished
-        max_states = _MAX_SETTLING if is_finished else _MAX_NOTE_SETTLING
-        self._settling = Settling(moves, final, recordable, properties, max_states)
-        self._budget: Budget | None = None
+        self._has_goal = is_finished
+        self._limits = _FOR_VERDICT if is_finished else _FOR_NOTE
+        self._settling = settling(self._limits.settling)
         self._presumed: Collection[Process] = ()
-
-    @property
-    def _has_goal(self) -> bool:
-        return self._is_finished or self._budget is not None
+        self._search: ConformanceSearch  # the latest one
+        self._ends: Sequence[Explanation] = ()  # its explanations of the whole trace
+        self._states = 0
+        self._states_after_end = 0
+        self._is_proved: bool | None = None
 
     @property
     def watched(self) -> frozenset[str]:
         """The variables whose accesses the searches must try in all orders."""
         return self._settling.ghosts if self._has_goal else frozenset()
 
-    def goal(self, order: StepOrder) -> FinalGoal | None:
-        """Return the goal for a search, or None if any end will do."""
+    def with_goal(self, search: ConformanceSearch) -> ConformanceSearch:
+        """Return the next search with its goal, if it needs one."""
+        self._search = search
         if not self._has_goal:
-            return None
-        return FinalGoal(self._moves, order, self._settling, self._presumed, self._budget)
+            return search
+        goal = FinalGoal(search.moves, search.step_order, self._settling, self._presumed, self._visit)
+        self._ends = goal.ends
+        return replace(search, goal=goal)
 
-    def rejection(self, search: ConformanceSearch, ends: Sequence[Explanation]) -> TraceFinding:
-        """Explain why none of the explanations of a whole trace meets the goal."""
-        return StuckRun(search, self._grouped, self._settling, closest_end(self._settling, ends)).rejection()
+    def _visit(self) -> None:
+        self._states += 1
+        self._states_after_end += bool(self._ends)
+        is_over_budget = not self._is_finished and self._states > _MAX_NOTE_STATES
+        if is_over_budget or (self._states_after_end > _STATES_BEFORE_PROOF and self.is_stuck_in_any_order()):
+            raise SearchLimitExceeded(f"{self._states:,}")
 
-    def at_limit(self, search: ConformanceSearch, undecided: TraceFinding) -> TraceFinding:
-        """Add to the result of a search that has exceeded its limit the invalid end that it found first."""
-        end = search.goal.first_end if isinstance(search.goal, FinalGoal) else None
-        if end is None or not self._is_finished:
+    def is_stuck_in_any_order(self) -> bool:
+        """Return whether the latest search has matched the trace, and the processes alone show that no end is valid."""
+        if not self._ends or self._presumed:
+            return False
+        if self._is_proved is None:
+            end = self._ends[0]
+            has_violation = any(one.violation for one in end.path())  # The searches report that instead.
+            local = LocalRuns(self._search, self._grouped.steps, self._settling, end, self._limits.local)
+            self._is_proved = not has_violation and local.all_end_badly(self._initial)
+        return self._is_proved
+
+    def rejection(self) -> TraceFinding:
+        """Explain why none of the explanations that the latest search has found meets the goal."""
+        end = closest_end(self._settling, self._ends)
+        finding = StuckRun(self._search, self._grouped, self._settling, end).rejection()
+        return replace(finding, counts={"explained": len(self._grouped.steps), "explanations": len(self._ends)})
+
+    def after_stop(self, undecided: TraceFinding) -> TraceFinding:
+        """Return the result of a search that was stopped by a limit, or by the proof that it cannot succeed."""
+        if self.is_stuck_in_any_order():
+            return self.rejection()
+        if not self._ends or not self._is_finished:
             return undecided
         problem = "The run is stuck in the explanations that were checked, but there are too many to check all."
-        doubt = Doubt(Cause.UNFINISHED, problem, undecided.remedy)
-        return unconfirmed(self.rejection(search, [end]), undecided.kind, doubt)
+        return unconfirmed(self.rejection(), undecided.kind, Doubt(Cause.UNFINISHED, problem, undecided.remedy))
 
     def reviewed(self, accepted: TraceFinding, end: Explanation, repeat: Callable[[], TraceFinding]) -> TraceFinding:
         """Add to an acceptance what is known of its end.
@@ -91,7 +111,7 @@ class EndCheck:
                 return accepted
         except SearchLimitExceeded:
             return accepted
-        self._budget = Budget(self._moves, states=_MAX_NOTE_STATES, comparisons=_MAX_NOTE_COMPARISONS)
+        self._has_goal = True
         finding = repeat()
         if finding.outcome is not TraceOutcome.REJECTED or finding.kind != STUCK:
             return accepted
@@ -101,11 +121,15 @@ class EndCheck:
 
     def _may_invent_steps(self) -> bool:
         """Return whether an execution without the goal may have hidden steps that the goal forbids."""
-        rules = self._moves.steps.system.rules
-        return any(rules[at].process and rules[at].kind != "discard" for at in self._moves.hidden)
+        rules = self._search.moves.steps.system.rules
+        return any(rules[at].process and rules[at].kind != "discard" for at in self._search.moves.hidden)
 
     def _processes_named(self, nodes: Collection[str]) -> list[Process]:
-        actors = self._moves.matcher.names.actors
-        system = self._moves.steps.system
+        actors = self._search.moves.matcher.names.actors
+        system = self._search.moves.steps.system
         named = {actors.get(node) for node in nodes}
-        return [one for one in self._moves.steps.actors if one and (one in named or system.process_name(*one) in nodes)]
+        return [
+            one
+            for one in self._search.moves.steps.actors
+            if one and (one in named or system.process_name(*one) in nodes)
+        ]

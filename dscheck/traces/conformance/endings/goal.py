@@ -5,32 +5,16 @@ like those at the end. Otherwise an invented delivery could repair a split brain
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Hashable
+from collections.abc import Callable, Collection, Hashable
 from functools import cached_property, partial
 
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.constraints import SentMessage
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.moves import Moves, StepFilter
-from dscheck.traces.conformance.search import Explanation, SearchLimitExceeded
+from dscheck.traces.conformance.search import Explanation
 from dscheck.traces.conformance.step_order import Cut, StepOrder
 from dscheck.traces.conformance.steps import Actor, Process
-
-
-class Budget:
-    """Limits the searches that follow an acceptance. They repeat its comparisons from the cache, at little cost."""
-
-    def __init__(self, moves: Moves, *, states: int, comparisons: int) -> None:
-        self._moves = moves
-        self._max_states = states
-        self._max_comparisons = moves.comparisons + comparisons
-        self._states = 0
-
-    def spend(self) -> None:
-        """Count one search state. Raises `SearchLimitExceeded` beyond either limit."""
-        self._states += 1
-        if self._states > self._max_states or self._moves.comparisons > self._max_comparisons:
-            raise SearchLimitExceeded(f"{self._states - 1:,}")
 
 
 class FinalGoal:
@@ -38,29 +22,34 @@ class FinalGoal:
 
     Args:
         presumed: the processes that crash after their last event, although no event says so.
+        on_visit: is called for each search state, and may stop the search.
 
     Attributes:
-        first_end: the first explanation of the whole trace.
+        ends: the explanations of the whole trace so far.
     """
 
     def __init__(
-        self, moves: Moves, order: StepOrder, settling: Settling, presumed: Collection[Process], budget: Budget | None
+        self,
+        moves: Moves,
+        order: StepOrder,
+        settling: Settling,
+        presumed: Collection[Process],
+        on_visit: Callable[[], None],
     ) -> None:
-        self.first_end: Explanation | None = None
+        self.ends: list[Explanation] = []
         self._rules = moves.steps.system.rules
         self._order = order
         self._settling = settling
         self._presumed = presumed
-        self._budget = budget
+        self._on_visit = on_visit
 
     def visit(self) -> None:
-        """Charge one search state to the budget."""
-        if self._budget is not None:
-            self._budget.spend()
+        """Account for one search state."""
+        self._on_visit()
 
     def is_met(self, end: Explanation) -> bool:
         """Return whether the run can have come to rest after an explanation of the whole trace."""
-        self.first_end = self.first_end or end
+        self.ends.append(end)
         return self._settling.settles(end.configuration, self._presumed)
 
     def step_filter(self, source: Explanation) -> StepFilter:
