@@ -3,6 +3,7 @@
 //
 //	go run ledger.go > fixed.log
 //	go run ledger.go -bug > buggy.log
+//	go run ledger.go -hang > stuck.log
 package main
 
 import (
@@ -18,6 +19,7 @@ import (
 const sites, turns = 3, 2
 
 var bug = flag.Bool("bug", false, "compare a request with the current clock, not with the site's own ticket")
+var hang = flag.Bool("hang", false, "wait for a reply from every site, including this one")
 
 var sockets [sites]net.PacketConn
 
@@ -94,7 +96,11 @@ func (s *site) request() {
 }
 
 func (s *site) open() {
-	for range sites - 1 {
+	awaited := sites - 1
+	if *hang {
+		awaited = sites
+	}
+	for range awaited {
 		<-s.replies
 	}
 	s.Lock()
@@ -139,5 +145,6 @@ func main() {
 			}
 		}()
 	}
+	time.AfterFunc(3*time.Second, func() { os.Exit(1) })
 	running.Wait()
 }

@@ -111,6 +111,11 @@ class _Problem:
     ignored: Collection[str]
     ending: Ending | None
 
+    @property
+    def is_finished(self) -> bool:
+        """Whether the run came to rest."""
+        return self.ending is not None and self.ending.is_finished
+
 
 @gc_paused()
 def conforms(
@@ -197,10 +202,13 @@ def _without_events_of_other_checks(problem: _Problem, unread: Sequence[str]) ->
     if has_mark(header, REPLICATED_LOG) or has_mark(header, RECORDER):
         problem = _restricted(problem, lambda event: ENTRY not in event.other or concerns_spec(event))
     named = _restricted(problem, concerns_spec) if Fact.DECLARED in problem.trace.edges.facts else problem
+    has_bare_holds = any(event.holds is not None and not concerns_spec(event) for event in problem.distinct)
+    if named is not problem and has_bare_holds and not problem.is_finished:
+        named = replace(named, ending=None)  # The skipped events may be the steps that a note would call open.
     finding = _with_flat_fields(named, unread) if named.chosen else _NO_STEPS
     if named is problem or finding.outcome is not TraceOutcome.REJECTED:
         return finding
-    if not any(event.holds is not None and not concerns_spec(event) for event in problem.distinct):
+    if not has_bare_holds:
         return finding
     as_steps = _with_flat_fields(problem, unread)
     if as_steps.outcome is not TraceOutcome.REJECTED:
@@ -318,8 +326,7 @@ def _with_circumstances(problem: _Problem, grouped: GroupedSteps) -> GroupedStep
     """Tell each step of a program's log which processes may be down, and which Lamport clock it receives."""
     if problem.habits == NO_HABITS:
         return grouped
-    is_finished = problem.ending is not None and problem.ending.is_finished
-    absences = Absences(problem.trace, problem.steps.system, grouped.steps, is_finished=is_finished)
+    absences = Absences(problem.trace, problem.steps.system, grouped.steps, is_finished=problem.is_finished)
     send_of = matching_of(problem.trace).send_of
     clocks = problem.classes.column("lamport")
     steps = {}

@@ -45,7 +45,6 @@ from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import (
     PRESUMED_DOWN,
-    STUCK,
     UNPRINTED,
     TraceFinding,
     TraceOutcome,
@@ -78,12 +77,13 @@ class Validation:
         self._properties = properties
         self._initial = initial
         self._end_check = end_check
-        self._matched: Explanation | None = None  # the latest explanation of the whole trace
+        self._matched: Explanation | None = None  # the furthest explanation of the latest search
         self._limit = effort * (1 + len(grouped.steps) // 1_000)
         system = moves.steps.system
         up_flags = frozenset(one.name for one in system.variables if one.role == "up" and moves.silent_crashes)
         self._independence = Independence(system, grouped.steps, moves.hidden, grouped.links.is_certain)
-        if up_flags and not self._needs_order_of_crashes(up_flags):
+        self._are_crashes_settled = bool(up_flags) and not self._needs_order_of_crashes(up_flags)
+        if self._are_crashes_settled:
             self._independence = Independence(system, grouped.steps, moves.hidden, grouped.links.is_certain, up_flags)
         self._crash_sensitive = self._independence.accessing(up_flags | properties.watched) if up_flags else set()
         self._overtaken = overtaken_actions(trace, system, grouped.steps) if moves.habits.logs_sends_late else {}
@@ -141,7 +141,7 @@ class Validation:
             return finding
         if UNPRINTED in finding.data:  # The caller hides those steps and starts again.
             return finding
-        if finding.kind == STUCK and self._end_check and self._end_check.is_stuck_in_any_order():
+        if self._end_check and self._end_check.fails_in_any_order(self._matched):
             return _with_basis(finding, by_timestamps=False)
         certain = self._in_order(certain_order(trace))
         if certain.outcome is TraceOutcome.REJECTED:
@@ -234,19 +234,19 @@ class Validation:
         search = ConformanceSearch(self._moves, order, self._properties, self._overtaken, self._crash_sensitive)
         end_check = self._end_check
         if end_check is not None:
-            search = end_check.with_goal(search)
+            search = end_check.with_goal(search, are_crashes_dated=self._are_crashes_settled)
         try:
             found = search.run(self._initial, self._limit)
         except SearchLimitExceeded as limit:
             problem = f"The search explored more than {limit} candidate executions without a result."
             undecided = unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, problem, _RECORD_MORE))
             return end_check.after_stop(undecided) if end_check else undecided
+        self._matched = found.furthest[0]
         if found.steps < order.length:
             finding = explain_rejection(self._trace, search, found)
         elif end_check and found.misses_goal:
             finding = violation_finding(self._trace, search, found) or end_check.rejection()
         else:
-            self._matched = found.furthest[0]
             finding = violation_finding(self._trace, search, found) or _acceptance(search, found)
         return replace(finding, counts={"explained": found.steps, "explanations": found.widest})
 

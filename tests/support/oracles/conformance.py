@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 from dscheck.model.domains import List
 from dscheck.model.layout import layout_of
 from dscheck.model.values import as_json
-from dscheck.semantics.evaluate import evaluate, scope_of
+from dscheck.semantics.evaluate import StepFailed, evaluate, scope_of
 from dscheck.semantics.step import initial_states, transitions
 
 UNSEEN = {"loss", "duplicate", "discard"}
@@ -57,14 +57,27 @@ class Run(NamedTuple):
     unsent: frozenset = frozenset()
 
 
-def is_behaviour(trace, system, hidden=(), keeps=lambda before, after: True, *, skew=None):
+def is_behaviour(trace, system, hidden=(), keeps=lambda before, after: True, *, skew=None, finished=False):
     """Return whether some run of the system produces the events in some order that the trace allows.
 
     Args:
         keeps: whether a run may take a step from the one state to the other, or begin in it.
         skew: the error of each clock; None to ignore the timestamps.
+        finished: the run must end where `final` is true. After the last event it takes no fault, and after the last
+            event of a node, that node does not crash.
     """
-    return _Oracle(trace, replace(system, rules=(*system.rules, *system.receipts)), hidden, keeps, skew).search()
+    return _Oracle(trace, replace(system, rules=(*system.rules, *system.receipts)), hidden, keeps, skew).search(
+        finished
+    )
+
+
+def is_final(system, state):
+    """Return whether `final` is true in a state."""
+    (final,) = (one for one in system.properties if one.kind == "final")
+    try:
+        return bool(evaluate(final.condition, scope_of(system, state)))
+    except StepFailed:
+        return False
 
 
 def _predecessors(trace, skew):
@@ -114,7 +127,8 @@ class _Oracle:
         self.is_fifo = any(of.role == "channel" and isinstance(of.domain, List) for of in system.variables)
         self.transitions = {}
 
-    def search(self):
+    def search(self, finished):
+        self.finished = finished
         if self.is_cyclic or (self.is_fifo and _has_overtaking(self.trace)):
             return False
         todo = [
@@ -125,7 +139,7 @@ class _Oracle:
         seen = set(todo)
         while todo:
             run = todo.pop()
-            if len(run.done) == len(self.steps):
+            if len(run.done) == len(self.steps) and (not finished or is_final(self.system, run.state)):
                 return True
             for after in self.successors(run):
                 if after not in seen:
@@ -138,12 +152,19 @@ class _Oracle:
             steps = [one for step in transitions(self.system, run.state) for one in _with_last_vote(step)]
             self.transitions[run.state] = [s for s in steps if s.successor and self.keeps(run.state, s.successor)]
         for step in self.transitions[run.state]:
-            if self.system.rules[step.rule].name in self.hidden:
+            if self.system.rules[step.rule].name in self.hidden and self.may_hide(run, step):
                 yield from (after for after, _ in self.after(run, step, None))
         for number, events in self.steps.items():
             if number not in run.done and self.needs[number] <= run.done:
                 for after in self.matching(run, number, events):
                     yield after._replace(done=run.done | {number})
+
+    def may_hide(self, run, step):
+        rule = self.system.rules[step.rule]
+        if not (self.finished and rule.is_fault):
+            return True
+        later = {events[0].node for number, events in self.steps.items() if number not in run.done}
+        return self.node_of(step) in later if rule.kind == "crash" or rule.torn else bool(later)
 
     # Recorded steps
 

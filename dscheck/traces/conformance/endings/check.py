@@ -45,6 +45,7 @@ class EndCheck:
         self._presumed: Collection[Process] = ()
         self._search: ConformanceSearch  # the latest one
         self._ends: Sequence[Explanation] = ()  # its explanations of the whole trace
+        self._are_crashes_dated = False
         self._states = 0
         self._states_after_end = 0
         self._is_proved: bool | None = None
@@ -54,9 +55,10 @@ class EndCheck:
         """The variables whose accesses the searches must try in all orders."""
         return self._settling.ghosts if self._has_goal else frozenset()
 
-    def with_goal(self, search: ConformanceSearch) -> ConformanceSearch:
+    def with_goal(self, search: ConformanceSearch, *, are_crashes_dated: bool) -> ConformanceSearch:
         """Return the next search with its goal, if it needs one."""
         self._search = search
+        self._are_crashes_dated = are_crashes_dated
         if not self._has_goal:
             return search
         goal = FinalGoal(search.moves, search.step_order, self._settling, self._presumed, self._visit)
@@ -67,19 +69,35 @@ class EndCheck:
         self._states += 1
         self._states_after_end += bool(self._ends)
         is_over_budget = not self._is_finished and self._states > _MAX_NOTE_STATES
-        if is_over_budget or (self._states_after_end > _STATES_BEFORE_PROOF and self.is_stuck_in_any_order()):
+        if is_over_budget or (self._states_after_end > _STATES_BEFORE_PROOF and self._is_stuck_in_any_order()):
             raise SearchLimitExceeded(f"{self._states:,}")
 
-    def is_stuck_in_any_order(self) -> bool:
+    def _is_stuck_in_any_order(self) -> bool:
         """Return whether the latest search has matched the trace, and the processes alone show that no end is valid."""
         if not self._ends or self._presumed:
             return False
         if self._is_proved is None:
             end = self._ends[0]
             has_violation = any(one.violation for one in end.path())  # The searches report that instead.
-            local = LocalRuns(self._search, self._grouped.steps, self._settling, end, self._limits.local)
-            self._is_proved = not has_violation and local.all_end_badly(self._initial)
+            self._is_proved = not has_violation and self._fails_locally(end)
         return self._is_proved
+
+    def fails_in_any_order(self, furthest: Explanation | None) -> bool:
+        """Return whether the latest search, which has failed at an explanation, would fail in all interleavings."""
+        if self._ends:
+            return self._is_stuck_in_any_order()
+        return self._is_finished and furthest is not None and self._fails_locally(furthest)
+
+    def _fails_locally(self, furthest: Explanation) -> bool:
+        local = LocalRuns(
+            self._search,
+            self._grouped.steps,
+            self._settling,
+            furthest,
+            self._limits.local,
+            are_crashes_dated=self._are_crashes_dated,
+        )
+        return local.all_end_badly(self._initial)
 
     def rejection(self) -> TraceFinding:
         """Explain why none of the explanations that the latest search has found meets the goal."""
@@ -89,7 +107,7 @@ class EndCheck:
 
     def after_stop(self, undecided: TraceFinding) -> TraceFinding:
         """Return the result of a search that was stopped by a limit, or by the proof that it cannot succeed."""
-        if self.is_stuck_in_any_order():
+        if self._is_stuck_in_any_order():
             return self.rejection()
         if not self._ends or not self._is_finished:
             return undecided

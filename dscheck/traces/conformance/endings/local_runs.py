@@ -9,25 +9,27 @@ C. Flanagan, S. Qadeer: Thread-modular model checking. SPIN 2003.
 
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
-from functools import cache, partial
+from dataclasses import replace
+from functools import cache, cached_property, partial
 from itertools import chain, product
 from math import prod
 
 from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.domains import Value
 from dscheck.model.layout import State
+from dscheck.model.system import Rule
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.absences import fault_of, may_recover
 from dscheck.traces.conformance.constraints import Ends, RecordedStep
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
 from dscheck.traces.conformance.endings.settling import Settling
-from dscheck.traces.conformance.free_clocks import FreeClockSteps
 from dscheck.traces.conformance.independence import detects_crashes, shared_variables
 from dscheck.traces.conformance.moves import Configuration
 from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded
 from dscheck.traces.conformance.steps import Actor, Process, persistent_kinds
 
-_OWN_ROLES = ("variable", "timer", "up", "clock")
+_OWN_ROLES = ("variable", "timer", "up")
+_PLAIN_ROLES = (*_OWN_ROLES, "budget", "channel")  # With logical clocks, the sendable messages would be infinite.
 _MAX_WIDTH = 500  # configurations of one process after one event
 _MAX_COMBINATIONS = 5_000
 _MAX_FAULTY = 5  # processes whose crashes others can detect
@@ -40,8 +42,9 @@ class LocalRuns:
 
     Args:
         steps: the recorded steps in program order, by the index of their first event.
-        end: one explanation of the whole log.
+        end: an explanation of as much of the log as possible.
         max_work: how many configurations it may compute before it gives up.
+        are_crashes_dated: timestamps clearly order each crash with the steps that can detect it.
     """
 
     def __init__(
@@ -51,7 +54,10 @@ class LocalRuns:
         settling: Settling,
         end: Explanation,
         max_work: int,
+        *,
+        are_crashes_dated: bool,
     ) -> None:
+        self._are_crashes_dated = are_crashes_dated
         self._search = search
         self._moves = search.moves
         self._system = search.moves.steps.system
@@ -60,6 +66,7 @@ class LocalRuns:
         self._steps = steps
         self._settling = settling
         self._end = end
+        self._is_whole = sum(end.read) == len(steps)
         self._work_left = max_work
         self._sendable: defaultdict[Ends, set[Value]] = defaultdict(set)
         self._outdated = dict.fromkeys(filter(None, self._moves.steps.actors))  # These may receive further messages.
@@ -86,19 +93,16 @@ class LocalRuns:
                 ends[process] = self._last_states(process, roots)
         except SearchLimitExceeded:
             return False
-        return not all(ends.values()) or not self._may_satisfy_final(ends)
+        return not all(ends.values()) or (self._is_whole and not self._may_satisfy_final(ends))
 
     def _is_applicable(self) -> bool:
         """Return whether processes affect each other only through plain messages and recorded crashes."""
         system = self._system
         moves = self._moves
-        # Lamport clocks that tick at each delivery would make the sendable messages infinite.
-        roles = {"variable", "timer", "up", "budget", "channel"}
-        roles |= {"clock"} if isinstance(moves.steps, FreeClockSteps) else set()
-        is_plain = all(one.role in roles and not one.ghost for one in system.variables)
+        is_plain = all(one.role in _PLAIN_ROLES and not one.ghost for one in system.variables)
         if moves.pending is None or not is_plain or moves.steps.quorums or persistent_kinds(system):
             return False
-        if any(system.variable(name).role != "up" for name in shared_variables(system)):
+        if any(rule.kind != "timeout" for rule in self._shared_rules):
             return False
         hides_faults = any(system.rules[at].is_fault and system.rules[at].process for at in moves.hidden)
         if hides_faults or len(self._detectable) > _MAX_FAULTY:
@@ -106,6 +110,19 @@ class LocalRuns:
         nodes = {(step.first.event.node, step.actor) for step in self._steps.values()}
         has_one_node_each = len(nodes) == len({actor for _, actor in nodes})
         return has_one_node_each and all(map(self._is_local, self._steps.values()))
+
+    @cached_property
+    def _shared_rules(self) -> list[Rule]:
+        """The rules that depend on more of another process than whether it is up."""
+        system = self._system
+        up_flags = {one.name for one in system.variables if one.role == "up"}
+        return [one for one in system.rules if set(shared_variables(replace(system, rules=(one,)))) - up_flags]
+
+    @cached_property
+    def _shared_timers(self) -> list[int]:
+        """The slots of timers such as those `after silence`. The proof fails if one of them ever runs."""
+        names = {f"{rule.process}.{rule.about}" for rule in self._shared_rules}
+        return [at for at, (variable, _) in enumerate(self._slots) if variable.name in names]
 
     def _is_local(self, step: RecordedStep) -> bool:
         observed = (one for event in (step.first, *step.sends) for one in (*event.before, *event.after))
@@ -130,7 +147,10 @@ class LocalRuns:
             sources = (one for source in current for one in self._surroundings(process, source, step.rules, step))
             matched = {self._alone(process, after) for source in sources for after, _ in moves.matching(source, step)}
             current = {one for one in matched if not moves.pending.missing(one.unrecorded, process, index)}
+            current = {one for one in current if not self._detects_too_early(one.state, step)}
         current = _closure(current, partial(self._after_unrecorded, process, self._settling.rules, is_last=True))
+        if not self._is_whole:
+            return {one.state for one in current}
         # Every explanation ends with the same processes down, since all crashes are recorded.
         complete = (one for one in current if not self._settling.owed(self._in_state(one, self._end.state)))
         return {one.state for one in complete}
@@ -192,6 +212,12 @@ class LocalRuns:
             for slot, message in inputs:
                 yield self._in_state(view, _assigned(view.state, {slot: (message,)}))
 
+    def _detects_too_early(self, state: State, step: RecordedStep) -> bool:
+        if self._may_recover or not self._are_crashes_dated:
+            return False
+        down = {self._owner(slot) for slot in self._detectable if not state[slot]}
+        return not down <= {step.actor, *step.circumstances.absent}
+
     def _failure_views(self, process: Process, source: Configuration) -> list[Configuration]:
         """Return a configuration with each choice of peers that are down. Without recoveries, they stay down."""
         peers = [slot for slot in self._detectable if self._owner(slot) != process]
@@ -201,7 +227,7 @@ class LocalRuns:
 
     def _without_channels(self, process: Process, configuration: Configuration) -> Configuration:
         self._work_left -= 1
-        if self._work_left < 0:
+        if self._work_left < 0 or any(configuration.state[slot] for slot in self._shared_timers):
             raise SearchLimitExceeded
         self._note_messages(configuration.state)
         state = _assigned(configuration.state, {channel.slot: () for channel in self._channels.values()})

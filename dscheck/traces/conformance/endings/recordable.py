@@ -51,8 +51,11 @@ class Recordable:
         self.declared: _Traffic = {"send": set(), "recv": set()}
         self.recorded: _Traffic = {"send": set(), "recv": set()}
         self.observed: defaultdict[Actor, set[int]] = defaultdict(set)
-        for template in declarations:
-            self._declare({field.key: field for field in template.fields})
+        declared = [{field.key: field for field in template.fields} for template in declarations]
+        for fields in declared:
+            self._declare(fields)
+        if _has_unnamed_sections(declared):
+            self._named_rules.update(at for at, rule in enumerate(self._system.rules) if rule.kind == "action")
         for step in {step.index: step for step in steps}.values():
             self._record(step)
 
@@ -139,3 +142,9 @@ class Recordable:
             process, _, name = variable.name.partition(".")
             if variable.role == "variable" and process in processes and (name in names or "vars" in names):
                 self.observed[process, indices[0]].add(slot)
+
+
+def _has_unnamed_sections(declared: Iterable[_Fields]) -> bool:
+    """Return whether `hold=true` and `hold=false` are all that some lines say. They may record any actions."""
+    holds = [fields["hold"] for fields in declared if "hold" in fields and fields.keys().isdisjoint(("action", "kind"))]
+    return any(one.holes for one in holds) or len({one.parts for one in holds}) > 1

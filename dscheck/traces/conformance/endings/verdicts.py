@@ -33,11 +33,17 @@ def validate_finished(
     prefix = as_prefix()
     if prefix.outcome is TraceOutcome.REJECTED:
         return prefix
-    if prefix.outcome is not TraceOutcome.ACCEPTED or finding.outcome is not TraceOutcome.REJECTED:
-        return finding
-    presumed = prefix.data.get(PRESUMED_DOWN)
-    advice = crash_advice(presumed) if presumed else _ONLY_IF_FINISHED
-    return replace(finding, reason=f"{finding.reason}\n  {advice}")
+    if presumed := prefix.data.get(PRESUMED_DOWN):
+        return _advised(finding, crash_advice(presumed))
+    if prefix.outcome is TraceOutcome.ACCEPTED and finding.outcome is TraceOutcome.REJECTED:
+        return _advised(finding, _ONLY_IF_FINISHED)
+    return finding
+
+
+def _advised(finding: TraceFinding, advice: str) -> TraceFinding:
+    """Put advice below the first line of a reason, where a shortened report still shows it."""
+    head, newline, rest = finding.reason.partition("\n")
+    return replace(finding, reason=f"{head}\n  {advice}{newline}{rest}")
 
 
 def _unless_accepted(finding: TraceFinding, kind: str, doubt: Doubt) -> TraceFinding:

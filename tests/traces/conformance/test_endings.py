@@ -1,0 +1,228 @@
+"""`--finished` on small logs. Each rejection has a twin that differs in one line or one declaration."""
+
+import pytest
+
+import dscheck
+from dscheck.traces.conformance.endings import check
+from tests.support.fixtures.conformance_inputs import SPECS
+from tests.support.generators.course_programs import Bully, PrimaryBackup
+
+JOBS = """
+protocol Jobs
+
+message Job, Done
+
+process Boss:
+    var asked: bool = false
+    var served: bool = false
+
+    action ask when not asked:
+        asked = true
+        send Job to Worker
+
+    action rest:
+        asked = asked
+
+    on Done:
+        served = true
+
+process Worker:
+    var mode: idle | busy | over = idle
+
+    on Job:
+        mode = busy
+
+    fair action finish when mode == busy:
+        mode = over
+        send Done to Boss
+
+faults:
+    crash up to 1 of Worker
+
+final: up(Worker) implies Worker.mode == over
+"""
+QUORUM = """
+protocol Ballot
+
+message Vote kept
+
+process Voter[2]:
+    action vote:
+        send Vote to Chair
+
+process Chair:
+    var won: bool = false
+
+    on 2 Vote when not won:
+        won = true
+
+final: Chair.won
+"""
+EVENTS = {
+    "asks": '"{node} asks" as "action=ask"',
+    "rests": '"{node} rests" as "action=rest"',
+    "finishes": '"{node} finishes" as "action=finish"',
+    "does": '"{node} does {what}" as "action={what}"',
+    "job_out": '"{node} posts" as "kind=send message=Job"',
+    "job_in": '"{node} takes" as "kind=recv message=Job"',
+    "done_out": '"{node} reports" as "kind=send message=Done"',
+    "done_in": '"{node} thanks" as "kind=recv message=Done"',
+    "boss_out": '"boss posts {m}" as "node=Boss kind=send message={m}"',
+    "out": '"{node} sends {m} to {q}" as "kind=send message={m} peer={q}"',
+    "got": '"{node} got {m} from {q}" as "kind=recv message={m} peer={q}"',
+    "mode": '"{node} is {mode}" as "observes=true vars.mode={mode}"',
+    "dies": '"{node} dies" as "action=crash"',
+    "notices": '"{node} notices" as "action=notice"',
+    "wins": '"{node} wins" as "kind=send message=Coordinator peer=*"',
+    "hears": '"{node} hears {q}" as "kind=recv message=Coordinator peer={q}"',
+    "follows": '"{node} follows {q}" as "observes=true vars.leader={q}"',
+    "holds": '"{node} holds {it}" as "lock=L hold={it}"',
+}
+BULLY, RICART_AGRAWALA = ((SPECS / f"{name}.dsc").read_text("utf-8") for name in ("bully", "ricart_agrawala"))
+SPLIT = "1 notices; 1 wins; 1 follows 1; 0 follows 1; 2 notices; 2 wins; 0 follows %d; 1 follows %d; 2 follows 2"
+ROUND_OF_1 = "1 notices; 1 wins; 0 hears 1; 2 hears 1"
+ROUND_OF_2 = "2 notices; 2 wins; 0 hears 2; 1 hears 2"
+VOTES = "Voter[0] sends Vote to Chair; Voter[1] sends Vote to Chair"
+GRANTED = "0 sends Request to 1; 1 got Request from 0; 1 sends Reply to 0; 0 got Reply from 1"
+
+
+@pytest.fixture
+def verify(tmp_path):
+    def run(events, log, spec=JOBS, *, finished=True, **options):
+        (tmp_path / "run.log").write_text(log.replace("; ", "\n") + "\n", "utf-8")
+        if events:
+            options["rules"] = tmp_path / "events.dsc"
+            lines = (f"optional event {name} = {EVENTS[name]}\n" for name in events.split())
+            options["rules"].write_text("".join(lines), "utf-8")
+        if spec:
+            options["spec"] = tmp_path / "spec.dsc"
+            options["spec"].write_text(spec, "utf-8")
+        return dscheck.verify(tmp_path / "run.log", order="total", finished=finished, **options)
+
+    return run
+
+
+def conformance(report):
+    return next(one for one in report.traces[0].findings if one.check == "conformance")
+
+
+WORKER = {"hidden": ["on Job", "finish"]}
+TWO = {"spec": RICART_AGRAWALA, "constants": {"N": 2}}
+SETTLED = {
+    "unrecorded steps": ("asks", "Boss asks", {}),
+    "recorded steps": ("asks job_in finishes", "Boss asks; Worker takes; Worker finishes", {}),
+    "hidden action": ("asks finishes", "Boss asks", {"hidden": ["finish"]}),
+    "ignored message": ("out", "Boss sends Job to Worker", {"ignored": ["Done"]}),
+    "declaration of another process": ("boss_out", "boss posts Job", {}),
+    "declared crash": ("asks finishes dies", "Boss asks; Worker dies", {}),
+    "server without a log": ("asks done_in", "Boss asks; Boss thanks", WORKER),
+    "observed end": ("asks mode", "Boss asks; Worker is over", WORKER),
+    "hidden without declarations": ("", "node=Boss action=ask", WORKER),
+    "all votes": ("out got", f"{VOTES}; Chair got Vote from Voter[0]; Chair got Vote from Voter[1]", {"spec": QUORUM}),
+    "unrecorded votes": ("out", VOTES, {"spec": QUORUM}),
+    "one leader": ("notices wins follows", SPLIT % (2, 2), {"spec": BULLY}),
+    "race at start-up": ("notices wins hears", f"{ROUND_OF_1}; {ROUND_OF_2}", {"spec": BULLY}),
+    "lock released": ("out got holds", f"{GRANTED}; 0 holds true; 0 holds false", TWO),
+}
+STUCK = {
+    "declared action": ("asks finishes", "Boss asks", {}),
+    "any action": ("does job_in", "Boss does ask; Worker takes", {}),
+    "declared delivery": ("asks job_in", "Boss asks", {}),
+    "declared send": ("asks done_out", "Boss asks", {}),
+    "send whose delivery is declared": ("asks done_in", "Boss asks", {}),
+    "any message": ("out", "Boss sends Job to Worker", {}),
+    "message never sent": ("asks job_out", "Boss asks", {}),
+    "unfair action": ("asks", "Boss asks", {"spec": JOBS.replace("fair ", "")}),
+    "violation after the end": ("asks", "Boss asks", {"spec": JOBS + "invariant lazy: Worker.mode != busy\n"}),
+    "hidden crash": ("asks finishes rests", "Boss asks; Boss rests", {"hidden": ["crash"]}),
+    "hidden send before the end": ("asks done_out rests", "Boss asks; Boss rests", WORKER),
+    "observed variable": ("asks mode", "Worker is idle; Boss asks", {}),
+    "observed before the end": ("asks mode rests", "Boss asks; Worker is busy; Boss rests", WORKER),
+    "no declarations": ("", "node=Boss action=ask", {}),
+    "one vote": ("out got", f"{VOTES}; Chair got Vote from Voter[0]", {"spec": QUORUM}),
+    "no vote": ("out got", VOTES, {"spec": QUORUM}),
+    "two leaders": ("notices wins follows", SPLIT % (1, 1), {"spec": BULLY}),
+    "lower leader": ("notices wins hears", f"{ROUND_OF_2}; {ROUND_OF_1}", {"spec": BULLY}),
+    "dead leader": ("dies out", "Node[2] dies", {"spec": BULLY}),
+    "never enters": ("out got does", GRANTED, TWO),
+    "lock never released": ("out got holds", f"{GRANTED}; 0 holds true", TWO),
+    "lock never taken again": ("out got holds", f"{GRANTED}; 0 holds true; 0 holds false; {GRANTED}", TWO),
+}
+
+
+@pytest.mark.parametrize(("events", "log", "options"), SETTLED.values(), ids=SETTLED)
+def test_run_that_settles_is_accepted_without_a_note(verify, events, log, options):
+    assert conformance(report := verify(events, log, **options)).outcome == "accepted", str(report)
+    assert "--finished" not in str(verify(events, log, finished=False, **options))
+
+
+@pytest.mark.parametrize(("events", "log", "options"), STUCK.values(), ids=STUCK)
+def test_stuck_run_is_rejected_only_if_finished(verify, events, log, options):
+    finding = conformance(verify(events, log, **options))
+    assert (finding.outcome, finding.kind) == ("rejected", "stuck"), finding.reason
+    stopped = conformance(verify(events, log, finished=False, **options))
+    assert stopped.outcome == "accepted", stopped.reason
+    assert "--finished" in stopped.reason or "holds" in events
+
+
+def test_rejection_marks_the_waiting_node_and_names_the_crash_that_would_accept(verify):
+    finding = conformance(verify("asks job_in finishes", "Boss asks; Worker takes"))
+    assert finding.data["nodes"] == ["Worker"]
+    assert "`finish`" in finding.data["open"][0]
+    assert [finding.diagram.lanes[one.lane] for one in finding.diagram.events if one.guilty] == ["Worker"]
+    assert "action=crash" in finding.reason
+
+
+@pytest.mark.parametrize("options", [{}, {"sends_only": True}])
+def test_log_that_ends_before_a_send_is_rejected_although_final_holds(verify, options):
+    spec = JOBS.replace(" when not asked", "").replace("up(Worker) implies Worker.mode == over", "Boss.asked")
+    log = "Boss asks; Boss sends Job to Worker"
+    assert verify("asks out", log, spec, **options).ok
+    assert verify("asks out", f"{log}; Boss asks", spec, **options).outcome == "rejected"
+    ended = f"{log}; Worker takes; Boss asks"
+    assert verify("asks out job_in", ended, spec, **options).outcome == "rejected"
+
+
+def test_log_without_declarations_must_end_as_a_program_does(verify):
+    assert verify("", "node=Node[0] action=crash", BULLY).ok
+    assert verify("", "node=Node[2] action=crash", BULLY).outcome == "rejected"
+
+
+@pytest.mark.parametrize("final", ["", "final: true"])
+def test_spec_without_a_condition_is_unknown(verify, final):
+    assert conformance(verify("asks", "Boss asks", JOBS.partition("final")[0] + final)).kind == "no final"
+
+
+def test_check_without_deadlocks_keeps_final(verify):
+    spec = JOBS + "check quick: deadlock = false expect holds\n"
+    assert verify("asks finishes", "Boss asks", spec, check="quick").outcome == "rejected"
+
+
+def test_end_that_no_check_examines_is_unknown(verify):
+    log = "a holds true; a holds false; b holds true"
+    assert verify("holds", log, None, finished=False).ok
+    assert verify("holds", log, None).outcome == "unknown"
+
+
+def test_trace_with_gaps_does_not_pass(verify):
+    log = '{"format": "dscheck-trace/1", "gaps": true}; {"node": "Boss", "action": "ask"}'
+    assert verify("", log, finished=False).ok
+    assert not verify("", log).ok
+
+
+def test_limit_is_unknown_and_prints_no_note(verify, monkeypatch):
+    for name in ("_FOR_VERDICT", "_FOR_NOTE"):
+        monkeypatch.setattr(check, name, check._Limits(settling=1, local=0))
+    assert verify("asks finishes", "Boss asks").outcome == "unknown"
+    stopped = verify("asks finishes", "Boss asks", finished=False)
+    assert stopped.ok
+    assert "--finished" not in str(stopped)
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize("program", [Bully, PrimaryBackup])
+def test_undeclared_kill_is_rejected_with_the_remedy(program, tmp_path):
+    log, rules = program(seed=1, rounds=6).write(tmp_path)
+    report = dscheck.verify(log, SPECS / f"{program.spec}.dsc", rules=rules, constants={"N": 5}, finished=True)
+    assert report.outcome == "rejected"
+    assert "action=crash" in str(report)
