@@ -9,13 +9,14 @@ from typing import NamedTuple
 
 from dscheck.model.domains import List
 from dscheck.model.effects import Effect, Write
-from dscheck.model.expressions import Apply, Bound, Expression, Literal, Read, fields_of
+from dscheck.model.expressions import Apply, Bound, Collected, Expression, Literal, Read, fields_of
 from dscheck.model.lowering.context import BOOL, FALSE, TRUE, conjunction, disjunction, implication, negation
 from dscheck.model.lowering.deadlines import number
-from dscheck.model.lowering.failure_conditions import true_or_failing
-from dscheck.model.lowering.fairness import takes_message_with_times
+from dscheck.model.lowering.failure_conditions import item_at, length, true_or_failing
+from dscheck.model.lowering.fairness import ARRIVAL, takes_message_with_times, without_times
+from dscheck.model.lowering.scope import internal
 from dscheck.model.physical_time import EMPTY_CLOCK_ZONE, HORIZON, KEEPS_SUMS, PRESENT, PULSE_KEY
-from dscheck.model.real_time import ZONE, Operation, change_domain
+from dscheck.model.real_time import NATURAL, ZONE, Operation, change_domain
 from dscheck.model.system import Obligation, Property, Rule, System, Variable
 
 _ESCAPED = Read("escaped·", (), BOOL)
@@ -116,20 +117,28 @@ def _pulse_rules(system: System, is_needed: Expression) -> tuple[Expression, tup
     return conjunction(negation(_ESCAPED), Apply("iff", (is_needed, is_running), BOOL)), rules
 
 
-def with_fairness_for_each_copy(system: System) -> System:
-    """Add an obligation for each message as its times are numbered in a state.
+def with_oldest_copies_delivered(system: System) -> System:
+    """Add an obligation to deliver the last of the messages in a channel that differ only in their times.
 
-    That excludes most cycles on which one message is overtaken forever. It may also exclude fair ones, because
-    another message can get the same numbers, so this variant proves nothing.
+    New readings get the least numbers, so the last is usually the oldest, and no message is then overtaken forever.
+    That may also exclude fair runs, so this variant proves nothing.
     """
 
     def extended(rule: Rule) -> Rule:
         if not takes_message_with_times(rule):
             return rule
-        shared = rule.obligations[0]
-        sender, receiver, *_ = shared.key
-        message = next(Bound(one.name, one.domain) for one in rule.parameters if one.name == "message")
-        own = replace(shared, group=f"numbered {shared.group}", key=(sender, receiver, message), condition=TRUE)
-        return replace(rule, obligations=(*rule.obligations, own))
+        parameter = next(one for one in rule.parameters if one.name == "message")
+        message = Bound(parameter.name, parameter.domain)
+        other = internal("copy!", parameter.domain)
+        is_copy = Apply("==", (without_times(other), without_times(message)), BOOL)
+        copies = Collected("list", other.name, parameter.over, is_copy, other, List(parameter.domain, None))
+        last = item_at(copies, Apply("-", (length(copies), number(1)), NATURAL))
+        is_last = Apply("==", (message, last), BOOL)
+        added = (
+            replace(shared, group=f"oldest {shared.group}", condition=conjunction(shared.condition, is_last))
+            for shared in rule.obligations
+            if shared.group.startswith(ARRIVAL)
+        )
+        return replace(rule, obligations=(*rule.obligations, *added))
 
     return replace(system, rules=tuple(map(extended, system.rules)))

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from dscheck.base.limits import SearchEnd
-from dscheck.model.clock_variants import more_precise, with_diverging_time, with_fairness_for_each_copy
+from dscheck.model.clock_variants import more_precise, with_diverging_time, with_oldest_copies_delivered
 from dscheck.model.lowering.fairness import takes_message_with_times
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
@@ -170,7 +170,7 @@ class _Searches:
         self._proved |= {prop.name for prop in diverging.properties if found.outcomes[prop.name] is Outcome.HOLDS}
         may_starve = self._missing() & self._unfair.keys() and any(map(takes_message_with_times, searched.rules))
         if may_starve and not self._must_stop():
-            fairer = with_fairness_for_each_copy(diverging)
+            fairer = with_oldest_copies_delivered(diverging)
             self._confirm(fairer, self._search(fairer))
 
     def _confirm(self, variant: System, found: Exploration) -> None:

@@ -8,6 +8,7 @@ from dscheck.explorer.position import is_lasso
 from dscheck.pipeline import check_text, generous_deadlines
 from dscheck.results.verdict import Outcome
 from dscheck.semantics.replay import replay
+from dscheck.verdicts import clock_searches
 from tests.support.fixtures.manual import ROOT
 from tests.support.generators.protocols.clock_cycles import cyclic_protocol, spec_with
 from tests.support.oracles.agreement import system_of
@@ -30,6 +31,11 @@ def test_expectations_are_met(case):
 @pytest.mark.parametrize("case", UNFAIR)
 def test_unfair_cycle_is_not_reported(case):
     assert first_check(CASES[case]).outcome is Outcome.UNKNOWN
+
+
+def test_cycle_that_delivers_in_order_is_found_without_more_precision(monkeypatch):
+    monkeypatch.setattr(clock_searches, "MAX_DOUBLINGS", 0)
+    assert first_check(CASES["stamped_order"]).outcome is Outcome.VIOLATED
 
 
 def test_liveness_is_unknown_if_the_search_for_diverging_time_is_cut_short():

@@ -196,7 +196,7 @@ def message_identity(message: Bound, kind: domains.Record, ignored: tuple[str, .
     for place, (name, field) in enumerate(kind.fields):
         if not name.startswith(ignored):
             value = Apply("payload", (message, Literal(place, domains.Int(place, place))), field)
-            parts.append(_without_times(value))
+            parts.append(without_times(value))
     return tuple(parts)
 
 
@@ -206,7 +206,7 @@ def takes_message_with_times(rule: Rule) -> bool:
     return any(holds_times(part.domain) for one in of_network for part in one.key)
 
 
-def _without_times(value: Expression) -> Expression:
+def without_times(value: Expression) -> Expression:
     """Make all times in a value equal. The rest stays, since a guard may read it, as in `when version.retry == 0`."""
     if not holds_times(value.domain):
         return value
