@@ -29,6 +29,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import date_text
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.formats.timestamps import LOCAL, NO_YEAR, SECOND, UTC, Timestamp
 from dscheck.traces.input_files import trace_files
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.rules.listing import listing
 from dscheck.traces.rules.needs import INTERNAL_FIELDS
 from dscheck.traces.rules.reading import RuleReader
@@ -53,8 +54,11 @@ def events(logs: tuple[str, ...], rules: str | None, **given: Any) -> int:
     reject_specs(logs)
     files = trace_files(logs, [])
     options = replace(reading_from(given), files=tuple(files), among_others=len(files) > 1)
-    shows_lines = rules is not None or options.mapping is not None or options.pattern is not None
     try:
+        mapping = mapping_of(options)
+        describes_only_lines = bool(mapping.parts or mapping.times.layout) and not (mapping.rules or mapping.pattern)
+        maps_events = options.mapping is not None and not describes_only_lines
+        shows_lines = rules is not None or maps_events or options.pattern is not None
         form = given["source_format"]
         lines = _lines(files, form, options, rules) if shows_lines else _templates(files, form, options)
         write_stdout("".join(f"{printable(line)}\n" for line in lines), document=True)

@@ -83,6 +83,12 @@ class IdentityDoubt(Doubt):
     __slots__ = ()
 
 
+class DurationDoubt(Doubt):
+    """A doubt about the unit of the timestamps. It leaves their order certain."""
+
+    __slots__ = ()
+
+
 def as_doubt(text: str) -> Doubt:
     """Return an entry of `Trace.unparsed` as a doubt. A program may have put a plain string there."""
     return text if isinstance(text, Doubt) else Doubt(Cause.UNREADABLE, text, "")

@@ -12,7 +12,16 @@ from typing import Literal
 
 from dscheck.base.record import record
 from dscheck.base.wording import counted
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, IdentityDoubt, Subject, as_doubt
+from dscheck.traces.account import (
+    Assumption,
+    AssumptionKind,
+    Cause,
+    Doubt,
+    DurationDoubt,
+    IdentityDoubt,
+    Subject,
+    as_doubt,
+)
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import NoOrder, happens_before, matching_of
 from dscheck.traces.causality.history_order import repeated_number, rests_on_timestamps, why_files_overlap
@@ -31,6 +40,7 @@ from dscheck.traces.checks import (
     subjects_of,
 )
 from dscheck.traces.checks.histories import guesses_types, of_two_types, with_lossy_value
+from dscheck.traces.checks.reading_doubts import dependent_ties, unless_tie_decides, with_layout_remedy
 from dscheck.traces.event_descriptions import counted_with, listed_values
 from dscheck.traces.events.arrays import Marks, np
 from dscheck.traces.events.event import ALIKE, CONFUSED, LOSSY, REPORTED_LEADER, Event, Fact, Trace
@@ -71,6 +81,7 @@ from dscheck.traces.formats.timestamps import LOCAL, NO_DATE, NO_YEAR
 from dscheck.traces.histories.models.locks import LOCK, OWNED_LOCK
 from dscheck.traces.options import UNSET, VerifyOptions
 from dscheck.traces.time_formatting import format_duration
+from dscheck.traces.unordered_lines import UnorderedLines
 
 INPUT = "input"  # the name of findings about the input as a whole
 UNPARSED = "unparsed lines"
@@ -161,6 +172,7 @@ def require_evidence(
         required: the names of the checks that the user requested.
     """
     reviewed = [_reviewed(trace, finding, is_required=finding.check in required) for finding in findings]
+    reviewed = [with_layout_remedy(trace, unless_tie_decides(trace, finding)) for finding in reviewed]
     for position, finding in enumerate(reviewed):
         if finding.check not in required and _is_covered_by_linearizability(trace, finding, reviewed):
             reason = "there is only one client, and linearizability has checked its lock operations"
@@ -202,6 +214,8 @@ def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> Trac
 
 def _matters(trace: Trace, doubt: Doubt, findings: Sequence[TraceFinding]) -> bool:
     """Whether a doubt about the input could change a result, or make a further check apply."""
+    if isinstance(doubt, UnorderedLines):
+        return bool(dependent_ties(trace, doubt))
     applied = [finding for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED]
     if not applied or doubt.subjects - {Subject.STEPS, Subject.TIMES}:
         return True
@@ -209,6 +223,8 @@ def _matters(trace: Trace, doubt: Doubt, findings: Sequence[TraceFinding]) -> bo
         return True
     header = trace.header
     bounds = (header.skew, header.drift_ppm, header.delay_min or None, header.delay_max, header_value(header, "lease"))
+    if isinstance(doubt, DurationDoubt):
+        return any(bounds) or any(Subject.STEPS in subjects_of(one.check) for one in applied)
     return Subject.TIMES in doubt.subjects and (
         any(bound is not None for bound in bounds)
         or any(one.outcome is TraceOutcome.UNKNOWN or _compares_times(trace, one) for one in applied)

@@ -9,6 +9,7 @@ from dscheck.language.rules.templates import Template
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.checks import causality, delivery, mutual_exclusion, replicated_log, single_leader
 from dscheck.traces.checks.evidence import INPUT
+from dscheck.traces.checks.reading_doubts import with_layout_remedy
 from dscheck.traces.declared.node_names import NUMBERED
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import ENTRY, INDEX, Trace
@@ -63,6 +64,7 @@ def unless_one_file_node(finding: TraceFinding, writers: Collection[str], file_n
 
 def with_hint(finding: TraceFinding, trace: Trace) -> TraceFinding:
     """Add to a failure the change of a declaration that may resolve it."""
+    finding = with_layout_remedy(trace, finding)
     hint = _HINTS.get((finding.check, finding.kind))
     if finding.kind == MISSING_FIELD:
         hint = "In the rule file, add the field after `as`."

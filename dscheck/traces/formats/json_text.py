@@ -211,12 +211,17 @@ class JsonCursor:
 
     def elements(self) -> Iterator[tuple[int, Any]]:
         """Yield the line and value of each element of the array that starts here."""
+        for line in self.positions():
+            yield line, self.value()
+
+    def positions(self) -> Iterator[int]:
+        """Yield the line of each element of the array that starts here. The caller must consume each."""
         if not self.take("["):
             raise self.wrong("expected an array")
         if self.take("]"):
             return
         while True:
-            yield self.line, self.value()
+            yield self.line
             if self.take("]"):
                 return
             if not self.take(","):

@@ -20,6 +20,7 @@ from dscheck.traces.account import about_times
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Place
+from dscheck.traces.formats.time_formats import in_known_layout, time_pattern
 from dscheck.traces.formats.time_layouts import FORMS, KLOG_FORM, MONTH_NAMES
 from dscheck.traces.formats.time_zones import may_abbreviate, zone_named
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -60,11 +61,13 @@ class TimeDefaults:
         zone: the zone of dates without one, such as `Europe/Berlin`, `CET` or `+02:00`.
         year: the year of the first date of each file that has none.
         unit: the unit of numeric timestamps.
+        layout: that of the dates, in the notation of `strptime`.
     """
 
     zone: str | None = None
     year: int | None = None
     unit: TimeUnit | None = None
+    layout: str | None = None
 
     def problem(self) -> str:
         """Describe an invalid value, with a remedy; return an empty string if there is none."""
@@ -77,11 +80,18 @@ class TimeDefaults:
             return f"the year {self.year!r} is not a number from {_EPOCH.year} to {_LAST_YEAR}"
         if self.unit not in (None, *TIME_UNITS):
             return f"the time unit {self.unit!r} is not one of {', '.join(TIME_UNITS)}"
+        if self.layout is not None:
+            try:
+                time_pattern(self.layout)
+            except ValueError as error:
+                return f"the time format {shortened(self.layout)} {error}"
         return ""
 
     def over(self, other: "TimeDefaults") -> "TimeDefaults":
         """Return these values, and those of `other` where one is missing."""
-        return TimeDefaults(self.zone or other.zone, self.year or other.year, self.unit or other.unit)
+        return TimeDefaults(
+            self.zone or other.zone, self.year or other.year, self.unit or other.unit, self.layout or other.layout
+        )
 
 
 NO_DEFAULTS = TimeDefaults()
@@ -214,11 +224,15 @@ def parse_unix_time(text: str) -> Timestamp | None:
     if not f"{whole}{fraction}".isdecimal() or (unit := unix_unit(int(whole))) is None:
         return None
     size = NANOSECONDS[unit]
+    if not fraction:
+        return Timestamp(int(whole) * size, size, UTC)
     return Timestamp(int(Decimal(text) * size), max(1, size // 10 ** len(fraction[:9])), UTC)
 
 
 def parse_time(text: str, given: TimeDefaults = NO_DEFAULTS) -> Timestamp | None:
     """Parse a Unix time or a date. Return None for any other text, including an invalid date."""
+    if given.layout:
+        text = in_known_layout(text, given.layout)
     try:
         return parse_unix_time(text) or parse_date(text, given.zone, given.year)
     except (ValueError, OverflowError):
@@ -341,6 +355,8 @@ class TimestampParser:
         Raises:
             TimestampError: the value is invalid, ambiguous, or in another style than earlier ones.
         """
+        if self.defaults.layout and not isinstance(value, Seconds):
+            value = in_known_layout(str(value), self.defaults.layout)
         if value.__class__ is int and self._style == "integers":
             return int(value)
         if value.__class__ is str and self._style == "dates" and (found := _MINUTE_AND_REST.fullmatch(value)):
@@ -390,7 +406,11 @@ class TimestampParser:
         except TimestampError as error:
             text = str(value).strip()
             local = _DAY_AND_TIME.fullmatch(text) or _TIME_AND_DAY.fullmatch(text)
-            if local is not None and (self._style is None or (self._open_day and self._style == "dates")):
+            if (
+                local
+                and not self.defaults.layout
+                and (self._style is None or (self._open_day and self._style == "dates"))
+            ):
                 self._open_day = self._open_day or local["day"]
                 found = parse_time(local["time"], self.defaults)
                 if found and (elapsed := self._since_open_day(local["day"])) is not None:

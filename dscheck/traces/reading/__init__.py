@@ -22,9 +22,10 @@ named mapping in `mapping/systems` may supply.
 | order of time, level and name | `log_lines._split_preamble` |
 | form of date | `formats.time_layouts.LAYOUTS` |
 | place of the level or the message | `preambles` |
-| batch or wrapper of a collector | `formats.exports.collectors._records` |
-| label for a writer | `formats.exports.origins` |
-| name for a field | `log_fields.ALIASES`, or `node_keys.NODE_KEYS` |
+| batch or wrapper of a collector | `formats.exports.records` |
+| label for a writer | `formats.writer_labels` |
+| name for a field | `log_fields.ALIASES` |
+| spelling of a level | `formats.level_names` |
 | object around its fields | `log_fields.lift_nested_fields` |
 | phrase for an event or for lost lines | `signals` |
 

@@ -25,6 +25,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
     has_own_fields,
 )
 from dscheck.traces.formats.service_logs.log_lines import LogRecord, TextRecord
+from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.reading.detection.log_fields import (
     EVENT_FIELDS,
     NESTED_FIELDS,
@@ -33,7 +34,6 @@ from dscheck.traces.reading.detection.log_fields import (
     is_role,
     is_time_key,
     native_record,
-    normalized,
     resembles_time,
     uninterpreted_text,
 )

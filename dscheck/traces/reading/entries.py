@@ -7,7 +7,7 @@ its message, and `dscheck events` lists it.
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from functools import cached_property, lru_cache
+from functools import cached_property, lru_cache, partial
 from typing import Any, NamedTuple
 
 from dscheck.traces.events.event import NOTHING, Place
@@ -16,7 +16,9 @@ from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_envelopes import (
+    MAPPED_LABELS,
     NO_MESSAGE,
+    STREAM,
     WRAPPER,
     LineReader,
     LoggedLine,
@@ -29,6 +31,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
     FILE,
     HOST,
     LOGGER,
+    STATED_TEXT,
     TEXT,
     TIME,
     LinePart,
@@ -41,6 +44,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
 )
 from dscheck.traces.formats.service_logs.preambles import message_after, preamble_of
 from dscheck.traces.formats.sources import LineBlock, Source, plain_text
+from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import (
     DAY_KEYS,
@@ -51,7 +55,6 @@ from dscheck.traces.reading.detection.log_fields import (
     is_time_key,
     lift_nested_fields,
     native_record,
-    normalized,
     prefer_date_to_duration,
 )
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, has_pod_labels
@@ -62,6 +65,7 @@ from dscheck.traces.reading.mapping.log_pattern import compiled, matched_groups
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.plans import Plans
 from dscheck.traces.reading.skipped_lines import SkippedLines, is_truncated
+from dscheck.traces.reading.stated_layout import note_unused_parts, state_text, state_time, stated_level
 
 ORDER_KEYS = frozenset({"kind", "seq", "vc", "ts_err", "args", "vars"})  # Only these need a native reading.
 KEY = lazy_pattern(r"(?<![\w.@/-])[\w.@/-]++=")
@@ -102,7 +106,7 @@ def layout_of_keys(keys: tuple[str, ...]) -> Layout:
     affects_time = len(times) > 1 or "t" in map(str.lower, times) or not ZONE_KEYS.isdisjoint(map(normalized, keys))
     affects_time |= not DAY_KEYS.isdisjoint(keys)
     return Layout(
-        messages=tuple(key for key in MESSAGE_KEYS if key in keys),
+        messages=(STATED_TEXT,) if STATED_TEXT in keys else tuple(key for key in MESSAGE_KEYS if key in keys),
         levels=tuple(key for name in _LEVEL_NAMES for key in keys if normalized(key) == name),
         times=times,
         writer=writer_keys(keys),
@@ -126,6 +130,7 @@ class LogEntry:
         writer: all that may name its node.
         native: its native fields, if it has a mapping or one of the `ORDER_KEYS`.
         wrapper: further fields, which have no meaning and never replace one of the record.
+        stated: its `level` and its `message`, if a mapping gives them.
         repeats: the number of lines that it stands for if it is syslog's summary of them, and otherwise 0.
     """
 
@@ -136,6 +141,7 @@ class LogEntry:
     writer: Writer = ()
     native: Mapping[str, Any] = NOTHING
     wrapper: Mapping[str, Any] = NOTHING
+    stated: Mapping[str, Any] = NOTHING
     inner: tuple[str, LogRecord] | None = None
     repeats = 0
     has_damaged_fields = False
@@ -161,6 +167,11 @@ class LogEntry:
         for key, value in envelope.items():
             if key == WRAPPER:
                 self.wrapper = {**value, **self.wrapper}
+            elif key == STREAM:
+                record.stream = value
+            elif key == MAPPED_LABELS:
+                record.update({name: label for name, label in value.items() if name not in record})
+                record.plan = None  # It describes only the message.
             elif record.get(key) is None or key.startswith("@"):
                 record[key] = value
 
@@ -178,6 +189,8 @@ class LogEntry:
         if self.is_mapped:
             fields |= {key: value for key, value in self.native.items() if key != "other"}
             fields |= self.native.get("other", {})
+        if self.stated:
+            fields |= self.stated
         return fields
 
     def level(self, *, prefers_preamble: bool = False) -> Any:
@@ -186,6 +199,8 @@ class LogEntry:
         Args:
             prefers_preamble: over a pair, as in `ERROR battery level=3`.
         """
+        if "level" in self.stated:
+            return self.stated["level"]
         level = level_in(self.record)
         if (level is None or prefers_preamble) and self.is_prose:
             level = preamble_of(*self.heading).level or level
@@ -193,12 +208,16 @@ class LogEntry:
 
     def key_of(self, part: str, value: Any) -> str:
         """Return the key from which the `level` or the `message` has a value; `@text` if it has none of its own."""
+        if part in self.stated:
+            return GIVEN
         fields = self.fields()
         keys = (part, *(self.layout.levels if part == "level" else self.layout.messages), *fields)
         return next((key for key in keys if fields.get(key) == value), TEXT)
 
     def message(self, *, keeps_label: bool = True) -> str | None:
         """Return the message without its preamble, or None for a record without one. See `message_after`."""
+        if "message" in self.stated:
+            return str(self.stated["message"])
         is_in_prose = keeps_label and isinstance(self.record, TextRecord) and self.is_prose
         if self.texts[0] is not self.text and not is_in_prose:
             return self.texts[0] if self.has_message else None
@@ -236,7 +255,7 @@ def _texts(text: str, record: LogRecord) -> list[str]:
     keys = layout_of_keys(tuple(record)).messages
     messages = [plain_text(record[key]) for key in keys if isinstance(record[key], str)]
     is_record = messages and (_LOGFMT.fullmatch(text) if TEXT in record else RECORD_START.match(text))
-    return messages if is_record else [*messages, text]
+    return messages if is_record or STATED_TEXT in record else [*messages, text]
 
 
 def names_writer(key: str) -> bool:
@@ -255,6 +274,7 @@ class EntryReader:
     Attributes:
         is_export: the lines come from an export.
         is_array: they are the elements of a JSON array.
+        has_stated_layout: a mapping gives the level, the text or the format of the time.
     """
 
     def __init__(
@@ -273,7 +293,11 @@ class EntryReader:
         pattern = options.pattern or self._mapping.pattern
         self._pattern = compiled(pattern, Place(source.name, 0), ()) if pattern else None
         self._maps_time = "ts" in self._mapping.fields or bool(self._pattern and "ts" in self._pattern.groupindex)
+        self._time_layout = options.times.layout or self._mapping.times.layout
         self.has_mapping = bool(self._mapping.rules or self._mapping.keep or pattern)
+        self.has_stated_text = "text" in self._mapping.stated_parts
+        self.has_stated_layout = bool(self._mapping.parts or self._time_layout)
+        skipped.pending.append(partial(note_unused_parts, self._mapping, "text", source.name, skipped))
 
     def needs_next_line(self) -> bool:
         """Return whether any line may continue a traceback or a split line."""
@@ -287,7 +311,8 @@ class EntryReader:
         last_container = ""
         for number, envelope, text in self._logged_lines(select):
             container = envelope.get(CONTAINER, "")
-            if not 0 <= number - last_number <= 1 or container != last_container:
+            is_adjacent = self.is_export or 0 <= number - last_number <= 1
+            if not is_adjacent or container != last_container:
                 heading = ""
             last_number = number
             last_container = container
@@ -342,7 +367,7 @@ class EntryReader:
         self.unwrap(entry)
         _read_message(entry, envelope)
         if heading is not text and entry.record.get(TIME) is None:
-            _continue_entry(entry, heading)
+            _continue_entry(entry, heading, self._time_layout)
         if envelope:
             entry.add_envelope(envelope)
         self.complete(entry)
@@ -354,11 +379,34 @@ class EntryReader:
             if "message repeated" in text and (repeated := _REPEATED.fullmatch(text)):
                 entry = _parsed(number, repeated[1] + repeated[3])
                 entry.repeats = int(repeated[2])
-                return entry
-            return _parsed(number, text, self._plans, envelope)
+            else:
+                entry = _parsed(number, text, self._plans, envelope)
         except DamagedLine:
             self.skip_damaged(number, text)
             return None
+        if self.has_stated_text or self._time_layout:
+            entry.add_envelope({MAPPED_LABELS: envelope.get(MAPPED_LABELS, {})})
+            self._state_text_and_time(entry)
+        return entry
+
+    def _state_text_and_time(self, entry: LogEntry) -> None:
+        record = entry.record
+        record.plan = None
+        entry.wrapper = {**entry.wrapper, **state_text(record, self._mapping)}
+        state_time(record, entry.text, self._time_layout)
+        if (text := record.get(STATED_TEXT)) is not None:
+            entry.stated = {"message": text}
+            entry.texts = [plain_text(text)]
+            if level := preamble_of(text, record.get(TIME)).level:
+                entry.wrapper = {"level": level, **entry.wrapper}
+
+    def level_for(self, captured: str) -> Any:
+        """Return a level that a template has captured, as the mapping translates it."""
+        return stated_level(NOTHING, captured, self._mapping) or captured
+
+    def note_unused_level(self) -> None:
+        """Report a rule for the level that has fitted no entry."""
+        note_unused_parts(self._mapping, "level", self._source.name, self._skipped)
 
     def unwrap(self, entry: LogEntry) -> None:
         """Add to the record the fields of its nested objects, and those of its message if only that holds an event."""
@@ -370,12 +418,19 @@ class EntryReader:
         time_key = leading_time_key(record)
         if self._pattern and (match := self._pattern.search(entry.text)):
             record.update(matched_groups(match))
+        if self.has_stated_text and not entry.stated:  # It may be a group or a column.
+            self._state_text_and_time(entry)
         layout = entry.layout = layout_of_keys(tuple(record))
         entry.writer = writer_of(record, layout.writer)
         if self.has_mapping:
             self._apply_mapping(entry)
         elif layout.needs_native:
             entry.native = native_record(record)
+        if "level" in self._mapping.stated_parts:
+            found = entry.fields().get("level") if entry.is_mapped else None
+            found = entry.level(prefers_preamble=True) if found is None else found
+            if (level := stated_level({**entry.wrapper, **record}, found, self._mapping)) is not None:
+                entry.stated = {**entry.stated, "level": level}
         native = entry.native
         if self._maps_time and "ts" in native:
             entry.time = native["ts"]
@@ -478,10 +533,12 @@ def _read_preamble_of_message(entry: LogEntry) -> None:
             entry.wrapper = {"level": level, **entry.wrapper}
 
 
-def _continue_entry(entry: LogEntry, heading: str) -> None:
+def _continue_entry(entry: LogEntry, heading: str, time_layout: str | None) -> None:
     """Give an indented line or an exception the time, the level and the node in the first line of its entry."""
     with suppress(DamagedLine):
         first = _parsed(0, heading).record
+        if time_layout:
+            state_time(first, heading, time_layout)
         if preamble_of(*entry.heading).level is None:
             entry.heading = (heading, first.get(TIME))
         if first.get(TIME) is not None:

@@ -35,6 +35,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
     LogRecord,
     TextRecord,
 )
+from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import (
     EVENT_FIELDS,
@@ -45,7 +46,6 @@ from dscheck.traces.reading.detection.log_fields import (
     is_interpreted,
     is_role,
     message_text,
-    normalized,
     resembles_time,
     uninterpreted_text,
     unread_kind,

@@ -1,11 +1,14 @@
 """Reads what a JSON record wraps: a message that is itself a line with fields, and the host in a nested object."""
 
 from collections.abc import Mapping
+from functools import lru_cache
 from typing import Any
 
+from dscheck.traces.formats.origins import AROUND_WRITER
 from dscheck.traces.formats.service_logs.key_values import DamagedLine
 from dscheck.traces.formats.service_logs.log_lines import HOST, LOGGER, TEXT, TIME, LogRecord, TextRecord, parse_line
 from dscheck.traces.formats.sources import plain_text
+from dscheck.traces.formats.writer_labels import Label, flattened, labels_in, normalized
 from dscheck.traces.reading.detection.log_fields import (
     EVENT_FIELDS,
     LEVEL_KEYS,
@@ -14,38 +17,41 @@ from dscheck.traces.reading.detection.log_fields import (
     is_time_key,
     lift_nested_fields,
     native_record,
-    normalized,
 )
-from dscheck.traces.reading.detection.node_keys import NODE_KEYS
+from dscheck.traces.reading.detection.node_keys import NAMING_LABELS, NODE_KEYS
 
-# The Elastic Common Schema, Fluent Bit's `kubernetes` filter and OpenTelemetry's resource; the most exact name first.
-_HOST_PATHS = (
-    ("kubernetes", "pod_name"),
-    ("kubernetes", "pod", "name"),
-    ("resource", "service.instance.id"),
-    ("resource", "k8s.pod.name"),
-    ("service", "node", "name"),
-    ("pod", "name"),
-    ("container", "name"),
-    ("resource", "host.name"),
-    ("host", "name"),
-    ("host", "hostname"),
-)
 PAYLOAD_KEYS = ("log", "json", "message", "body", "data", "payload")  # under which a forwarder may put a parsed line
-HOST_OBJECTS = frozenset(path[0] for path in _HOST_PATHS)
+# Those of the Elastic Common Schema, Fluent Bit's `kubernetes` filter and OpenTelemetry.
+HOST_OBJECTS = frozenset(
+    {"kubernetes", "k8s", "resource", "service", "node", "pod", "container", "host", "orchestrator"}
+)
 
 
 def add_nested_host(record: dict[str, Any]) -> None:
-    """Copy the name of a pod or host from a nested object to `@host`."""
+    """Give a record the labels of its writer that are in nested objects, and the most exact name as `@host`."""
     if HOST_OBJECTS.isdisjoint(record):
         return
-    for path in _HOST_PATHS:
-        value: Any = record
-        for key in path:
-            value = value.get(key) if isinstance(value, dict) else None
-        if isinstance(value, str) and value:
-            record[HOST] = value
-            return
+    objects = {key: record[key] for key in HOST_OBJECTS.intersection(record) if isinstance(record[key], dict)}
+    if objects:
+        record.update(_lifted_labels(_Objects(objects)))
+
+
+class _Objects(dict[str, Any]):
+    """Nested objects as the key of a cache. Those of one writer are the same in every line."""
+
+    def __hash__(self) -> int:  # type: ignore[override]
+        return hash(repr(self))
+
+
+@lru_cache(maxsize=1024)
+def _lifted_labels(objects: _Objects) -> dict[str, str]:
+    labels = labels_in(dict(flattened(dict(sorted(objects.items())))))
+    if Label.POD in labels:
+        labels.pop(Label.NODE, None)  # It is the machine.
+    lifted = {label.value: labels[label] for label in (Label.NODE, *NAMING_LABELS, *AROUND_WRITER) if label in labels}
+    if name := next((labels[label] for label in NAMING_LABELS if label in labels), None):
+        lifted[HOST] = name
+    return lifted
 
 
 def inner_line(record: Mapping[str, Any]) -> tuple[str, LogRecord] | None:

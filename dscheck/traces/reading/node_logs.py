@@ -31,8 +31,9 @@ from dscheck.traces.formats.service_logs.log_lines import (
 )
 from dscheck.traces.formats.time_bases import has_plain_times
 from dscheck.traces.formats.timestamps import TimeDefaults, TimestampError, TimestampParser, parse_time, unix_unit
+from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS, Entry, message_text, normalized, resembles_time
+from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS, Entry, message_text, resembles_time
 from dscheck.traces.reading.detection.node_keys import IDENTIFYING_KEYS, SHARED_KEYS
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.signals import START_UP

@@ -78,6 +78,8 @@ def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | Non
     """Return the relevant lines of a service log that is read with a mapping, or None if every line counts."""
     if mapping.carry or mapping.mentions or mapping.allows_crashes or any(rule.kind for rule in mapping.keep):
         return None
+    if any(rule.name == "text" and rule.table for rule in mapping.parts):  # A translation may add any words.
+        return None
     always = [
         signal_query(),
         phrase_query(FORMAT_FAMILY),

@@ -28,6 +28,7 @@ from dscheck.traces.reading.signals import (
     reports_lost_lines,
     resembles_event,
 )
+from dscheck.traces.unordered_lines import unordered_lines
 
 _SKIP = "or pass --skip-unmatched (in a mapping file, `unmatched = skip`) to ignore this."
 _REMEDIES = {
@@ -116,6 +117,7 @@ class SkippedLines:
         on_text: is given the place, the container and the text of each line of `add_text`.
         facts: what the readers decided about the order of the lines.
         pending: the checks that wait for the outcome of a message.
+        unordered: the groups of lines whose order an export has lost.
     """
 
     def __init__(self, file: str, *, permitted: bool) -> None:
@@ -142,6 +144,7 @@ class SkippedLines:
         self.is_event: Callable[[str], bool] = lambda _: False
         self.on_text: Callable[[Place, str, str], None] | None = None
         self.pending: list[Callable[[], None]] = []
+        self.unordered: list[list[int]] = []
 
     def add(self, line: int, count: int = 1) -> None:
         """Count a line that is not an event, or several from that one on."""
@@ -307,6 +310,9 @@ class SkippedLines:
             )
             notes.append(Assumption(AssumptionKind.COMPLETENESS, text))
         unparsed = [*trace.unparsed, *filter(None, [self._partial_match])]
+        if self.unordered:
+            ties = {Place(self._file, line): Place(self._file, tie[0]) for tie in self.unordered for line in tie}
+            unparsed += filter(None, [unordered_lines(trace, ties)])
         for (cause, subjects), lines in self._doubts.items():
             problem = lines.first_problem + (f" (and {lines.count - 1:,} more)." if lines.count > 1 else ".")
             if self.permitted:

@@ -11,6 +11,7 @@ from dscheck.traces.events.packed_events import column_of, marks_of, nodes_in
 from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.header_fields import header_value
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, NESTED_TIME, TEXT, TIME
+from dscheck.traces.formats.writer_labels import Label
 from dscheck.traces.reading.detection.log_fields import aliases_in
 from dscheck.traces.reading.detection.writers import GIVEN
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
@@ -22,6 +23,7 @@ _PARTS_OF_LINE = {
     FILE: "the file name",
     CONTAINER: "the container or stream",
     HOST: "the host or pod",
+    **{label.value: f"the {label.name.lower()}" for label in Label},
     GIVEN: "the template or mapping",
     LOGGER: "the logger name",
     TEXT: "the text",

@@ -5,17 +5,19 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain, islice, tee
 
 from dscheck.traces.durations import NANOSECONDS
-from dscheck.traces.formats.exports.origins import origin_of
+from dscheck.traces.formats.origins import AROUND_WRITER, Namesakes, Origin, origin_of
 from dscheck.traces.formats.readers import read_source
-from dscheck.traces.formats.readers.csv_table import Table, table_in
+from dscheck.traces.formats.readers.csv_table import Table, table_in, unless_headerless
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import date_text
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME, LogRecord, TextRecord
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source
 from dscheck.traces.formats.spans.record import Span
 from dscheck.traces.formats.timestamps import UTC, Timestamp
+from dscheck.traces.formats.writer_labels import Label, label_of
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS, MESSAGE_KEYS, is_time_key
+from dscheck.traces.reading.detection.node_keys import NAMING_LABELS
 from dscheck.traces.reading.detection.writers import GIVEN
 from dscheck.traces.reading.entries import EntryReader, LogEntry, names_writer
 from dscheck.traces.reading.skipped_lines import SkippedLines
@@ -24,18 +26,6 @@ _DATE = lazy_pattern(r"\d{1,4}[-/.]\d\d?[-/.]\d{1,4}[T, ]+\d\d?:\d\d\S*(?: \S+)?
 _TIME_OF_DAY = lazy_pattern(r"\d\d?:\d\d|\d{6}\Z")
 _PARTS_OF_DAY = ("year", "month", "date", "day")
 _MESSAGE_COLUMNS = (*MESSAGE_KEYS, "content", "line", "_raw", "textpayload")
-# The nested fields in the downloads of Kibana and Cloud Logging, by their labels for `origin_of`.
-_LABELS = {
-    "kubernetes.pod.name": "pod",
-    "kubernetes.pod_name": "pod",
-    "k8s.pod.name": "pod",
-    "resource.labels.pod_name": "pod",
-    "resource.labels.instance_id": "instance",
-    "container.name": "container",
-    "host.name": "host",
-    "host": "host",
-    "hostname": "host",
-}
 _ABSENT = "-"  # in a cell of Kibana
 _SAMPLE = 100  # rows
 
@@ -55,7 +45,7 @@ def _table_of(source: Source) -> Table:
     first = table_in(lines[:1])
     fullest = table_in(lines)
     is_header = len(first.names) > 1 and all(first.names[1:]) and not lines[0].startswith("#")
-    return first if is_header and not fullest.of_events else fullest
+    return unless_headerless(first if is_header and not fullest.of_events else fullest, lines)
 
 
 def entries_of(
@@ -82,15 +72,16 @@ def _row_entries(source: Source, reader: EntryReader, skipped: SkippedLines) -> 
         times = _time_columns(table, [row for _, row, _ in first if row])
         columns = sorted(filter(None, table.names), key=lambda name: name.lower() not in _MESSAGE_COLUMNS)
         message = next((name for name in columns if name.lower() in _MESSAGE_COLUMNS), None)
+        origins = (_origin(row, labels) for _, row, _ in first)
+        namesakes = Namesakes((origin.name, origin.scope) for origin in origins)
         for line, row, text in chain(first, rows):
             entry = LogEntry(line, text, row)
             entry.texts = [*(row[name] for name in columns if name in row), text]
             entry.has_message = message in row
             if times and all(name in row for name in times):
                 row[TIME] = " ".join(row[name] for name in times)
-            given = {label: row[name] for label, name in labels.items() if row.get(name, _ABSENT) != _ABSENT}
-            if given and (origin := origin_of(given).name):
-                row[CONTAINER] = origin
+            if labels and (origin := _origin(row, labels)).name:
+                row[CONTAINER] = namesakes.distinct(origin.name, origin.scope)
             reader.complete(entry)
             if entry.time_key == TIME:
                 entry.time_key = "` and `".join(times)
@@ -101,10 +92,17 @@ def _row_entries(source: Source, reader: EntryReader, skipped: SkippedLines) -> 
         csv.field_size_limit(limit)
 
 
-def _label_columns(table: Table) -> dict[str, str]:
-    """Return the column of each label of a collector. A host alone is no container."""
-    columns = {_LABELS[field]: name for name in table.names if (field := name.removesuffix(".keyword")) in _LABELS}
-    return {} if columns.keys() == {"host"} else columns
+def _label_columns(table: Table) -> list[str]:
+    """Return the columns with the labels of a collector, whose names are paths. A host alone is no container."""
+    columns = {name: label for name in table.names if (label := label_of(name))}
+    named = {label for name, label in columns.items() if "." in name and label in NAMING_LABELS}
+    if named <= {Label.MACHINE}:
+        return []
+    return [name for name, label in columns.items() if label in (*named, Label.MACHINE, *AROUND_WRITER)]
+
+
+def _origin(row: Mapping[str, str], columns: Iterable[str]) -> Origin:
+    return origin_of(tuple((name, row[name]) for name in columns if row.get(name, _ABSENT) != _ABSENT))
 
 
 def _rows(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tuple[int, TextRecord, str]]:

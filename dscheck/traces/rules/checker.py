@@ -1,6 +1,6 @@
 """Decides each rule of a rule file on a trace, and explains the result."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from functools import cache, cached_property
 from typing import Any
@@ -16,6 +16,7 @@ from dscheck.language.rules.terms import (
     Operation,
     Quantified,
     RuleFile,
+    Term,
     Value,
     Variable,
     equates_timestamps,
@@ -23,7 +24,7 @@ from dscheck.language.rules.terms import (
     terms_of,
     uses,
 )
-from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, as_doubt
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt, DurationDoubt, as_doubt
 from dscheck.traces.causality.known_order import DECLARE_SKEW, is_declared_total
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import Numbers, np
@@ -38,17 +39,20 @@ from dscheck.traces.finding import (
     Witness,
     accepted,
     assuming,
+    doubted,
     rejected,
     unknown,
 )
 from dscheck.traces.formats.readers import SPANS
 from dscheck.traces.formats.time_bases import MIXED_AT, has_plain_times, scale_name, time_bases_of
 from dscheck.traces.formats.timestamps import NO_YEAR, TimeDefaults
+from dscheck.traces.reading.layout_advice import layout_remedy, node_rule
 from dscheck.traces.rules.absent_strings import absent_strings
 from dscheck.traces.rules.bounds import Truth
 from dscheck.traces.rules.columns import Log, Order
 from dscheck.traces.rules.evaluation import Evaluation, TooMuchWork
 from dscheck.traces.rules.explanation import Explanation
+from dscheck.traces.rules.export_views import varying_labels, with_streams_as_nodes, with_unordered_ties
 from dscheck.traces.rules.listing import nearest_template
 from dscheck.traces.rules.needs import declares_lines, may_mean_lines, over_lines
 from dscheck.traces.rules.offenders import grouped
@@ -58,6 +62,7 @@ from dscheck.traces.rules.ties import Ties
 from dscheck.traces.rules.trees import Bindings
 from dscheck.traces.rules.undecided import why_undecided
 from dscheck.traces.rules.values import misordered_versions
+from dscheck.traces.unordered_lines import UnorderedLines
 from dscheck.traces.verdict import WORST_FIRST
 
 _ORDERING = ("->", "||")
@@ -80,6 +85,7 @@ class RuleChecker:
         self.trace = trace
         self.reader = reader
         self.times = times.over(TimeDefaults(reader.zone))
+        self._file = file
         self._ends = reader.ends(trace, file)
         self.used = [term.over for term in rules.terms() if isinstance(term, Variable)]
         self.nearest = cache(lambda template: nearest_template(template, reader.lines_like(template)))
@@ -126,7 +132,7 @@ class RuleChecker:
 
     def check(self, name: str) -> TraceFinding:
         """Decide a rule. The worst result of its claims is its own."""
-        findings = [self._check_over_lines(name, claim) for claim in self.rules.rules[name]]
+        findings = [self._check_by_streams(name, claim) for claim in self.rules.rules[name]]
         worst = min(findings, key=lambda finding: WORST_FIRST.index(finding.outcome))
         if worst.outcome is TraceOutcome.ACCEPTED and len(findings) > 1:
             worst = accepted(name, "; ".join(dict.fromkeys(finding.unconditional for finding in findings)))
@@ -139,6 +145,38 @@ class RuleChecker:
         for key in data.keys() & {OFFENDERS, UNDECIDED}:
             data[key] = [group for finding in findings for group in finding.data.get(key, ())]
         return replace(worst, data=data)
+
+    def _check_by_streams(self, name: str, claim: Claim) -> TraceFinding:
+        """Decide a claim. One about nodes must not hold only because the streams of an export were taken for one."""
+        finding = self._check_over_lines(name, claim)
+        if finding.outcome is TraceOutcome.REJECTED or not _reads_node(terms_of(claim)) or not self._varying_labels:
+            return finding
+        labels = self._varying_labels
+        names = listed((f"`{label}`" for label in labels), _MAX_VALUES)
+        problem = f"All lines are taken for one node, but their streams differ in {names}."
+        remedy = f'{node_rule(labels[0])}\nIf they are one node, write `node = "{self.trace.header.nodes[0]}"` there.'
+        doubt = Doubt(Cause.SETUP, problem, remedy)
+        if finding.outcome is not TraceOutcome.ACCEPTED:
+            return replace(finding, reason=f"{finding.reason}\n{doubt}") if finding.cause is Cause.VACUOUS else finding
+        by_streams = self._of_streams._check_over_lines(name, claim)
+        # A premise such as `a.node == b.node` may then exempt every event.
+        if by_streams.outcome is TraceOutcome.ACCEPTED or by_streams.cause is Cause.VACUOUS:
+            return finding
+        return unknown(name, "undecided", doubt, events=by_streams.events)
+
+    @cached_property
+    def _varying_labels(self) -> list[str]:
+        return varying_labels(self.trace) if "export" in self.trace.format else []
+
+    @cached_property
+    def _of_streams(self) -> "RuleChecker":
+        trace = with_streams_as_nodes(self.trace, self._varying_labels)
+        return RuleChecker(self.rules, trace, self.reader, self._file, self.times)
+
+    @cached_property
+    def _with_unordered_ties(self) -> Log | None:
+        trace = with_unordered_ties(self.trace)
+        return None if trace is None else self._log_of(trace)
 
     def _check_over_lines(self, name: str, claim: Claim) -> TraceFinding:
         """Decide a claim. One about the levels or messages of `events` must not hold only because lines are hidden."""
@@ -158,6 +196,10 @@ class RuleChecker:
 
     def _check_by_lines(self, name: str, claim: Claim) -> TraceFinding:
         """Decide a claim. If timestamps do not suffice, the lines of a file also order its different nodes."""
+        if uses(terms_of(claim), *_ORDERING) and self._with_unordered_ties is not None:
+            finding = _ClaimCheck(self, self._with_unordered_ties, name, claim).finding()
+            ties = (doubt for doubt in self.trace.unparsed if isinstance(doubt, UnorderedLines))
+            return doubted(finding, finding.kind, *ties) if finding.cause is Cause.ORDER else finding
         finding = self._check_in_both_orders(name, claim)
         if finding.cause != Cause.ORDER or self._by_time is not None or self._by_lines is None:
             return finding
@@ -178,6 +220,7 @@ class RuleChecker:
         event = self.trace.events[at]
         problem = f"The time runs backwards at {event.place}, so the file may mix several nodes."
         remedy = "Capture `{node}` in the templates, log a `node` field, or pass --order total to trust the lines."
+        remedy += f"\n{layout_remedy(self.trace, 'node', event.place)}"
         scale = self.trace.time_bases.get(event.node, TimeBase()).scale
         if MIXED_AT in scale and NO_YEAR in scale:
             problem = f"The time seems to run backwards at {event.place}, since only some timestamps have a year."
@@ -204,6 +247,10 @@ class RuleChecker:
             backwards += own[1:][np.diff(times[own]) < 0][:1].tolist()
             seq[own[np.argsort(times[own], kind="stable")]] = seq[own]
         return (self._log_of(replace(self.trace, events=events)), backwards[0]) if backwards else None
+
+
+def _reads_node(terms: Iterable[Term]) -> bool:
+    return any(isinstance(term, Field) and term.name == "node" for term in terms)
 
 
 class _ClaimCheck:
@@ -287,6 +334,11 @@ class _ClaimCheck:
         explanation = self._explanation(failing)
         if not is_violated:
             doubts = [*doubts, why_undecided(self._log, self._terms, explanation.lacking_value)]
+            timed = marks_of(self._trace.events, "time")
+            if doubts[0].cause is Cause.ORDER and not timed.all():
+                place = self._trace.events[int(timed.argmin())].place
+                if remedy := layout_remedy(self._trace, "ts", place):
+                    doubts.append(Doubt(Cause.ORDER, f"{place} has no time.", remedy, place))
         summary = "; ".join((f"undecided{self._share(failing)}", *explanation.remarks))
         first, *others = dict.fromkeys(doubts)
         first = Doubt(first.cause, f"{summary}\n{first.problem}", first.remedy, first.place)
@@ -370,7 +422,8 @@ class _ClaimCheck:
     def _reading_doubts(self) -> Iterator[tuple[Doubt, list[Variable]]]:
         checker = self._checker
         for doubt in map(as_doubt, self._trace.unparsed):
-            yield doubt, self._variables
+            if not isinstance(doubt, UnorderedLines | DurationDoubt):  # These reach only rules about order or time.
+                yield doubt, self._variables
         for name, count in checker.counts.items():
             covers = (name, ALL_EVENTS) if self._rules.templates else (name,)
             if not (variables := [variable for variable in self._variables if variable.over in covers]):
@@ -391,6 +444,7 @@ class _ClaimCheck:
             total = self._counted(len(self._log.members(variable.over)), variable)
             problem = f"`{field.name}` is missing in {len(positions):,} of {total}, first at {place}."
             remedy = f"Log or capture it, or exempt such events by comparing `{field.name}` with `none`."
+            remedy = f"{remedy}\n{layout_remedy(self._trace, field.name, place)}".rstrip()
             yield Doubt(Cause.INCOMPLETE, problem, remedy, place), [variable]
 
     def _misspelt_fields(self) -> Iterator[Doubt]:
@@ -407,6 +461,7 @@ class _ClaimCheck:
                 place = log.event(members[0]).place
                 others = f"Log or capture it. The fields are {listed_values(sorted(names))}."
                 remedy = f"Did you mean `{near}`?" if near else others
+                remedy = layout_remedy(self._trace, name, place) or remedy
                 yield Doubt(Cause.INCOMPLETE, f"No `{over}` has the field `{name}`, as at {place}.", remedy, place)
 
     def _ordered_versions(self) -> Iterator[Doubt]:
@@ -441,6 +496,8 @@ class _ClaimCheck:
         knows_unit = trace.has_header or trace.header.unit != "ns" or self._checker.times.unit is not None
         knows_unit |= set(trace.format.split(" and ")) <= set(SPANS)
         has_duration = any(isinstance(term, Value) and term.is_number and float(term.text or 0) for term in self._terms)
+        if measures and has_duration:
+            yield from (doubt for doubt in trace.unparsed if isinstance(doubt, DurationDoubt))
         if measures and has_duration and has_plain_times(trace) and not knows_unit:
             yield Doubt(Cause.ORDER, "The timestamps are numbers of an unknown unit.", "Pass --time-unit.")
         if order.contradiction and trace.header.skew is not None:
@@ -457,7 +514,7 @@ class _ClaimCheck:
             by_time |= bool(np.ptp(log.column(Order.NODE))) and not marks_of(trace.events, "time_error").all()
         if by_time:
             yield Assumption(AssumptionKind.CLOCKS, f"The clocks of the nodes are assumed to agree. {DECLARE_SKEW}")
-        reads_node = any(isinstance(term, Field) and term.name == "node" for term in self._terms)
+        reads_node = _reads_node(self._terms)
         if reads_node and len(trace.header.nodes) == 1 and trace.header.nodes[0] in self._checker.reader.file_nodes:
             note = "No line names its node, so the whole log is assumed to be one. If not, capture `{node}`."
             yield Assumption(AssumptionKind.IDENTITY, note)

@@ -17,10 +17,17 @@ from dscheck.traces.events.arrays import Marks, Numbers, np
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.formats.fields import FIELDS
+from dscheck.traces.formats.level_names import ERROR_LEVELS, logged_level, resembled_error
 from dscheck.traces.formats.timestamps import TimeDefaults
 from dscheck.traces.rules.bounds import Column
 from dscheck.traces.rules.dates import DateReader, Dates
-from dscheck.traces.rules.levels import KEYS_OF_LOGGERS, UNIX_TIME, LevelTest, Scale, level_named, possible_scales
+from dscheck.traces.rules.levels import (
+    KEYS_OF_LOGGERS,
+    UNIX_TIME,
+    LevelTest,
+    Scale,
+    possible_scales,
+)
 from dscheck.traces.rules.needs import ENTRY, INTERNAL_FIELDS, OF_LINE, OTHER_LINE, REPEAT
 from dscheck.traces.rules.shared_outputs import OWN_NODE
 from dscheck.traces.rules.values import (
@@ -289,8 +296,11 @@ class Log:
     def _find_level(self, over: str, level: str) -> Column:
         codes = self.codes(over, "level")
         texts = self.values.texts
-        spellings = [code for code in used_codes(codes).tolist() if level_named(texts[code]) == level]
+        spellings = [code for code in used_codes(codes).tolist() if logged_level(texts[code]) == level]
         found = np.isin(codes, spellings).astype(float)
+        if level in ERROR_LEVELS:
+            unclear = [code for code in used_codes(codes).tolist() if resembled_error(texts[code])]
+            found[np.isin(codes, unclear)] = np.nan
         for positions, scales in self._scales(over):
             for code in used_codes(codes[positions]).tolist():
                 meanings = {scale.get(texts[code]) for scale in scales}

@@ -110,7 +110,9 @@ class EventTable:
             return self.times.optional(values[at], Place(self._file, lines.item(order[at])), writers.item(at))
 
         times = np.empty(len(lines), np.int64)
-        times[order] = parsed_times(values, writers, parse)
+        # In a layout such as `%Y:%m:%d`, what looks like seconds is none, so each date is parsed.
+        clocks = np.arange(len(lines)) if self.times.defaults.layout else writers
+        times[order] = parsed_times(values, clocks, parse)
         self._time.frombytes(times.tobytes())
         self._order.frombytes((order.astype(np.int64) + start).tobytes())
         self._unparsed.clear()

@@ -16,12 +16,15 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.fields import is_valid
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.service_logs.log_envelopes import WRAPPER
+from dscheck.traces.formats.service_logs.log_envelopes import STREAM, WRAPPER
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER
 from dscheck.traces.formats.sources import LineBlock, Source
+from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.advice import SAMPLE_LINES, SampleLine
 from dscheck.traces.reading.detection.log_fields import has_nested_fields
-from dscheck.traces.reading.detection.writers import GIVEN
+from dscheck.traces.reading.detection.node_keys import NODE_KEYS
+from dscheck.traces.reading.detection.writers import GIVEN, Writer
 from dscheck.traces.reading.entries import Layout, LogEntry, layout_of_keys
 from dscheck.traces.reading.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records
 from dscheck.traces.reading.inner_lines import HOST_OBJECTS
@@ -63,6 +66,7 @@ class Extraction:
         prose_count: those of them that are lines of text, if there are no templates.
         time_keys: where the times of the events come from.
         part_keys: the same for the level and the message, if a rule reads them.
+        samples: some events, from which a missing part of the layout can be proposed.
         node_logs: where the log of each writer begins, if the rule file has an `as`.
         printed: likewise, the lines that were examined.
     """
@@ -91,6 +95,8 @@ class Extraction:
         self.node_logs = NodeLogs(mapping_of(options), options.times)
         self.printed = PrintedLines(rules.templates if rules.has_fields else ())
         self._reported_actions = reported_actions(rules.templates)
+        self.samples: list[SampleLine] = []
+        self._sampled: set[tuple[str | None, bool, bool]] = set()
         self._file = source.name
         self._templates = rules.templates
         self._has_fields = rules.has_fields
@@ -121,7 +127,9 @@ class Extraction:
             if matcher.unmatched and len(self.examples) < MAX_EXAMPLES:
                 self.examples.setdefault(text.translate(VARYING), text)
             templates = matcher.candidates(text)
-            if WRAPPER in envelope and matcher.unmatched:  # A template may have words of a label.
+            if self.reader.has_stated_text:
+                templates = list(self._templates)
+            elif WRAPPER in envelope and matcher.unmatched:  # A template may have words of a label.
                 templates = matcher.candidates(f"{text} {envelope[WRAPPER]}")
             entry = None
             if templates or parses_all or (needs.order and _may_order(text)) or _may_be_damaged(text):
@@ -140,7 +148,9 @@ class Extraction:
     def _reads_all(self) -> bool:
         """Return whether a line may matter without the words of a template."""
         needs = self.needs
-        return needs.all_lines or not self._templates or (self.reader.has_mapping and (needs.order or needs.ends))
+        reader = self.reader
+        may_date_any = (reader.has_mapping or reader.has_stated_layout) and (needs.order or needs.ends)
+        return needs.all_lines or not self._templates or reader.has_stated_text or may_date_any
 
     def _doubt_repeats(self, line: int, names: Iterable[str]) -> None:
         for name in names:
@@ -217,7 +227,7 @@ class Extraction:
             fields["level"] = entry.level(prefers_preamble=self.needs.names_level)
         if "message" in wanted and fields.get("message") is None:
             fields["message"] = entry.message()
-        marks = {ENTRY: f"{self.event_count}.{copy}"} if entry.line == self._last_line else {}
+        marks: dict[str, Any] = {ENTRY: f"{self.event_count}.{copy}"} if entry.line == self._last_line else {}
         if entry.repeats:
             marks[REPEAT] = "true"
         self._last_line = entry.line
@@ -231,6 +241,9 @@ class Extraction:
                 time = captures["ts"]
                 time_key = GIVEN
         self.time_keys[time_key] = None
+        if entry.record.stream and self.needs.node and not _states_node(writer, events):
+            marks[STREAM] = entry.record.stream
+        self._sample(entry, time, (events[0][0], time is None, fields.get("level") is None))
         carrier = len(events) - 1 if order.get("kind") == "send" else 0
         for at, (name, captures) in enumerate(events):
             for key in entry.record.conflicts:
@@ -241,6 +254,8 @@ class Extraction:
                             over, place, f"gives `{key}` two values", "Capture the right one in a template."
                         )
             own = {**fields, **captures, **marks}
+            if "level" in captures:
+                own["level"] = self.reader.level_for(captures["level"])
             shape = (name, *own)
             record = None
             columns = {}
@@ -256,6 +271,16 @@ class Extraction:
             self.table.add(entry.line, name, own_writer, time, columns)
             if record or order or entry.repeats:
                 self.table.amend(record, order if at == carrier else {}, is_repeat=entry.repeats > 0)
+
+    def _sample(self, entry: LogEntry, time: Any, kind: tuple[str | None, bool, bool]) -> None:
+        """Keep the first events, and the first of each kind: a name, and whether it lacks a time and a level."""
+        is_new = kind not in self._sampled and len(self.samples) < MAX_EXAMPLES
+        if is_new or len(self.samples) < SAMPLE_LINES:
+            self._sampled.add(kind)
+            fields = {**entry.wrapper, **entry.record}
+            self.samples.append(
+                SampleLine(Place(self._file, entry.line), fields, entry.text, time, entry.record.stream)
+            )
 
     # --- A block at a time ---
 
@@ -273,7 +298,7 @@ class Extraction:
             self.table.flush()
 
     def _as_columns(self, block: LineBlock) -> EntryBlock | None:
-        if self._keeps_all or self.reader.has_mapping:
+        if self._keeps_all or self.reader.has_mapping or self.reader.has_stated_layout:
             return None
         if self._templates and has_ordinary_records(block):
             return RecordBlock(block, self._layouts)
@@ -356,6 +381,12 @@ def _is_harmless(key: str, wanted: frozenset[str]) -> bool:
 
 def _all_lines(blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
     return chain.from_iterable(block.lines() for block in blocks)
+
+
+def _states_node(writer: Writer, events: Iterable[tuple[str | None, Mapping[str, Any]]]) -> bool:
+    """Return whether the user or the line itself names the node of some events, rather than a collector."""
+    declared = (field.key for _, captures in events if MATCH in captures for field in captures[MATCH].template.fields)
+    return "node" in declared or any(key == GIVEN or normalized(key) in NODE_KEYS for key, _ in writer)
 
 
 def _may_order(text: str) -> bool:

@@ -4,22 +4,7 @@ from collections.abc import Mapping
 from typing import NamedTuple
 
 from dscheck.language.rules.terms import Field, Operation, Term, Value
-
-_SPELLINGS = (
-    ("trace", "trac", "trc"),
-    ("debug", "debu", "dbg"),
-    ("info", "information", "inf"),
-    ("notice",),
-    ("warning", "warn", "wrn"),
-    ("error", "erro", "err", "severe"),
-    ("critical", "crit"),
-    ("fatal", "fata", "ftl"),
-    ("alert",),
-    ("emergency", "emerg"),
-    ("panic", "pani", "pnc"),
-)
-LEVELS = tuple(words[0] for words in _SPELLINGS)
-_BY_WORD = {word: words[0] for words in _SPELLINGS for word in words}
+from dscheck.traces.formats.level_names import level_named
 
 Scale = Mapping[str, str]  # the level of each number
 _OF_SYSLOG = ("debug", "info", "notice", "warning", "error", "critical", "alert", "emergency")
@@ -39,11 +24,6 @@ class LevelTest(NamedTuple):
 
     field: Field
     level: str
-
-
-def level_named(text: str | None) -> str | None:
-    """Return the level that a word spells, if any."""
-    return _BY_WORD.get((text or "").lower())
 
 
 def level_test(term: Term) -> LevelTest | None:

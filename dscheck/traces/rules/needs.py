@@ -16,13 +16,14 @@ from dscheck.language.rules.terms import (
     terms_of,
     uses,
 )
-from dscheck.traces.rules.levels import level_named
+from dscheck.traces.formats.level_names import level_named
+from dscheck.traces.formats.service_logs.log_envelopes import STREAM
 
 PARTS_OF_LINE = frozenset({"level", "message"})
 ENTRY = "@entry"  # a field that tells apart the entries of one line, such as the records of a batch
 REPEAT = "@repeat"  # a field of an event whose time is uncertain by its `time_error` even on its own clock
 OF_LINE = {part: f"@{part} of line" for part in PARTS_OF_LINE}  # the fields that keep a part which a capture shadows
-INTERNAL_FIELDS = frozenset({ENTRY, REPEAT, *OF_LINE.values()})
+INTERNAL_FIELDS = frozenset({ENTRY, REPEAT, STREAM, *OF_LINE.values()})
 OTHER_LINE = "(line)"  # the action of an entry that is only among `lines`
 
 

@@ -23,12 +23,15 @@ from dscheck.traces.formats.delimited import LogPart, read_parts
 from dscheck.traces.formats.file_names import node_of_file, service_of_file
 from dscheck.traces.formats.line_order import in_order_of_time
 from dscheck.traces.formats.readers import SPANS, choose, read_source
+from dscheck.traces.formats.readers.csv_table import states_time_unit
 from dscheck.traces.formats.reading import ReadOptions
+from dscheck.traces.formats.serial_dates import with_serial_date_doubt
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, split_prefix, syslog_header
 from dscheck.traces.formats.sources import Source, can_read_again, open_source
 from dscheck.traces.formats.time_bases import timing_of
+from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.input_files import group_rotations, has_several_logs
-from dscheck.traces.reading.detection.log_fields import normalized
+from dscheck.traces.reading.advice import with_samples
 from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, SHARED_KEYS, has_pod_labels
 from dscheck.traces.reading.detection.system_logs import recognized_mappings
 from dscheck.traces.reading.detection.writers import FIRST_WORD, GIVEN, nodes_of
@@ -145,7 +148,7 @@ class RuleReader:
             name = reader.name if reader.name in (*LOG_FORMATS, *SPANS, "csv") else "log"
             return self._traces(source, name, why, options)
         try:
-            traces = read_source(source, form, options)
+            traces = read_source(source, form, replace(options, keeps_streams=self._needs.node))
         except TraceError:
             if reader.name != "csv" or options.mapping or not can_read_again(path):
                 raise
@@ -167,6 +170,8 @@ class RuleReader:
         """Return whether rules without templates range over the entries of a file, rather than its native events."""
         mapping = mapping_of(options)
         is_mapped = bool(mapping.rules or mapping.pattern or options.pattern)
+        if mapping.parts and mapping.is_partial and form in (*LOG_FORMATS, "csv"):
+            return True
         if form == "csv":
             return self._needs.names_lines or (not is_mapped and is_table_of_entries(source))
         if form in SPANS:
@@ -187,6 +192,8 @@ class RuleReader:
                 if self.unmatched and len(found.examples) < MAX_EXAMPLES:
                     found.examples.setdefault(entry.texts[0].translate(VARYING), entry.texts[0])
         found.skipped.settle()
+        if "level" in self._needs.fields:
+            found.reader.note_unused_level()
         self._examples.update(islice(found.examples.items(), MAX_EXAMPLES - len(self._examples)))
         if found.is_filtered:
             self._filtered.add(source.name)
@@ -227,6 +234,9 @@ class RuleReader:
         if self._rules.has_fields and form in LOG_FORMATS:
             service = service_of_file(source.name, options.files)
             trace = replace(trace, node_logs=_node_logs(found, trace, nodes, service))
+        trace = replace(trace, advice=with_samples("", found.samples))
+        if form == "csv":
+            trace = with_serial_date_doubt(trace, has_unit=states_time_unit(source, options))
         edges = replace(edges, is_mapped=True, numbered=table.builder.numbered_nodes, lines=counts)
         trace = skipped.attach_to(with_facts(replace(trace, edges=edges), *timing.facts, *facts))
         return with_doubts_of_source([trace], source, permitted=skipped.permitted)[0]

@@ -12,6 +12,7 @@ from itertools import count
 
 from dscheck.language.rules.template_patterns import DISCARD, SKIP
 from dscheck.language.rules.templates import problem_of, template_of
+from dscheck.traces.formats.time_layouts import MONTH_NAMES
 
 _MAX_LENGTH = 4000  # characters of a message
 _MAX_WORDS = 40  # of a template
@@ -21,7 +22,7 @@ _MIN_VALUES = 4  # A word that takes this many values is a hole, if enough fixed
 _MIN_FIXED_WORDS = 3
 _MAX_LISTED_VALUES = 8
 
-_MONTH = "(?:Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)"
+_MONTH = f"(?:{'|'.join(MONTH_NAMES)})"
 _DATE = re.compile(
     rf"\b(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? )?(?:{_MONTH} +\d\d?,?|\d\d? {_MONTH})(?: \d{{4}})? \d\d?:\d\d:\d\d"
     r"(?: [A-Z]{3,4})?(?: \d{4})?\b"

@@ -7,6 +7,7 @@ from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Val
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.event_descriptions import shortened
 from dscheck.traces.events.arrays import Marks, np
+from dscheck.traces.formats.level_names import resembled_error
 from dscheck.traces.formats.time_bases import scale_name
 from dscheck.traces.formats.timestamps import parse_time
 from dscheck.traces.rules.columns import Containing, Log, OfField, View
@@ -83,6 +84,12 @@ def _invalid_operands(log: Log, term: Term) -> Iterator[Doubt]:
         case Operation("==") if test := level_test(term):
             remedy = "Compare it with a number, as in `e.level < 40`."
             is_unclear = np.isnan(log.column(test))
+            spelling = log.values.texts[log.field_codes(test.field)[is_unclear.argmax()]]
+            if meant := resembled_error(spelling):
+                translation = (
+                    f"Translate it in a file for --mapping:\n  level = level\n    {spelling} -> {meant.upper()}"
+                )
+                yield from _first_invalid(log, test.field, is_unclear, "a known level", translation)
             yield from _first_invalid(log, test.field, is_unclear, "the same level for all loggers", remedy)
         case Operation("since date", operands):
             for field in _fields(operands):

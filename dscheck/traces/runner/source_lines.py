@@ -10,6 +10,7 @@ from pathlib import Path
 from dscheck.results.timeline import OperationEnd, Timeline
 from dscheck.traces.errors import TraceError
 from dscheck.traces.finding import TraceFinding, TraceOutcome
+from dscheck.traces.formats.exports.documents import BATCH
 from dscheck.traces.formats.sources import STANDARD_INPUT, open_source
 
 _NEARBY = 100  # Operations on each side of the focus.
@@ -65,7 +66,10 @@ def _read_lines(file: str, uses: Counter[int]) -> dict[int, str]:
     texts = {}
     with suppress(OSError, TraceError):  # The file may have changed since it was checked.
         if file != STANDARD_INPUT and Path(file).is_file():
-            for number, text in takewhile(lambda line: line[0] <= last, open_source(file).lines("replace")):
+            source = open_source(file)
+            if BATCH.search(source.head):  # Its lines are not its records.
+                return {}
+            for number, text in takewhile(lambda line: line[0] <= last, source.lines("replace")):
                 if uses.get(number) == 1:
                     texts[number] = text.strip()[:_MAX_LENGTH] + ("…" if len(text.strip()) > _MAX_LENGTH else "")
     return texts

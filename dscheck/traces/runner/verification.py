@@ -501,7 +501,7 @@ class _Verification:
         notes += untested_notes(trace, findings)
         result = replace(_result(trace, file, findings), asked=required, notes=(*trace.notes, *notes))
         if _is_uninterpreted(result):
-            result = replace(result, advice=trace.advice)
+            result = replace(result, advice=str(trace.advice))
         return self._with_diagrams(result, trace)
 
     def _spec_of(self, trace: Trace, file: str) -> str | None:

@@ -46,6 +46,7 @@ from dscheck.traces.formats.time_bases import (
     wrapping_nodes,
 )
 from dscheck.traces.input_files import is_same_file
+from dscheck.traces.reading.advice import joined_advice
 from dscheck.traces.reading.guards import Spellings
 from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.reading.mapping.mapping_notes import notes_of_run
@@ -120,7 +121,7 @@ def joined(
     unread: dict[str, Any] = {
         "skipped": sum(trace.skipped for trace in traces),
         "unparsed": tuple(sentence for trace in traces for sentence in trace.unparsed),
-        "advice": max((trace.advice for trace in traces), key=len),
+        "advice": joined_advice([trace.advice for trace in traces]),
         "has_header": (any if rotated else all)(trace.has_header for trace in traces),
         "is_guessed": any(trace.is_guessed for trace in traces),
         "unread_time": next((trace.unread_time for trace in traces if trace.unread_time), ""),

@@ -1,35 +1,37 @@
 """Reader for the JSON exports of Loki, Google Cloud Logging, Elasticsearch, Fluent Bit and OTLP logs.
 
-`_records` takes the records out of their batches and wrappers. Each gives a time, a writer and a payload, which is read
-as a line of a service log. A store returns its records by stream or by relevance, so they are sorted by time.
+An export is parsed once, into `records` whose payloads are read as the lines of a service log. Its writers are named
+when all are known. A store returns its records by stream or by relevance, so they are sorted by time.
 """
 
 import json
+import pickle
 from collections import defaultdict
-from collections.abc import Container, Iterable, Iterator, Mapping
-from dataclasses import field
+from collections.abc import Collection, Container, Iterable, Iterator, Mapping
 from io import StringIO
-from itertools import pairwise
-from typing import Any, NamedTuple
+from tempfile import SpooledTemporaryFile
+from typing import IO, Any
 
-from dscheck.base.record import mutable
-from dscheck.traces.account import Cause
-from dscheck.traces.events.event import Place
-from dscheck.traces.formats.exports.origins import Origin, origin_of, writer_names
-from dscheck.traces.formats.json_text import RECORD_DECODER, object_or_none, repeated_keys, starts_array_of_objects
+from dscheck.host.interpreter import gc_paused
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
+from dscheck.traces.formats.exports.documents import FLUENT_FILE, PRETTY_PRINTED, documents
+from dscheck.traces.formats.exports.record_order import oldest_first
+from dscheck.traces.formats.exports.records import Record, RecordParser
+from dscheck.traces.formats.origins import joined, writer_names
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
+    MAPPED_LABELS,
+    STREAM,
     WRAPPER,
     LoggedLine,
     date_text,
     message_lines,
 )
-from dscheck.traces.formats.service_logs.log_lines import CONTAINER, TIME
+from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME
 from dscheck.traces.formats.sources import Source, plain_text
-from dscheck.traces.formats.timestamps import parse_time, parse_unix_time
+from dscheck.traces.formats.timestamps import parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.custom_fields import field_of_key
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
 NAME = "export"
@@ -39,9 +41,6 @@ KEYS = lazy_pattern(
 )
 
 _START = lazy_pattern(r'\s*+(?:\[\s*+)?\{(?!\s*"format")')  # excludes the header of a native trace
-_PRETTY_PRINTED = lazy_pattern(r"\s*+\{ *+\n")
-_FLUENT_DATE = lazy_pattern(r"\d{10}\.\d++|[\d-]{10}T[\d:]{8}\.\d{6}Z")  # the first member of each record
-_FLUENT_FILE = lazy_pattern(r"[\w.-]++: \[(\d{10}\.\d++), (\{.*\})\]")  # the default format of the `file` output
 # The keys by which each export is recognized.
 _SIGNATURES = (
     ("OTLP logs", ("resourceLogs",)),
@@ -51,62 +50,20 @@ _SIGNATURES = (
     ("Loki", ("line", "timestamp")),
     ("Cloud Logging", ("jsonPayload",)),
     ("Cloud Logging", ("textPayload",)),
+    ("Cloud Logging", ("logName", "resource")),
     ("Elasticsearch", ("_source", "_id")),
     ("Elasticsearch", ("_source", "hits")),
     ("Fluent Bit", ("date",)),
     ("Fluent Bit", ("kubernetes", "log")),
     ("Fluent Bit", ("log_processed",)),
 )
-_LOKI_KEYS = frozenset({"line", "timestamp", "labels", "fields", "date", "structuredMetadata", "parsed"})
-# What Fluent Bit and Filebeat add to a line.
-_METADATA = frozenset({
-    "date", "time", "@timestamp", "@version", "stream", "source", "logtag", "_p", "tag", "tags", "kubernetes", "docker",
-    "container", "container_id", "container_name", "host", "hostname", "agent", "ecs", "input", "cloud", "log",
-})  # fmt: skip
-_SEVERITIES = ("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL")  # OTLP has four numbers for each
-
-
-class _Record(NamedTuple):
-    """What a service wrote, as a line or an object, with the other fields of the export.
-
-    Attributes:
-        is_stored: it comes from a store, which does not keep the order of the lines.
-        is_part: the next record of its origin and stream continues its line.
-    """
-
-    payload: Any
-    time: Any
-    origin: Origin
-    wrapper: Mapping[str, Any]
-    is_stored: bool = True
-    stream: str = ""
-    is_part: bool = False
-
-    @property
-    def text(self) -> str:
-        """The payload as the service wrote it."""
-        return self.payload if isinstance(self.payload, str) else json.dumps(self.payload, ensure_ascii=False)
-
-
-@mutable
-class _Pages:
-    """What the responses of a store say about their completeness."""
-
-    total: int = 0
-    has_next: bool = False
-    has_failed: bool = False
-    ids: set[str] = field(default_factory=set)
-
-    def is_new(self, *identity: Any) -> bool:
-        """Return whether a record has not occurred before. Pages may overlap."""
-        count = len(self.ids)
-        self.ids.add(str(identity) if identity[0] else str(count))
-        return len(self.ids) > count
+_BATCH_SIZE = 1000  # records that are set aside together
+_MAX_BYTES_IN_MEMORY = 1 << 20
 
 
 def looks_like(head: str, _: str) -> str | None:
     """Return the evidence that a file is one of these exports, or None."""
-    if _FLUENT_FILE.match(head):
+    if FLUENT_FILE.match(head):
         return "its lines are those of Fluent Bit's file output"
     if not _START.match(head) or '"resourceSpans"' in head or '"resource_spans"' in head:
         return None
@@ -116,252 +73,164 @@ def looks_like(head: str, _: str) -> str | None:
     try:
         first = json.JSONDecoder().raw_decode(head, head.index("{"))[0]
     except (ValueError, RecursionError):  # A batch may be longer than the head.
-        is_export = name != "Fluent Bit" and (bool(_PRETTY_PRINTED.match(head)) or "\n" not in head)
+        is_export = name != "Fluent Bit" and (bool(PRETTY_PRINTED.match(head)) or "\n" not in head)
     else:
-        is_export = _records(first, _Pages(), Place("", 0)) is not None
+        is_export = RecordParser("").is_export(first)
     return f"it is an export of {name}" if is_export else None
 
 
 def lines(
-    source: Source, skipped: SkippedLines, *, keeps_wrappers: bool = False, omitted: Container[str] = ()
+    source: Source,
+    skipped: SkippedLines,
+    *,
+    keeps_wrappers: bool = False,
+    mapped: Collection[str] = (),
+    omitted: Container[str] = (),
 ) -> Iterator[LoggedLine]:
     """Yield the payloads, oldest first.
 
     Args:
-        keeps_wrappers: each envelope has all other fields under `WRAPPER`.
+        keeps_wrappers: each envelope has all labels under `WRAPPER`.
+        mapped: the labels that it has under `MAPPED_LABELS`.
         omitted: the writers whose records are passed over.
     """
-    for number, record in _rejoined(_in_order(source, skipped, keeps_wrappers=keeps_wrappers)):
-        if record.origin.name not in omitted:
-            yield from _lines_of(number, record, skipped, keeps_wrapper=keeps_wrappers)
+    with SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY) as spool:
+        export = (
+            source if isinstance(source, Export) else Export(source, spool, keeps_labels=keeps_wrappers or bool(mapped))
+        )
+        export.report_to(skipped)
+        for record in export.records():
+            if export.names[record.stream] in omitted:
+                continue
+            envelope = export.envelope_of(record)
+            if keeps_wrappers:
+                envelope[WRAPPER] = record.labels
+            if mapped:
+                envelope[MAPPED_LABELS] = {key: record.labels[key] for key in mapped if key in record.labels}
+            yield from message_lines(record.line, envelope, record.text, skipped)
 
 
-def heads_of_writers(source: Source, size: int) -> dict[str, str]:
-    """Return the first lines of each writer, up to about `size` characters."""
-    heads: defaultdict[str, StringIO] = defaultdict(StringIO)
-    for _, record in _rejoined(_in_order(source, SkippedLines(source.name, permitted=True), keeps_wrappers=False)):
-        head = heads[record.origin.name]
-        if head.tell() < size:
-            head.write(f"{plain_text(record.text).rstrip()}\n")
-    return {name: head.getvalue() for name, head in heads.items()}
+class Export(Source):
+    """A source that has been parsed, and whose records `lines` can read repeatedly.
 
+    Args:
+        spool: an empty temporary file, for the records that need no sorting.
 
-def _in_order(source: Source, skipped: SkippedLines, *, keeps_wrappers: bool) -> Iterator[tuple[int, _Record]]:
-    """Yield the records with their lines. Those of a store are sorted and named once all are known."""
-    pages = _Pages()
-    stored: list[tuple[int, _Record]] = []
-    for number, document in _documents(source):
-        records = _records(document, pages, Place(source.name, number))
-        if records is None:
-            records = [_forwarded(document)]
+    Attributes:
+        names: the writer of each stream, or an empty string.
+    """
+
+    def __init__(self, source: Source, spool: IO[bytes], *, keeps_labels: bool) -> None:
+        super().__init__(source.name, ())
+        self._parser = RecordParser(source.name)
+        self._spool = spool
+        self._batch_count = 0
+        self._used_streams: set[int] = set()
+        with gc_paused():
+            stored = self._parse(source, keeps_labels=keeps_labels)
+        origins = [stream.origin for stream in self._parser.streams]
+        names = writer_names({origins[at] for at in self._used_streams})
+        self.names = [names.get(origin, "") for origin in origins]
+        self._stored, self._unordered = oldest_first(stored, origins)
+        self._processes = [origin.process for origin in origins]
+        self._separate_processes()
+        self.head = source.head
+        self.fits_in_head = source.fits_in_head
+        self.doubts = source.doubts
+        self.unterminated_line = source.unterminated_line
+        self.last_text = source.last_text
+
+    def _parse(self, source: Source, *, keeps_labels: bool) -> list[Record]:
+        """Return the records of a store, and set the others aside."""
+        stored: list[Record] = []
+        batch: list[Record] = []
+        no_labels: Mapping[str, Any] = {}
+        for located in documents(source):
+            for record in self._parser.records(*located):
+                self._used_streams.add(record.stream)
+                kept = record if keeps_labels else record._replace(labels=no_labels)
+                (stored if record.is_stored else batch).append(kept)
+            if len(batch) >= _BATCH_SIZE:
+                self._set_aside(batch)
+        self._set_aside(batch)
+        return stored
+
+    def _set_aside(self, batch: list[Record]) -> None:
+        pickle.dump(batch, self._spool)
+        self._batch_count += 1
+        batch.clear()
+
+    def _separate_processes(self) -> None:
+        """Make writers of the processes of one name if they take turns. Successive ones are restarts."""
+        seen: defaultdict[str, dict[str, None]] = defaultdict(dict)
+        shared = set()
+        for record in self._stored:
+            if process := self._processes[record.stream]:
+                name = self.names[record.stream]
+                seen[name].setdefault(process)
+                if process != next(reversed(seen[name])):
+                    shared.add(name)
+        for stream, name in enumerate(self.names):
+            if name in shared:
+                self.names[stream] = joined(name, self._processes[stream])
+                self._processes[stream] = ""
+
+    def report_to(self, skipped: SkippedLines) -> None:
+        """Pass on what the export as a whole leaves in doubt."""
+        if self._parser.is_incomplete(len(self._stored)):
+            skipped.doubt(0, "has only a part of the records that its query matches", Cause.INCOMPLETE)
+        if self._parser.counts_records:
+            text = f"Locations in {self.name} count its records, since several share a line."
+            skipped.assume(Assumption(AssumptionKind.READING, text, EVERY_SUBJECT))
+        skipped.unordered += self._unordered
+
+    def records(self) -> Iterator[Record]:
+        """Yield the records, oldest first, with split lines joined."""
+        return self._rejoined(self._parts())
+
+    def _parts(self) -> Iterator[Record]:
+        self._spool.seek(0)
+        for _ in range(self._batch_count):
+            yield from pickle.load(self._spool)  # noqa: S301 - only `_set_aside` writes this anonymous file
+        yield from self._stored
+
+    def _rejoined(self, records: Iterable[Record]) -> Iterator[Record]:
+        """Join the parts of each line at the place of the last one. Those that cannot be joined remain parts."""
+        open_lines: dict[tuple[str, str], list[Record]] = {}
         for record in records:
-            if record.is_stored:
-                stored.append((number, record if keeps_wrappers else record._replace(wrapper={})))
+            output = (self.names[record.stream], record.channel)
+            if not isinstance(record.payload, str):
+                yield from open_lines.pop(output, ())
+                yield record
+            elif record.is_part:
+                open_lines.setdefault(output, []).append(record)
+            elif parts := open_lines.pop(output, None):
+                yield record._replace(payload="".join(part.payload for part in parts) + record.payload)
             else:
-                yield number, record
-    if pages.has_next or pages.has_failed or pages.total > len(stored):
-        skipped.doubt(0, "has only a part of the records that its query matches", Cause.INCOMPLETE)
-    names = writer_names({record.origin for _, record in stored})
-    for number, record in _oldest_first(stored):
-        yield number, record._replace(origin=Origin(names[record.origin]))
+                yield record
+        for parts in open_lines.values():
+            yield from parts
 
+    def heads_of_writers(self, size: int) -> dict[str, str]:
+        """Return the first lines of each writer, up to about `size` characters."""
+        heads: defaultdict[str, StringIO] = defaultdict(StringIO)
+        for record in self.records():
+            head = heads[self.names[record.stream]]
+            if head.tell() < size:
+                head.write(f"{plain_text(record.text).rstrip()}\n")
+        return {name: head.getvalue() for name, head in heads.items()}
 
-def _rejoined(records: Iterable[tuple[int, _Record]]) -> Iterator[tuple[int, _Record]]:
-    """Join the parts of each line at the place of the last one. Those that cannot be joined remain parts."""
-    open_lines: dict[tuple[Origin, str], list[tuple[int, _Record]]] = {}
-    for number, record in records:
-        output = (record.origin, record.stream)
-        if not isinstance(record.payload, str):
-            yield from open_lines.pop(output, ())
-            yield number, record
-        elif record.is_part:
-            open_lines.setdefault(output, []).append((number, record))
-        elif parts := open_lines.pop(output, None):
-            yield number, record._replace(payload="".join(part.payload for _, part in parts) + record.payload)
-        else:
-            yield number, record
-    for parts in open_lines.values():
-        yield from parts
-
-
-def _documents(source: Source) -> Iterator[tuple[int, Any]]:
-    """Yield each JSON value of a file with its line. A line that is no object is yielded as text."""
-    if starts_array_of_objects(source.head) or _PRETTY_PRINTED.match(source.head):
-        cursor = source.json_cursor()
-        while not cursor.at_end():
-            yield from cursor.elements() if cursor.at("[") else [(cursor.line, cursor.value())]
-        return
-    for block in source.line_blocks("backslashreplace", limit_length=False):
-        for number, line in block.lines():
-            tagged = _FLUENT_FILE.fullmatch(line)
-            for text, document in _objects_in(tagged[2] if tagged else line):
-                if document is None:
-                    yield number, text
-                    continue
-                for key in repeated_keys(text, document):
-                    source.report_repetition(number, key)
-                yield number, {"date": tagged[1], **document} if tagged else document
-
-
-def _objects_in(line: str) -> Iterator[tuple[str, dict[str, Any] | None]]:
-    """Yield the text and value of each object, then any other text. Fluent Bit's `json_stream` has no separators."""
-    if (document := object_or_none(line)) is not None:
-        yield line, document
-        return
-    start = 0
-    while line.startswith("{", start):
-        try:
-            document, end = RECORD_DECODER.raw_decode(line, start)
-        except (ValueError, RecursionError):
-            break
-        yield line[start:end], document
-        start = end
-    if line[start:].strip():
-        yield line[start:], None
-
-
-def _records(document: Any, pages: _Pages, place: Place) -> list[_Record] | None:
-    """Return the records in a batch or a wrapper, or None if a value is neither."""
-    match document:
-        case {"resourceLogs": list()} | {"resource_logs": list()}:
-            return list(_otlp_records(document, place))
-        case {"data": {"resultType": "streams", "result": list(batch)}} | {"streams": list(batch)}:
-            pass
-        case {"entries": list(batch)}:
-            pages.has_next = bool(document.get("nextPageToken"))
-        case {"hits": {"hits": list(batch)} as hits}:
-            total = _object(hits, "total").get("value", hits.get("total"))
-            is_lower_bound = _object(hits, "total").get("relation") == "gte"
-            pages.total = max(pages.total, total + is_lower_bound if isinstance(total, int) else 0)
-            pages.has_failed |= bool(document.get("timed_out") or _object(document, "_shards").get("failed"))
-        case {"stream": dict(labels), "values": list(values)}:
-            return [_loki_value(value, labels) for value in values]
-        case {"line": str(line), "timestamp": time} if document.keys() <= _LOKI_KEYS:
-            labels = _object(document, "labels") | _object(document, "fields")  # logcli; Grafana's download
-            return [_loki_line(line, time, labels, labels | document)]
-        case {"jsonPayload": payload} | {"textPayload": payload} | {"protoPayload": payload}:
-            labels = _object(document, "labels") | _object(_object(document, "resource"), "labels")
-            record = _Record(payload, document.get("timestamp"), origin_of(labels), document)
-            return [record] if pages.is_new(document.get("insertId"), record.time, payload) else []
-        case {"_source": dict(inner)}:
-            record = _forwarded(inner)._replace(wrapper=document | inner, is_stored=True)
-            return [record] if pages.is_new(document.get("_id"), document.get("_index"), inner) else []
-        case {"log": str() | dict(), "date": _} | {"log": str(), "kubernetes": dict()} | {"log_processed": dict()}:
-            return [_forwarded(document)]
-        case {"date": _, "container_name": str()} | {"date": _, "kubernetes": dict()}:
-            return [_forwarded(document)]
-        case {"date": date} if next(iter(document)) == "date" and _FLUENT_DATE.fullmatch(str(date)):
-            return [_forwarded(document)]
-        case _:
-            return None
-    records = []
-    for element in batch:
-        inner_records = _records(element, pages, place)
-        records += [_forwarded(element)] if inner_records is None else inner_records
-    return records
-
-
-def _object(members: Mapping[str, Any], key: str) -> dict[str, Any]:
-    return value if isinstance(value := members.get(key), dict) else {}
-
-
-def _loki_line(line: str, time: Any, labels: Mapping[str, Any], wrapper: Mapping[str, Any]) -> _Record:
-    """Return the record of a line. By default, Fluent Bit stores its whole record as the line, without labels."""
-    inner = object_or_none(line) if '"kubernetes"' in line or '"container_name"' in line else None
-    if inner is None or not ("log" in inner or _object(inner, "kubernetes")) or repeated_keys(line, inner):
-        return _Record(line, time, origin_of(labels), wrapper)
-    record = _forwarded(inner)
-    return record._replace(time=record.time or time, wrapper={**wrapper, **inner}, is_stored=True)
-
-
-def _loki_value(value: Any, labels: dict[str, Any]) -> _Record:
-    match value:
-        case [time, str(line), dict(metadata)]:
-            labels = labels | metadata | _object(metadata, "structuredMetadata")
-        case [time, str(line)]:
-            pass
-        case _:
-            return _forwarded(value)
-    # Loki stores the attributes of a record that came by OTLP beside its line.
-    has_fields = "=" not in line and "{" not in line and not labels.keys().isdisjoint(("hold", "term", "kind"))
-    if has_fields:
-        return _Record({"message": line, **labels}, time, origin_of(labels), labels)
-    return _loki_line(line, time, labels, labels)
-
-
-def _forwarded(document: Any) -> _Record:
-    """Return a record of Fluent Bit or Filebeat. Unless it only wraps a line, it is its own payload."""
-    if not isinstance(document, dict):
-        return _Record(document, None, Origin(), {}, is_stored=False)
-    kubernetes = _object(document, "kubernetes")
-    labels = {key: document[key] for key in _METADATA.intersection(document)}
-    labels["pod"] = kubernetes.get("pod_name") or _object(kubernetes, "pod").get("name")
-    labels["host.name"] = _object(document, "host").get("name")
-    labels["container"] = _object(document, "container").get("name")
-    labels["filename"] = _object(_object(document, "log"), "file").get("path")
-    payload: Any = document
-    others = document.keys() - _METADATA
-    if isinstance(document.get("log_processed"), dict) and not any(map(field_of_key, others)):
-        payload = document["log_processed"]
-    elif others == {"message"}:
-        payload = document["message"]
-    elif not others and "log" in document:
-        payload = document["log"]
-    time = next((document[key] for key in ("time", "@timestamp", "timestamp", "ts", "date") if key in document), None)
-    stream = f"{kubernetes.get('container_name')} {document.get('stream')}"
-    is_part = document.get("logtag", document.get("_p")) == "P"  # CRI's mark, if no parser has joined the parts
-    return _Record(payload, time, origin_of(labels), document, is_stored=False, stream=stream, is_part=is_part)
-
-
-def _otlp_records(document: Mapping[str, Any], place: Place) -> Iterator[_Record]:
-    """Yield the records of https://opentelemetry.io/docs/specs/otlp/#json-protobuf-encoding."""
-    from dscheck.traces.formats.spans.conversion import objects_in, plain_value
-
-    def attributes(owner: Mapping[str, Any]) -> dict[str, Any]:
-        return {str(one.get("key")): plain_value(one.get("value")) for one in objects_in(owner, place, "attributes")}
-
-    for of_resource in objects_in(document, place, "resourceLogs", "resource_logs"):
-        resource = attributes(_object(of_resource, "resource"))
-        for scope in objects_in(of_resource, place, "scopeLogs", "scope_logs", "instrumentationLibraryLogs"):
-            for written in objects_in(scope, place, "logRecords", "log_records", "logs"):
-                record = {key.replace("_", "").lower(): value for key, value in written.items()}
-                times = (record.get("timeunixnano"), record.get("observedtimeunixnano"))
-                time = next((time for time in times if time not in (None, 0, "0")), None)
-                own = attributes(record)
-                payload = plain_value(record.get("body")) or record.get("eventname") or ""
-                if isinstance(payload, dict):
-                    payload |= own
-                elif any(not key.startswith("log") for key in own):  # The collector adds `log.file.name` to a line.
-                    payload = {"message": payload, **own}
-                wrapper = resource | own | {"level": _otlp_level(record), "trace": record.get("traceid")}
-                file = own.get("log.file.path", own.get("log.file.name"))
-                yield _Record(payload, time, origin_of({"filename": file, **resource}), wrapper)
-
-
-def _otlp_level(record: Mapping[str, Any]) -> Any:
-    number = record.get("severitynumber")
-    is_known = isinstance(number, int) and 0 < number <= 4 * len(_SEVERITIES)
-    return record.get("severitytext") or (_SEVERITIES[(record["severitynumber"] - 1) // 4] if is_known else None)
-
-
-def _oldest_first(records: list[tuple[int, _Record]]) -> list[tuple[int, _Record]]:
-    """Sort records by time, if all have one. Ties keep the direction of the export."""
-    times = [found.time for _, record in records if (found := parse_time(str(record.time)))]
-    if len(times) < len(records):
-        return records
-    order = range(len(records))
-    if sum((later < time) - (time < later) for time, later in pairwise(times)) > 0:
-        order = order[::-1]
-    return [records[at] for at in sorted(order, key=times.__getitem__)]
-
-
-def _lines_of(number: int, record: _Record, skipped: SkippedLines, *, keeps_wrapper: bool) -> Iterator[LoggedLine]:
-    envelope: dict[str, Any] = {IS_PART: record.is_part, CHANNEL: record.stream}
-    if record.origin.name:
-        envelope[CONTAINER] = record.origin.name
-    if record.time is not None:
-        unix_time = parse_unix_time(str(record.time))
-        envelope[TIME] = date_text(unix_time) if unix_time else str(record.time)
-    if keeps_wrapper:
-        envelope[WRAPPER] = record.wrapper
-    return message_lines(number, envelope, record.text, skipped)
+    def envelope_of(self, record: Record) -> dict[str, Any]:
+        """Return the writer and the time of a record."""
+        envelope: dict[str, Any] = {IS_PART: record.is_part, CHANNEL: record.channel}
+        envelope[STREAM] = self._parser.streams[record.stream].labels
+        if record.fields:
+            envelope |= record.fields
+        if name := self.names[record.stream]:
+            envelope[CONTAINER] = name
+        if process := self._processes[record.stream]:
+            envelope[PID] = process
+        if record.time is not None:
+            unix_time = parse_unix_time(str(record.time))
+            envelope[TIME] = date_text(unix_time) if unix_time else str(record.time)
+        return envelope

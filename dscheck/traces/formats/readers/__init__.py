@@ -14,6 +14,7 @@ from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
+from dscheck.traces.formats.exports.documents import BATCH
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.readers import json_lines
 from dscheck.traces.formats.reading import NO_OPTIONS, ReadOptions
@@ -95,9 +96,11 @@ _BY_NAME = {reader.name: reader for reader in READERS}
 
 def exported_lines(name: str, options: ReadOptions, *, keeps_wrappers: bool = False) -> "LineReader":
     """Return the function that yields the messages of one of the `EXPORTS`."""
+    mapping = mapping_of(options)
+    mapped = sorted(mapping.read_keys) if mapping.detect is None else []
     arguments: dict[str, dict[str, Any]] = {
         "cloudwatch": {"defaults": options.times},
-        "export": {"keeps_wrappers": keeps_wrappers, "omitted": options.omitted_writers},
+        "export": {"keeps_wrappers": keeps_wrappers, "mapped": mapped, "omitted": options.omitted_writers},
     }
     return partial(_imported(f"{_BY_NAME[name].module}.lines"), **arguments.get(name, {}))
 
@@ -163,7 +166,9 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
     for name in EXPORTS:
         keys = _imported(f"{_BY_NAME[name].module}.KEYS")
         # Other rules and patterns describe the records of the export, rather than the messages in them.
-        if mapping.detect is not None or (pattern is None and not any(map(keys.fullmatch, sources))):
+        reads_labels = name == "export" and (mapping.names <= {"node", "ts"} or BATCH.search(source.head))
+        describes_messages = pattern is None and (reads_labels or not any(map(keys.fullmatch, sources)))
+        if mapping.detect is not None or describes_messages:
             wrappers.append(name)
     for name in wrappers if mapping.rules else ():
         if (evidence := _BY_NAME[name].looks_like(source.head, source.name)) is not None:
@@ -176,6 +181,10 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
         if {"host", "clock", "event"} <= groups.keys():
             return _BY_NAME["shiviz"], "shiviz, since the regular expression has the groups host, clock and event"
         return _BY_NAME["text"], "text, since a regular expression is given"
+    if mapping.parts and not mapping.rules and _BY_NAME["native"].looks_like(source.head, source.name):
+        is_wrapped = any(_BY_NAME[name].looks_like(source.head, source.name) for name in EXPORTS)
+        if not is_wrapped and not json_lines.HEADER_LINE.match(source.head):
+            return _BY_NAME["log"], f"log, since {mapping.file} describes its lines"
     if mapping.rules:
         name = "log"
         if source.head.lstrip().startswith("{") or starts_array_of_objects(source.head):

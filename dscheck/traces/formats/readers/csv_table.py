@@ -20,10 +20,11 @@ from dscheck.traces.formats.fields import FIELDS
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.rounded_ids import ID_FIELDS, RoundedIds
+from dscheck.traces.formats.serial_dates import with_serial_date_doubt
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source
 from dscheck.traces.formats.time_bases import UNIT_OF_TIME
-from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults, unix_unit
+from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults, parse_time, unix_unit
 from dscheck.traces.input_files import uncompressed_name
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.detection.log_fields import is_role
@@ -40,6 +41,7 @@ _MAX_TITLE_LINES = 20  # lines of title and comments above the header row
 _UNIT = lazy_pattern(r"\s*(\([^()]*\)|\[[^\[\]]*\])\Z")  # Start (ms)
 _TIME_UNIT = lazy_pattern(r"[(\[](?:in )?([nuµμm]?|nano|micro|milli)(?:s|secs?|seconds?)[)\]]\Z", re.IGNORECASE)
 _LONG_UNIT = lazy_pattern(r"[(\[](?:in )?(?:(min)(?:ute)?s?|(h)(?:(?:ou)?rs?)?|(d)(?:ays?)?)[)\]]\Z", re.IGNORECASE)
+_DAY = lazy_pattern(r"\d{1,4}([-/.])\d\d?\1\d{2,4}(?![\d.])|[345]\d{4}[.,]\d++\Z")  # or the serial number of one
 _PREFIXES = {"nano": "n", "micro": "u", "µ": "u", "μ": "u", "milli": "m"}  # with the micro sign, and the Greek letter
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _TIMES = ("ts", "call", "return")
@@ -74,7 +76,7 @@ class Table:
     Attributes:
         names: the column names as written; empty for an unnamed column.
         fields: the native field of each column, or its name if it has none.
-        line: the line of the header row.
+        line: the line of the header row, or of the first row if there is none.
         above: the number of lines before the first data row.
     """
 
@@ -108,6 +110,34 @@ def table_in(lines: Sequence[str]) -> Table:
     if (of_events := next((table for table in candidates if table.of_events), None)) is not None:
         return of_events
     return max(candidates, key=_fullness, default=Table(",", (), (), start + 1, start + 1))
+
+
+def unless_headerless(table: Table, lines: Sequence[str]) -> Table:
+    """Take the header row for data if it has a date where the next row has one. The columns are then `column1`, …"""
+    dated = {at for at, cell in enumerate(table.names) if _is_date(cell)}
+    below = (_at(lines, at, table.separator) for at in range(table.above, len(lines)) if lines[at].strip())
+    if dated and (row := next(filter(None, below), None)):
+        dated &= {at for at, cell in enumerate(row.names) if _is_date(cell)}
+    if not dated:
+        return table
+    names = tuple(f"column{number}" for number in range(1, len(table.names) + 1))
+    return Table(table.separator, names, names, table.line, table.line - 1)
+
+
+def _is_date(cell: str) -> bool:
+    return any(map(str.isdecimal, cell)) and bool(_DAY.match(cell) or parse_time(cell))
+
+
+def _table_of(head: str) -> Table:
+    lines = head.split("\n")
+    return unless_headerless(table_in(lines), lines)
+
+
+def states_time_unit(source: Source, options: ReadOptions) -> bool:
+    """Return whether an option, the mapping or the name of a column gives the unit of a table's timestamps."""
+    mapping = mapping_of(options)
+    is_mapped = mapping.unit or any(rule.is_in_seconds for rule in mapping.rules)
+    return bool(options.times.unit or is_mapped or _time_units(_time_columns(_table_of(source.head), mapping), None))
 
 
 def _fullness(table: Table) -> tuple[bool, int]:
@@ -198,13 +228,13 @@ def looks_like(head: str, name: str) -> str | None:
 
 def has_mapped_column(head: str, mapping: FieldMapping) -> bool:
     """Return whether the text is a table with a column that the mapping refers to."""
-    names = {name.lower() for name in table_in(head.split("\n")).names}
+    names = {name.lower() for name in _table_of(head).names}
     return any(rule.lines[0].path.strip('"').lower() in names - {""} for rule in mapping.rules)
 
 
 def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     """Read the single execution in a table."""
-    table = table_in(source.head.split("\n"))
+    table = _table_of(source.head)
     mapping = mapping_of(options)
     given = mapping.unit or options.times.unit
     timed = _time_columns(table, mapping)
@@ -240,7 +270,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     by_default = [column for column in columns if reader.mapping.is_partial and column[1] not in mapping.replaced]
     if aliases := [f"`{name}` as `{field}`" for name, field in by_default if field != _field(name)]:
         trace = replace(trace, notes=(f"Read {', '.join(aliases)}.", *trace.notes))
-    return (trace,)
+    return (with_serial_date_doubt(trace, has_unit=states_time_unit(source, options)),)
 
 
 def _read_columns(table: Table, mapping: FieldMapping) -> list[tuple[str, str]]:
@@ -359,7 +389,7 @@ def _cells(source: Source, table: Table, skipped: SkippedLines) -> Iterator[tupl
         for cells in reader:
             if _RULE.fullmatch(table.separator.join(cells)):
                 skipped.add(start)
-            elif start != table.line and any(stripped := [cell.strip() for cell in cells]):
+            elif start > table.above and any(stripped := [cell.strip() for cell in cells]):
                 yield start, stripped
             start = above + reader.line_num + 1
     except csv.Error as error:

@@ -42,11 +42,13 @@ from dscheck.traces.formats.line_order import (
     newest_first,
 )
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
+from dscheck.traces.formats.service_logs.log_envelopes import STREAM
 from dscheck.traces.formats.service_logs.log_lines import FILE, LogRecord, TextRecord
 from dscheck.traces.formats.time_bases import Timing, timing_of
 from dscheck.traces.formats.timestamps import TimestampParser, parse_time
+from dscheck.traces.formats.writer_labels import normalized, table_key
 from dscheck.traces.input_files import has_several_logs
-from dscheck.traces.reading.advice import RecordSample, mapping_advice
+from dscheck.traces.reading.advice import SAMPLE_LINES, RecordSample, SampleLine, mapping_advice, with_samples
 from dscheck.traces.reading.carried_nodes import ONLY_NAMES, with_carried_nodes
 from dscheck.traces.reading.custom_fields import is_checked_event
 from dscheck.traces.reading.detection.log_fields import (
@@ -55,13 +57,13 @@ from dscheck.traces.reading.detection.log_fields import (
     add_mapped_context,
     is_role,
     message_text,
-    normalized,
     uninterpreted_text,
 )
-from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, SHARED_KEYS, node_key
+from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, SHARED_KEYS, DistinctNames, node_key
 from dscheck.traces.reading.detection.single_nodes import SingleNodeSources
 from dscheck.traces.reading.detection.system_logs import LINE, is_overlooked, joins_two_events, plan_of_line, whole_id
 from dscheck.traces.reading.guards import Guards, Spellings
+from dscheck.traces.reading.layout_advice import node_remedy
 from dscheck.traces.reading.line_times import LineTimes
 from dscheck.traces.reading.mapping.counted_messages import with_recounted_messages
 from dscheck.traces.reading.mapping.expressions import as_text
@@ -157,6 +159,7 @@ class MappedReader:
         self._has_chatter = has_chatter
         self._is_table = bool(columns)
         self._sample = RecordSample()
+        self._sample_lines: list[SampleLine] = []
         self._builder = EventBuilder()
         self._notes: list[str] = []
         self._header_record: Mapping[str, Any] | None = None
@@ -228,7 +231,7 @@ class MappedReader:
             *self._builder.unread(() if kinds_of(events, ("send", "recv")).any() else ("message",)),
             *mapping_notes(self.mapping, (*self._keys(), *self._groups)),
         )
-        advice = "" if self.mapping.rules else mapping_advice(self._sample)
+        advice = with_samples("" if self.mapping.rules else mapping_advice(self._sample), self._sample_lines)
         trace = Trace(self._file, format_name, why, header, events, notes, advice=advice, time_bases=timing.bases)
         logs_of = self._node_logs.of_matched if self._has_own_pattern else self._node_logs.of
         trace = replace(
@@ -361,6 +364,10 @@ class MappedReader:
             self._guards.check_readings(entry, plan, fields)
             if outcome and is_checked_event(native, has_spec=self.skipped.has_spec, is_mapped=bool(mapping.rules)):
                 outcome.events.append(native)
+            if len(self._sample_lines) < SAMPLE_LINES and mapping.detect is None:
+                time = native.get("ts", native.get("timestamp"))
+                stream = getattr(logged, "stream", ())
+                self._sample_lines.append(SampleLine(place, logged, message_text(logged), time, stream))
             yield entry
 
     def _check_line_of_system(self, line: int, text: str) -> None:
@@ -516,13 +523,19 @@ class MappedReader:
         key = node_key(sample, among_others=self._options.among_others)
         is_meaningless = all(EVENT_FIELDS.isdisjoint(entry.native) for entry in first) and not self._has_chatter
         if key is None or (is_meaningless and ENTRY not in self.mapping.names) or isinstance(sample[0].get(key), dict):
-            raise TraceError(decisive[0].place, "the event has no `node`", mapping_advice(self._sample))
+            remedies = [mapping_advice(self._sample)]
+            if self._has_chatter and self._sample_lines:
+                remedies.append(node_remedy(self._sample_lines))
+            raise TraceError(decisive[0].place, "the event has no `node`", "\n".join(remedies))
         self._node_key = key
         if key != "node" and not self._has_chatter:
             self.skipped.assume(
                 Assumption(AssumptionKind.READING, f"The node is taken from {source_name(key)}.", EVERY_SUBJECT)
             )
-        identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS)} if key == FILE else {}
+        distinct = DistinctNames(key, sample, among_others=has_several_logs(self._options.files))
+        keeps_streams = self._options.keeps_streams and normalized(key) not in NODE_KEYS
+        hosts = [name for name in sample[0] if table_key(name) in HOST_KEYS]
+        identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS, *hosts)} if key == FILE else {}
         for name, value in identity.items():  # Another rotation may have another.
             if value is not None:
                 self._spellings.problem(f"`{name}`", (FILE, sample[0][FILE]), str(value), decisive[0].place)
@@ -531,16 +544,21 @@ class MappedReader:
         for entry in chain(first, entries):
             if self._constants and not self._constants.items() <= entry.logged.items():
                 self._constants = {name: one for name, one in self._constants.items() if entry.logged.get(name) == one}
-            for name, value in identity.items() if not has_unrelated or self._is_checked(entry) else ():
-                if entry.logged.get(name, value) != value and not _DECISIVE_FIELDS.isdisjoint(entry.native):
+            for name in sorted(identity.keys() & entry.logged.keys()):
+                differs = entry.logged[name] != identity[name] and not _DECISIVE_FIELDS.isdisjoint(entry.native)
+                if differs and (not has_unrelated or self._is_checked(entry)):
                     self.skipped.doubt(
                         entry.place.line, f"has another `{name}`, so the file may hold several nodes", Cause.AMBIGUOUS
                     )
             if key != "node":
                 node, logged = entry.logged.get(key), entry.logged
-                if isinstance(node, str) and isinstance(logged, LogRecord) and not key.startswith("@"):
+                if distinct.is_needed and node is not None:
+                    node = distinct.of(logged)
+                elif isinstance(node, str) and isinstance(logged, LogRecord) and not key.startswith("@"):
                     node = typed("node", node, written_as_text=logged.is_untyped(key))
                 entry.native["node"] = node
+                if keeps_streams and isinstance(logged, LogRecord) and logged.stream:
+                    entry.native["other"] = {**entry.native.get("other", {}), STREAM: logged.stream}
             yield entry
 
     def _events(self, entries: Iterable[Entry], *, keeps_direction: bool) -> Sequence[Event]:

@@ -23,7 +23,6 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 )
 from dscheck.traces.formats.service_logs.log_lines import (
     CONTAINER,
-    HOST,
     LogRecord,
     TextRecord,
     parse_line,
@@ -194,7 +193,8 @@ def _is_read_as_logged(
     """Return whether the lines of one shape, which have these keys, hold nothing to copy, lift, decode or search."""
     if other_spellings(keys, mapped_keys) or has_nested_fields(keys) or may_have_tags(text) or "{'" in text:
         return False
-    if may_report_loss(text) or "\0" in text or (HOST in record and not HOST_OBJECTS.isdisjoint(keys)):
+    has_nested_labels = any(isinstance(record.get(key), dict) for key in HOST_OBJECTS)
+    if may_report_loss(text) or "\0" in text or has_nested_labels:
         return False
     return not (isinstance(record, TextRecord) and mapped.occur_unparsed(text, record))
 

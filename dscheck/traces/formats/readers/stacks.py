@@ -14,7 +14,7 @@ from typing import IO
 
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Trace
-from dscheck.traces.formats.exports.collectors import heads_of_writers
+from dscheck.traces.formats.exports.collectors import Export
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, split_prefix
 from dscheck.traces.formats.sources import LineBlock, Source
@@ -167,9 +167,11 @@ class _ExportedStack(_Stack):
     """The export of a collector. One line may hold the records of several containers, so its reader selects them."""
 
     def _collect_heads(self) -> dict[str, str]:
-        for block in self._source.line_blocks(errors="backslashreplace", limit_length=False):
-            self._set_aside(block)
-        return heads_of_writers(self.whole(), _HEAD_BYTES)
+        self._export = Export(self._source, self._spool, keeps_labels=False)
+        return self._export.heads_of_writers(_HEAD_BYTES)
+
+    def whole(self) -> Source:
+        return self._export
 
     def only(self, containers: Collection[str], options: ReadOptions) -> _Part:
         return self.without(self._heads.keys() - containers, options)

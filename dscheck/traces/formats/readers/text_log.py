@@ -11,7 +11,9 @@ from dscheck.traces.formats.exports.journald import IS_OMITTED, OMITTED
 from dscheck.traces.formats.readers.mapped import MappedReader
 from dscheck.traces.formats.reading import ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import (
+    MAPPED_LABELS,
     NO_MESSAGE,
+    STREAM,
     FurtherLine,
     LineReader,
     LoggedLine,
@@ -150,7 +152,9 @@ def _records(
             if prefix and (hidden := contradicted_keys(prefix, groups)):
                 custom.report(number, filter(field_of_key, hidden), CONTRADICTED)
             added = {key: value for key, value in envelope.items() if key not in groups}
-            record = TextRecord(groups | added)
+            added.pop(STREAM, None)
+            labels = added.pop(MAPPED_LABELS, {})
+            record = TextRecord(labels | groups | added)
             if has_custom:
                 custom.check_merged(number, record, added)
             if OMITTED in added and skipped.has_spec and reader.mapping.is_partial:  # Any field may be a variable.

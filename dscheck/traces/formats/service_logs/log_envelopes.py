@@ -49,6 +49,8 @@ LineReader = Callable[[Source, SkippedLines], Iterator[LoggedLine]]
 IS_PART = "@is_part"  # marks an envelope whose writer's next message continues its line
 IS_SPLIT = "@is_split"  # marks the custom fields of any part of a line
 WRAPPER = "@wrapper"  # the other fields of an exported record, which only rules can read
+MAPPED_LABELS = "@labels"  # those of them that a mapping reads
+STREAM = "@stream"  # the labels of its stream, as pairs
 CHANNEL = "@channel"  # tells apart the outputs of one writer, whose parts may be interleaved
 
 _COLLECTED = Assumption(
@@ -277,6 +279,7 @@ def written_time(line: str) -> str | None:
     return leading_time(line)
 
 
+@lru_cache(maxsize=16)  # A collector often repeats the timestamp of the line.
 def _parsed(text: str | None, year: int | None = None) -> Timestamp | None:
     given = TimeDefaults(year=year) if year else NO_DEFAULTS
     return parse_time(text, given) or parse_time(text.partition(" ")[2]) if text else None
@@ -339,7 +342,8 @@ def date_text(timestamp: Timestamp, *, is_leap: bool = False) -> str:
     scale, _, name = timestamp.scale.removesuffix(IN_LEAP_SECOND).partition(" (")
     zone = name.partition(")")[0].lstrip("(") if scale == LOCAL else "Z"
     second = seconds % 60 + (60 if is_leap else 0)
-    return f"{_EPOCH + timedelta(seconds=seconds - second):%Y-%m-%dT%H:%M}:{second:02}{fraction}{zone}"
+    minute = _date_of_second(seconds - second).removesuffix(":00")
+    return f"{minute}:{second:02}{fraction}{zone}"
 
 
 @lru_cache(maxsize=256)

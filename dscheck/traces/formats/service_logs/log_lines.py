@@ -17,6 +17,7 @@ from dscheck.traces.events.event import NOTHING
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import typed
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
+from dscheck.traces.formats.level_names import LEVEL_WORDS, MAIN_LEVELS
 from dscheck.traces.formats.service_logs.key_values import (
     SPEC_VALUES,
     DamagedLine,
@@ -39,6 +40,7 @@ TIME = "@time"
 NESTED_TIME = "@instant"  # a time that a JSON record writes as an object
 LOGGER = "@logger"
 TEXT = "@text"
+STATED_TEXT = "@stated text"  # what the rule `text` of a mapping gives
 _PARTS_WITHOUT_TYPE = frozenset({CONTAINER, HOST, PID, TIME, LOGGER, TEXT})
 
 SYSLOG_TAG = lazy_pattern(r"(?:\S++ )?[\w./-]++(?:\[(\d++)\]:| (\d++) \S++ [-\[])")  # host app[12]:, or host app 12 - -
@@ -61,7 +63,7 @@ _CLOCK_DIGITS = lazy_pattern(r":\d\d")
 _TIME_PAIR = lazy_pattern(r"(?<![\w.-])@?(?:ts?|\w{0,4}time(?:_?stamp|_?millis)?)=(?![\d.]++[nµum]?s\b)", re.IGNORECASE)
 # The time of a line whose preamble is unusual: after `[` or `|`, as in an access log; before any word; or beside a
 # level. Any other date is part of the message, as in `next run at …`.
-_MAIN_LEVEL = r"\b(?:DEBUG|INFO|WARN|ERROR|FATAL|CRITICAL)"
+_MAIN_LEVEL = rf"\b(?:{MAIN_LEVELS})"
 _LATE_DATE = lazy_pattern(
     rf"(?:[\[|]|(?:\A[^a-z]*?|{_MAIN_LEVEL}[^a-z]{{1,8}}?|(?=.{{8,60}}?{_MAIN_LEVEL}))(?<![\w.:-]))({DATE_PATTERN})",
     re.ASCII,
@@ -79,7 +81,6 @@ _RUNTIME_TIME = lazy_pattern(
     r"(\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d{7,9}|[.\d]*+(?=\S++ std(?:out|err) [FP] ))(?:Z|[+-]\d\d:\d\d))"
     r" (?:std(?:out|err) [FP] )?"
 )
-LEVEL_WORDS = "trace|debug|dbg|info|inf|notice|warning|warn|wrn|error|err|fatal|severe|critical|crit|panic"
 LEVEL = lazy_pattern(rf"(?:\[ *(?:{LEVEL_WORDS}) *\]:?|(?:{LEVEL_WORDS})(?::|(?=\s|\Z)))\s*", re.IGNORECASE)
 _FIRST_KEY = lazy_pattern(r"[a-z_]++=")
 _SEPARATOR = lazy_pattern(r"[-|>:]++\s+")
@@ -126,6 +127,7 @@ class LogRecord(dict[str, Any]):
         unparsed: the rest of that text from the start of an object that could not be parsed.
         label: the word with `=` or `:` before the object that ends the line, which may be the value of that word.
         is_dated_by_collector: it has `@time` only from its envelope.
+        stream: the labels of its stream, if it comes from an export.
         plan: the `Plan` for the shape of its line, if there is one.
     """
 
@@ -138,6 +140,7 @@ class LogRecord(dict[str, Any]):
     unparsed = ""
     label = ""
     is_dated_by_collector = False
+    stream: tuple[tuple[str, str], ...] = ()
     plan: Any = None
 
     def add(self, key: str, value: Any) -> None:

@@ -2,13 +2,13 @@
 
 from typing import NamedTuple
 
-from dscheck.traces.formats.service_logs.log_lines import LEVEL_WORDS, syslog_header
+from dscheck.traces.formats.level_names import BY_LETTER, CAPITALS, LEVEL_WORDS
+from dscheck.traces.formats.service_logs.log_lines import syslog_header
 from dscheck.traces.lazy_pattern import lazy_pattern
 
-_LETTERS = {"V": "VERBOSE", "D": "DEBUG", "I": "INFO", "W": "WARNING", "E": "ERROR", "F": "FATAL", "C": "CRITICAL"}
+_LETTERS = {letter: level.upper() for letter, level in BY_LETTER.items()} | {"V": "VERBOSE", "C": "CRITICAL"}
 _OF_DOTNET = {"trce": "TRACE", "dbug": "DEBUG", "fail": "ERROR"}  # before the category, as in `fail: Shop.Pay[0]`
 _SPELLED_OUT = _LETTERS | _OF_DOTNET
-_CAPITALS = f"{LEVEL_WORDS.upper()}|TRAC|DEBU|ERRO|FATA|LOG|FINE|FINER|FINEST|SUCCESS|ALERT|EMERG|VERBOSE"
 _BRACKETED = r"\[(?:[^\[\]]|\[[^\[\]]*+\])*+\]|\([^()]*+\)"
 # A part of a preamble that is no word of prose.
 _PART = (
@@ -22,13 +22,13 @@ _PARTS = rf"(?>{_PART}){{0,8}}?"
 _LEVEL = lazy_pattern(
     rf"[-|:>,\]\s]*+(?P<first>(?i:{LEVEL_WORDS}))(?![^\s:|\]])"
     r"|\s*+(?:\d++ ++\d++ (?=. )|(?=./[^\s(:]++ *+[(:]))(?P<letter>[VDIWEF])[ /]"  # logcat
-    rf"| \[(?!(?i:{_CAPITALS})\])[\w.-]++\] (?P<labelled>{LEVEL_WORDS})(?=: )"  # winston
+    rf"| \[(?!(?i:{CAPITALS})\])[\w.-]++\] (?P<labelled>{LEVEL_WORDS})(?=: )"  # winston
     rf"|[\]\s]*+(?P<dotnet>{'|'.join(_OF_DOTNET)})(?=: \S+\[\d++\])"
-    rf"| pid=\d++(?: \w++=\S++)++ (?P<after_pairs>{_CAPITALS})(?=: )"  # Sidekiq
-    rf"|\s*+{_PARTS}(?:[A-Za-z]++[\s|]++{_PARTS})??(?:(?:\w++\.)?(?P<capitals>{_CAPITALS})(?![^\s:|/\[\]])"
-    rf"|[\[<] *+(?:\w++:)?(?P<bracketed>(?i:{LEVEL_WORDS}|information)|{_CAPITALS}) *+[\]>])"
+    rf"| pid=\d++(?: \w++=\S++)++ (?P<after_pairs>{CAPITALS})(?=: )"  # Sidekiq
+    rf"|\s*+{_PARTS}(?:[A-Za-z]++[\s|]++{_PARTS})??(?:(?:\w++\.)?(?P<capitals>{CAPITALS})(?![^\s:|/\[\]])"
+    rf"|[\[<] *+(?:\w++:)?(?P<bracketed>(?i:{LEVEL_WORDS}|information)|{CAPITALS}) *+[\]>])"
 )
-_LEVEL_BEFORE_TIME = lazy_pattern(rf"\b(?P<word>{_CAPITALS}|{LEVEL_WORDS})\b|\A\[(?P<letter>[DIWEC]) \Z")
+_LEVEL_BEFORE_TIME = lazy_pattern(rf"\b(?P<word>{CAPITALS}|{LEVEL_WORDS})\b|\A\[(?P<letter>[DIWEC]) \Z")
 _KLOG = lazy_pattern(r"(?P<letter>[IWEF])\d")
 _REST_OF_BRACKET = lazy_pattern(r"[^\[\]]{0,200}+\]")
 _COLUMNS = lazy_pattern(r"(?:\|[^\s|]*+(?=\|))*+|")

@@ -24,6 +24,7 @@ from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.formats.fields import EventBuilder
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.json_text import conflicting_keys
+from dscheck.traces.formats.origins import AROUND_WRITER, scope_of
 from dscheck.traces.formats.reading import ReadOptions, header_of, no_event
 from dscheck.traces.formats.service_logs.log_lines import FILE
 from dscheck.traces.formats.sources import Source
@@ -31,6 +32,7 @@ from dscheck.traces.formats.spans.attributes import STATE_FIELDS
 from dscheck.traces.formats.spans.names import Moment
 from dscheck.traces.formats.spans.record import Span, SpanDoubt
 from dscheck.traces.formats.spans.states import SpanStates
+from dscheck.traces.formats.writer_labels import Label, label_of, labels_in
 from dscheck.traces.reading.mapping.expressions import ABSENT
 from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.mapping_notes import mapping_doubts, mapping_notes
@@ -45,7 +47,15 @@ _SPAN_ID_NAMES = ("spanId", "span_id", "spanID")
 _SCOPES = ("scopeSpans", "scope_spans")
 _OLD_SCOPES = ("instrumentationLibrarySpans", "instrumentation_library_spans")
 _SCALARS = frozenset(kind + suffix for kind in ("string", "bool", "int", "double") for suffix in ("Value", "_value"))
-_HOST_ATTRIBUTES = ("service.namespace", "k8s.pod.name", "host.name", "hostname", "ip", "container.id", "process.pid")
+_OF_REPLICA = (
+    *AROUND_WRITER,
+    Label.POD,
+    Label.CONTAINER,
+    Label.MACHINE,
+    Label.ADDRESS,
+    Label.CONTAINER_ID,
+    Label.PROCESS,
+)
 _DROPPED = ("droppedEventsCount", "dropped_events_count", "droppedAttributesCount", "dropped_attributes_count")
 _STARTS = ("startTimeUnixNano", "start_time_unix_nano", "startTime", "start_time")
 _ENDS = ("endTimeUnixNano", "end_time_unix_nano")
@@ -122,14 +132,15 @@ def spans_of(document: Mapping[str, Any], file: str, lines: Mapping[int, int]) -
 
 def of_writer(keys: list[str]) -> list[str]:
     """Return those attributes of a resource that `writer_of` reads."""
-    return [key for key in keys if key in ("service.name", "service.instance.id", *_HOST_ATTRIBUTES)]
+    return [key for key in keys if key == "service.name" or label_of(key) in (Label.REPLICA, *_OF_REPLICA)]
 
 
 def writer_of(service: Any, resource: Mapping[str, Any]) -> tuple[str, str]:
     """Return the node of a resource, and what distinguishes the replicas of a service that has no instance id."""
-    if (instance := resource.get("service.instance.id")) not in (None, "", {}):
-        return f"{service}/{instance}", ""
-    return str(service), ":".join(dict.fromkeys(str(resource[name]) for name in _HOST_ATTRIBUTES if name in resource))
+    labels = labels_in(resource)
+    if Label.REPLICA in labels:
+        return f"{service}/{labels[Label.REPLICA]}", ":".join(value for _, value in scope_of(labels))
+    return str(service), ":".join(dict.fromkeys(labels[label] for label in _OF_REPLICA if label in labels))
 
 
 def _span(span: Mapping[str, Any], node: str, host: str, repeated: list[str], place: Place) -> Span:

@@ -20,6 +20,7 @@ from dscheck.traces.formats.fields import FIELDS, KIND_SYNONYMS, KINDS, is_valid
 from dscheck.traces.formats.service_logs.key_values import SPEC_VALUES
 from dscheck.traces.formats.service_logs.log_lines import (
     NESTED_TIME,
+    STATED_TEXT,
     TEXT,
     TIME,
     TIME_OF_DAY,
@@ -28,6 +29,7 @@ from dscheck.traces.formats.service_logs.log_lines import (
     nested_object,
 )
 from dscheck.traces.formats.timestamps import LOCAL, parse_date
+from dscheck.traces.formats.writer_labels import normalized
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.mapping.log_pattern import add_entries
 from dscheck.traces.reading.mapping.whole_operations import FIELDS_OF_OPERATIONS, is_operation
@@ -39,7 +41,7 @@ EVENT_FIELDS = frozenset(
     | {"vc", "lc", "hlc", "vv", "dot", "vv_context", "siblings"}
 )
 VECTOR_CLOCKS = ("vc", "vv", "hlc")  # those whose values are in brackets
-TEXT_KEYS = ("msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
+TEXT_KEYS = (STATED_TEXT, "msg", "message", "event", "MESSAGE", "@message", "log", TEXT)
 MESSAGE_KEYS = (*TEXT_KEYS[:-1], "@m", "short_message", "body", "Body", "Message", "text")
 
 ROLE = lazy_pattern(rf"\s*{ROLE_PREFIX}(?:pre-?)?(?:{ROLE_WORDS})(?:: \S+>)?\s*", re.IGNORECASE)
@@ -90,12 +92,6 @@ class Entry(NamedTuple):
     place: Place
     logged: Mapping[str, Any]
     native: dict[str, Any]
-
-
-@lru_cache(maxsize=4096)
-def normalized(key: str) -> str:
-    """Return a key without case and separators, so that `nodeId`, `node_id` and `node.id` are equal."""
-    return key.lower().replace("_", "").replace("-", "").replace(".", "")
 
 
 def is_role(value: Any) -> bool:

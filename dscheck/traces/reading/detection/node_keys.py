@@ -7,21 +7,22 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.traces.formats.origins import Namesakes, Scope, scope_of
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER
+from dscheck.traces.formats.writer_labels import Label, keys_of, label_of, labels_in, normalized, table_key
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.detection.log_fields import normalized
 
 Records = Sequence[Mapping[str, Any]]
 
-NODE_KEYS = ("node", "nodeid", "nodename", "localmemberid", "memberid", "serverid", "replicaid", "myid")
+NODE_KEYS = keys_of(Label.NODE)
 _CLIENT_KEYS = ("client", "clientid", "process")
-POD_KEYS = ("pod", "podname")
-MACHINE = "nodename"  # in the labels of a pod
-NAMESPACE = "namespace"
-_CONTAINER_KEYS = ("container", "containername")
-LABELS_OF_POD = frozenset({NAMESPACE, *_CONTAINER_KEYS})  # beside those that may name a node
+POD_KEYS = keys_of(Label.POD)
+MACHINE = "nodename"  # beside a pod
+NAMING_LABELS = (Label.REPLICA, Label.POD, Label.CONTAINER, Label.INSTANCE, Label.MACHINE)
+# A service logs `container` for one that it handles, and `host` for a peer too, so the host of syslog precedes it.
+_AMBIGUOUS_KEYS = ("container", "host", Label.MACHINE.value)
 # Nodes may share these, as when they run on one host.
-HOST_KEYS = (*POD_KEYS, "instance", "instanceid", "hostname", HOST, "host")
+HOST_KEYS = (*(key for key in keys_of(*NAMING_LABELS) if key not in _AMBIGUOUS_KEYS), HOST, "host")
 IDENTIFYING_KEYS = frozenset({*NODE_KEYS, *_CLIENT_KEYS})
 LOGGER_KEYS = ("logger", "name", LOGGER)
 SHARED_KEYS = (CONTAINER, FILE, *HOST_KEYS, *LOGGER_KEYS)  # Several threads or processes may write under one of these.
@@ -41,8 +42,10 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
         events: the first records of the log that are events.
         among_others: the log is one of several files, each of which may belong to one node.
     """
-    spelling = {normalized(key): key for record in events for key in record}
+    spelling = spellings_in(events)
     explicit = [spelling[key] for key in (*NODE_KEYS, CONTAINER) if key in spelling]
+    if Label.NODE in spelling:  # `node` is the object that it comes from.
+        explicit = [key for key in explicit if not isinstance(events[0].get(key), dict)]
     if pod := _pod_on_machine(events, spelling):
         explicit.remove(spelling[MACHINE])
         explicit.append(pod)
@@ -59,7 +62,7 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
     for key in HOST_KEYS:
         if key == HOST and "host" in spelling and _divides_machines(events, spelling["host"]):
             continue
-        if key in spelling and len(_names(events, spelling[key])) > 1:
+        if key in spelling and _tells_apart(events, spelling[key]):
             return spelling[key]
     candidates = node_candidates(events)
     for key in LOGGER_KEYS:
@@ -74,18 +77,75 @@ def has_pod_labels(keys: Collection[str]) -> bool:
 
     An agent on a machine logs fewer of them about the pod that it handles.
     """
-    if MACHINE not in keys or NAMESPACE not in keys:
-        return False
-    return any(key in keys for key in POD_KEYS) and any(key in keys for key in _CONTAINER_KEYS)
+    return MACHINE in keys and {Label.POD, Label.NAMESPACE, Label.CONTAINER} <= set(map(label_of, keys))
+
+
+def spellings_in(records: Records) -> dict[str, str]:
+    """Return the keys of some records, by their spelling in the table of labels."""
+    spelling = {table_key(key): key for record in records for key in record}
+    # Without a machine, `container_name` is rather one that the service handles, as in Azure's storage.
+    if "." not in spelling.get("containername", ".") and Label.MACHINE not in map(label_of, spelling):
+        del spelling["containername"]
+    return spelling
 
 
 def _pod_on_machine(events: Records, spelling: Mapping[str, str]) -> str | None:
-    """Return the key of the pod among such labels, unless two namespaces have a pod of one name."""
-    if not has_pod_labels(spelling):
+    """Return the key of a pod beside `node_name`. Unless a collector has added it, it must tell the events apart."""
+    if MACHINE not in spelling:
         return None
-    key = next(spelling[name] for name in POD_KEYS if name in spelling)
-    pods = {(str(event.get(spelling[NAMESPACE])), str(event.get(key))) for event in events}
-    return key if len(pods) == len({name for _, name in pods}) else None
+    pods = (spelling[name] for name in POD_KEYS if name in spelling)
+    return next((key for key in pods if has_pod_labels(spelling) or _tells_apart(events, key)), None)
+
+
+def _tells_apart(events: Records, key: str) -> bool:
+    """Return whether all events have a key, and differ in the writer that it names."""
+    names = _names(events, key)
+    return len({_scope(event, key) for event in events} if len(names) == 1 else names) > 1
+
+
+def _scope(record: Mapping[str, Any], key: str) -> Scope:
+    """Return what tells apart the writers that have one name under a key."""
+    label = label_of(key)
+    if label is Label.CONTAINER:
+        return scope_of(labels_in(record), Label.INSTANCE, Label.MACHINE)
+    if label not in (Label.POD, Label.REPLICA):
+        return ()
+    # Agents on two machines may both log about one `pod`, whereas a pod that a collector names may move.
+    may_be_subject = normalized(key).startswith("pod") and not has_pod_labels(set(map(normalized, record)))
+    return scope_of(labels_in(record), Label.NODE) if may_be_subject else scope_of(labels_in(record))
+
+
+class DistinctNames:
+    """Tells apart the pods or containers that have one name under the key of the node.
+
+    Args:
+        first: the records that are known in advance.
+        among_others: another file may have a container of the same name, on another machine.
+
+    Attributes:
+        is_needed: the records have labels that could tell two apart.
+    """
+
+    def __init__(self, key: str, first: Records, *, among_others: bool) -> None:
+        self._key = key
+        self._labels = (key, *filter(label_of, dict.fromkeys(name for record in first for name in record)))
+        self._known: dict[tuple[str, ...], str] = {}  # by the values of those labels
+        distinct = {self._values(record): record for record in first if key in record}
+        writers = [(str(record[key]), _scope(record, key)) for record in distinct.values()]
+        self.is_needed = any(scope for _, scope in writers)
+        if among_others:
+            writers += [(name, ((Label.MACHINE, ""), (Label.NODE, ""))) for name, _ in writers]
+        self._namesakes = Namesakes(writers)
+
+    def of(self, record: Mapping[str, Any]) -> str:
+        """Return the node of a record that has the key."""
+        values = self._values(record)
+        if values not in self._known:
+            self._known[values] = self._namesakes.distinct(str(record[self._key]), _scope(record, self._key))
+        return self._known[values]
+
+    def _values(self, record: Mapping[str, Any]) -> tuple[str, ...]:
+        return tuple(map(str, map(record.get, self._labels)))
 
 
 def node_candidates(events: Records) -> list[str]:

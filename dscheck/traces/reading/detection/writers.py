@@ -8,19 +8,20 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from dscheck.traces.events.history import OPERATION_KINDS
+from dscheck.traces.formats.origins import AROUND_WRITER
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, TEXT
+from dscheck.traces.formats.writer_labels import Label, keys_of, label_of, normalized, table_key
 from dscheck.traces.lazy_pattern import lazy_pattern
-from dscheck.traces.reading.detection.log_fields import normalized
 from dscheck.traces.reading.detection.node_keys import (
     HOST_KEYS,
     IDENTIFYING_KEYS,
-    LABELS_OF_POD,
     LOGGER_KEYS,
     MACHINE,
     NODE_KEYS,
     POD_KEYS,
-    has_pod_labels,
+    DistinctNames,
     node_key,
+    spellings_in,
 )
 
 Writer = tuple[tuple[str, str], ...]
@@ -28,6 +29,7 @@ GIVEN = "@given"  # the key of a node or a time that a template or a mapping giv
 FIRST_WORD = "@word"  # replaces `@logger` for a name that may also be the first word of the message
 
 _NAMES = frozenset({*IDENTIFYING_KEYS, *HOST_KEYS, CONTAINER})
+_OF_SCOPE = frozenset(keys_of(*AROUND_WRITER, Label.CONTAINER, Label.MACHINE))
 _OF_CLIENTS = ("f", "lock", "kind")  # In a log of operations or locks, the client is the node.
 _WITHIN_PROCESS = lazy_pattern(r"thread|pool|exec|routine|worker|req|task|job|conn|session", re.IGNORECASE)
 # Unlike `worker-1` or `executor-1`, these never name a process.
@@ -46,8 +48,10 @@ class Nodes(NamedTuple):
 
 def writer_keys(keys: Collection[str]) -> tuple[str, ...]:
     """Return the keys of a record that `node_key` may depend on."""
-    names = _NAMES | LABELS_OF_POD if has_pod_labels(set(map(normalized, keys))) else _NAMES
-    return tuple(key for key in keys if normalized(key) in names or key in LOGGER_KEYS or key in _OF_CLIENTS)
+    labels = {label_of(key) for key in keys if table_key(key) in _NAMES}
+    has_scope = not labels.isdisjoint((Label.REPLICA, Label.POD, Label.CONTAINER))
+    names = _NAMES | _OF_SCOPE if has_scope else _NAMES
+    return tuple(key for key in keys if table_key(key) in names or key in LOGGER_KEYS or key in _OF_CLIENTS)
 
 
 def writer_of(record: Mapping[str, Any], keys: Iterable[str]) -> Writer:
@@ -95,6 +99,7 @@ def nodes_of(
         if own := _own_name(record, key):
             named.setdefault((record.get(CONTAINER), record.get(host)), {})[record[own]] = own
     nodes = Nodes([], [])
+    distinct = DistinctNames(key, deciding, among_others=among_others)
     for record in records:
         of_source = named.get((record.get(CONTAINER), record.get(host)), {})
         if own := _own_name(record, key):
@@ -103,7 +108,7 @@ def nodes_of(
             ((name, own),) = of_source.items()
         else:
             own = next((one for one in (CONTAINER, key, host) if one in record), FILE)
-            name = record.get(own, file_node)
+            name = distinct.of(record) if own == key != FILE else record.get(own, file_node)
         nodes.names.append(name)
         nodes.keys.append(own)
     return nodes
@@ -133,7 +138,7 @@ def _key_of(records: Sequence[Mapping[str, str]]) -> str:
 
 def _varying_host(records: Sequence[Mapping[str, str]]) -> str:
     """Return a key that names several hosts, although some records lack it."""
-    spelling = {normalized(key): key for record in records for key in record}
+    spelling = spellings_in(records)
     keys = (spelling[name] for name in HOST_KEYS if name in spelling)
     return next((key for key in keys if len({record[key] for record in records if key in record}) > 1), FILE)
 
@@ -145,6 +150,7 @@ def _own_name(record: Mapping[str, str], chosen: str) -> str:
     if chosen in record and normalized(chosen) in IDENTIFYING_KEYS:
         return chosen
     keys = [key for key in record if normalized(key) in NODE_KEYS]
-    if chosen in record and normalized(chosen) in POD_KEYS:
+    has_pod = any(table_key(key) in POD_KEYS for key in record)
+    if has_pod and table_key(chosen) in (CONTAINER, *POD_KEYS):
         keys = [key for key in keys if normalized(key) != MACHINE]
     return min(keys, key=lambda key: NODE_KEYS.index(normalized(key)), default="")

@@ -25,6 +25,7 @@ from dscheck.traces.formats.header_fields import constant
 from dscheck.traces.formats.json_text import DECODER
 from dscheck.traces.formats.service_logs.log_lines import FILE, LogRecord, nested_object
 from dscheck.traces.formats.tagged_values import encode
+from dscheck.traces.formats.time_formats import in_known_layout
 from dscheck.traces.formats.timestamps import (
     NO_DEFAULTS,
     UTC,
@@ -160,7 +161,9 @@ def expression(text: str, place: Place, line: MappingLine, name: str = "") -> Te
     """
     function = _FUNCTION.fullmatch(text)
     if name in TIME_FIELDS and function and function[1] != "own" and " + " not in text:
-        return _applied(_timestamp if function[1] == "date" else _seconds, _path(function[2], place, line))
+        return _applied(
+            partial(_timestamp, line) if function[1] == "date" else _seconds, _path(function[2], place, line)
+        )
     return _joined([_term(word, place, line) for word in _terms_in(text)], is_id=name in _ID_FIELDS)
 
 
@@ -195,9 +198,9 @@ def _applied(function: Callable[[Any, str], Any], look_up: Term) -> Term:
     return applied
 
 
-def _timestamp(value: Any, _: str) -> Any:
+def _timestamp(line: MappingLine, value: Any, _: str) -> Any:
     """Validate a date, but leave it to the reader, which keeps its resolution and zone."""
-    required_date(value)
+    required_date(in_known_layout(str(value), line.times.layout))
     return value
 
 
@@ -271,7 +274,7 @@ def _nanoseconds(value: Any, _: str) -> int:
 
 
 def _date(line: MappingLine, value: Any, _: str) -> int:
-    found = required_date(value, line.times.zone, line.times.year)
+    found = required_date(in_known_layout(str(value), line.times.layout), line.times.zone, line.times.year)
     if found.scale != UTC or found.period:
         line.incomplete_date = line.incomplete_date or value
     return found.time

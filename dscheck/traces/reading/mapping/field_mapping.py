@@ -52,6 +52,7 @@ class FieldMapping:
 
     Attributes:
         fields: the names that have a rule for all kinds of event, and `node` if it has any rule.
+        parts: the rules for the `level` and the `text` of a line, which are no fields of its events.
         settings: the name and line of each setting.
         draft_line: the number of the line that marks it as an unreviewed draft, or 0.
     """
@@ -73,12 +74,32 @@ class FieldMapping:
     times: TimeDefaults = NO_DEFAULTS
     settings: tuple[tuple[str, int], ...] = ()
     draft_line: int = 0
+    parts: tuple[Rule, ...] = ()
 
     @cached_property
     def source_keys(self) -> frozenset[str]:
         """The keys of a record at which the paths of the rules begin."""
         lines = [rule.lines[0] for rule in (*self.rules, *self.keep)]
         return frozenset(key for line in lines for key in (line.path, *(names[0] for names, _ in line.paths)))
+
+    @cached_property
+    def read_keys(self) -> frozenset[str]:
+        """All keys that some rule may read, including those with dots."""
+        paths = [path for rule in self.parts for path in rule.paths]
+        return self.source_keys.union(self.source_paths, paths, (path.partition(".")[0] for path in paths))
+
+    @cached_property
+    def stated_parts(self) -> frozenset[str]:
+        """The names of the `parts`."""
+        return frozenset(rule.name for rule in self.parts)
+
+    def part_of(self, name: str, of: Mapping[str, Any]) -> Any:
+        """Return the `level` or the `text` of a record, or None. A value that no line translates stays as it is."""
+        for rule in reversed(self.parts):
+            value = self._outcome(rule, of, "", None) if rule.name == name else None
+            if value is not None and value is not ABSENT:
+                return str(value) if isinstance(value, str) else value
+        return None
 
     def with_groups(self, groups: Iterable[str]) -> "FieldMapping":
         """Return the mapping with a rule such as `lock = lock` for each such group of a pattern that it never uses."""
@@ -107,7 +128,9 @@ class FieldMapping:
     @property
     def describes_layout(self) -> bool:
         """Whether it says how to find the events of a log, and not only how to treat them."""
-        return any((self.rules, self.keep, self.format, self.pattern, self.delimiter, self.detect))
+        return any(
+            (self.rules, self.keep, self.format, self.pattern, self.delimiter, self.detect, "text" in self.stated_parts)
+        )
 
     @property
     def sorts(self) -> bool:

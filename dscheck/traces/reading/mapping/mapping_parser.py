@@ -48,8 +48,10 @@ _SETTINGS = {
     "time_zone": (),
     "year": (),
     "time_unit": (),
+    "time_format": (),
 }
-_TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit"}
+_TIME_SETTINGS = {"time_zone": "zone", "year": "year", "time_unit": "unit", "time_format": "layout"}
+_PARTS_OF_LINE = ("level", "text")
 _LINE = re.compile(r"(?P<name>[A-Za-z_][^\s=]*)\s*=\s*(?P<value>.*?)\s*")
 _NAME = re.compile(r"[\w-]+")
 
@@ -66,7 +68,7 @@ def mapping_of(options: ReadOptions) -> FieldMapping:
     if options.system is None:
         return own
     named = mapping_of(ReadOptions(mapping=options.system))
-    added = {name: getattr(own, name) for name in ("unmatched", "sort", "messages", "times")}
+    added = {name: getattr(own, name) for name in ("unmatched", "sort", "messages", "times", "parts")}
     file = own.file if own.header_rules else named.file  # their paths are relative to it
     header_rules = (*named.header_rules, *own.header_rules)
     return replace(named, header_rules=header_rules, mentions=(*named.mentions, *own.mentions), file=file, **added)
@@ -116,7 +118,8 @@ def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEF
         if name in _SETTINGS:
             settings["settings"] += ((name, number),)
         if name in _TIME_SETTINGS:
-            setting_value = constant(value) if name == "year" else value
+            is_quoted = name == "time_format" and value.startswith('"')
+            setting_value = constant(value) if name == "year" or is_quoted else value
             settings["times"] = replace(settings.get("times", NO_DEFAULTS), **{_TIME_SETTINGS[name]: setting_value})
             if problem := settings["times"].problem():
                 raise TraceError(place, problem)
@@ -138,6 +141,8 @@ def parse_mapping(text: str, file: str = "mapping", given: TimeDefaults = NO_DEF
         rule.lines[0].times = given.over(settings.get("times", NO_DEFAULTS))
         if rule.name.startswith("header."):
             groups["header"].append(replace(rule, name=rule.name.removeprefix("header.")))
+        elif rule.name in _PARTS_OF_LINE:
+            settings["parts"] = (*settings.get("parts", ()), rule)
         else:
             groups["keep" if rule.name == "keep" else ""].append(rule)
     # Evaluate `kind`, `node` and `return` first, because `send.node`, `own(…)` and `info.role` depend on them.
@@ -157,7 +162,9 @@ def _rule(name: str, value: str, place: Place) -> Rule:
     kind, target = (first, rest) if first in KINDS and rest else (None, name)
     if target == "message":  # The native format keeps it among the other fields.
         target = "other.message"
-    known = target in FIELDS or target in FIELDS_OF_OPERATIONS or target in ("keep", ENTRY, INDEX)
+    known = (
+        target in FIELDS or target in FIELDS_OF_OPERATIONS or target in ("keep", ENTRY, INDEX) or name in _PARTS_OF_LINE
+    )
     part = target.removeprefix("header.") if target.startswith("header.") else ""
     if part:
         known = is_header_field(part)
@@ -165,7 +172,7 @@ def _rule(name: str, value: str, place: Place) -> Rule:
         known = target.partition(".")[0] in OBJECT_FIELDS and bool(target.partition(".")[2])
     if not known:
         parts = [*(f"header.{word}" for word in HEADER_NAMES), *(f"{word}.NAME" for word in OBJECT_FIELDS)]
-        names = [*FIELDS, "message", ENTRY, INDEX, *_SETTINGS, *parts]
+        names = [*FIELDS, "message", ENTRY, INDEX, *_PARTS_OF_LINE, *_SETTINGS, *parts]
         help_text = hint(target, names, f"the fields are {', '.join(FIELDS)}; other.NAME for the rest")
         raise TraceError(place, f"there is no field `{target}`", help_text)
     if not value:

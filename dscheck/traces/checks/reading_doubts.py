@@ -1,0 +1,47 @@
+"""Applies to the findings of the built-in checks what the reading of a log has left open."""
+
+from dataclasses import replace
+
+from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.events.packed_events import marks_of, nodes_in
+from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
+from dscheck.traces.unordered_lines import UnorderedLines, tied_events
+
+
+def dependent_ties(trace: Trace, doubt: UnorderedLines) -> set[Place]:
+    """Return the unordered lines whose order a check may read. The steps of different locks commute."""
+    places: set[Place] = set()
+    for tie in tied_events(trace, [doubt]):
+        events = [trace.events[at] for at in tie]
+        locks = {event.lock for event in events if event.holds is not None and not event.action}
+        if len(locks) < len(events):
+            places.update(event.place for event in events)
+    return places
+
+
+def unless_tie_decides(trace: Trace, finding: TraceFinding) -> TraceFinding:
+    """Make a rejection unknown if it cites a line whose place in the order is not known."""
+    if finding.outcome is not TraceOutcome.REJECTED:
+        return finding
+    cited = {witness.place for witness in (*finding.events, *finding.core)}
+    for doubt in trace.unparsed:
+        if isinstance(doubt, UnorderedLines) and cited & dependent_ties(trace, doubt):
+            return doubted(finding, finding.kind, doubt)
+    return finding
+
+
+def with_layout_remedy(trace: Trace, finding: TraceFinding) -> TraceFinding:
+    """Show how to state the time or the node, if a finding is unknown for want of one."""
+    if finding.outcome is not TraceOutcome.UNKNOWN:
+        return finding
+    from dscheck.traces.reading.layout_advice import layout_remedy
+
+    timed = marks_of(trace.events, "time")
+    remedy = ""
+    if finding.kind == "one node" and len(nodes_in(trace.events)) == 1 and trace.edges.node_key != "node":
+        remedy = layout_remedy(trace, "node")
+    elif "`ts`" in finding.reason and not timed.all():
+        remedy = layout_remedy(trace, "ts", trace.events[int(timed.argmin())].place)
+    if remedy in finding.reason:
+        return finding
+    return replace(finding, reason=f"{finding.reason}\n{remedy}", remedy=f"{finding.remedy}\n{remedy}")

@@ -1,0 +1,119 @@
+"""Tells what a service wrote from the labels that a shipper has put beside it."""
+
+from collections.abc import Mapping
+from functools import lru_cache
+from typing import Any
+
+from dscheck.traces.formats.service_logs.log_lines import LEVEL, LogRecord, leading_time
+from dscheck.traces.formats.writer_labels import Label, label_of, normalized
+from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.custom_fields import field_of_key
+from dscheck.traces.reading.detection.log_fields import (
+    LEVEL_KEYS,
+    has_nested_fields,
+    is_role,
+    lift_nested_fields,
+    native_record,
+    uninterpreted_text,
+)
+from dscheck.traces.reading.detection.node_keys import IDENTIFYING_KEYS, LOGGER_KEYS, MACHINE
+from dscheck.traces.reading.signals import SIGNALS, may_hold_event
+
+# What Fluent Bit and Filebeat add to every line of a source, and to a single line.
+_OF_SOURCE = frozenset({
+    "source", "tag", "kubernetes", "docker", "container", "container_id", "container_name", "host", "hostname", "agent",
+    "cloud",
+})  # fmt: skip
+_OF_LINE = frozenset(
+    {"date", "time", "@timestamp", "@version", "stream", "logtag", "_p", "tags", "ecs", "input", "log"}
+)
+_METADATA = _OF_SOURCE | _OF_LINE
+_LABEL_OBJECTS = ("service", "resource", "orchestrator", "systemd", "k8s", "labels")
+_WITHOUT_EVENT = frozenset({"other", "node", "group", "timestamp", "src", "role"})
+_DIGITS_AS_ONES = str.maketrans("23456789", "1" * 8)  # so that the cache of signals serves many records
+_RECORD_START = lazy_pattern(r'\{\s*"|(?:time|ts|level)=')
+# The labels that vary among the lines of one writer.
+_WITHIN_WRITER = lazy_pattern(
+    r"(?:level|lvl|levelname|severity(?:text|number)?|priority|facility|transport|timestamp|time|offset|flags"
+    r"|(?:trace|span|request|ephemeral)id|logger(?:name)?)\Z|\A(?:(?:logio)?stream|ts|tsns|logtag)\Z|\A(?:event|code|scope)"
+)
+
+
+@lru_cache(maxsize=4096)
+def may_name_writer(key: str) -> bool:
+    """Return whether streams that differ in a label may have different writers."""
+    return _WITHIN_WRITER.search(normalized(key)) is None
+
+
+def is_whole_line(text: str) -> bool:
+    """Return whether a text begins like the output of a logger, as opposed to a mere message."""
+    level = LEVEL.match(text)
+    return bool(_RECORD_START.match(text) or (level and level[0].isupper()) or ":" in (leading_time(text) or ""))
+
+
+def holds_event(members: Mapping[str, Any], text: str) -> bool:
+    """Return whether the members beside a text may be fields of an event. `role: web` and `kind: Job` are labels."""
+    if isinstance(members.get("event"), str):
+        return True
+    if any(map(field_of_key, members)):
+        record = LogRecord(members)
+        lift_nested_fields(record)
+        native = native_record(record)
+        if native.keys() - _WITHOUT_EVENT or is_role(native.get("role")):
+            return True
+    # Logstash repeats the line as `event.original`.
+    copies = [key for key, value in members.items() if isinstance(value, dict) and text in value.values()]
+    return _has_signal(uninterpreted_text(members, (*copies, "role", "kind")).translate(_DIGITS_AS_ONES))
+
+
+@lru_cache(maxsize=1024)
+def _has_signal(text: str) -> bool:
+    return may_hold_event(text) or any(signal.search(text) or signal.search(text.lower()) for signal in SIGNALS)
+
+
+def writer_fields(members: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the members beside a line by which its service names the node or the election."""
+    if has_nested_fields(members):  # Filebeat's `fields`
+        members = LogRecord(members)
+        lift_nested_fields(members)
+    return {key: members[key] for key in _writer_keys(tuple(members)) if isinstance(members[key], str | int)}
+
+
+@lru_cache(maxsize=1024)
+def _writer_keys(keys: tuple[str, ...]) -> list[str]:
+    has_pod = "kubernetes" in keys or Label.POD in map(label_of, keys)
+    names = IDENTIFYING_KEYS - {MACHINE} if has_pod else IDENTIFYING_KEYS
+    return [key for key in keys if normalized(key) in names or key in ("group", "pid", *LOGGER_KEYS)]
+
+
+def shipped_payload(document: Mapping[str, Any]) -> Any:
+    """Return the line or the object that a record of Fluent Bit or Filebeat wraps, or else that record."""
+    others = {key: document[key] for key in _further_keys(tuple(document))}
+    if isinstance(others.get("log_processed"), dict) and not any(map(field_of_key, others)):
+        return others["log_processed"]
+    is_from_file = "message" not in others or "agent" in document or "input" in document
+    text = others.pop("message", document.get("log", document))
+    if not others:
+        return text
+    if not isinstance(text, str) or holds_event(others, text):
+        return document
+    is_unparsed = is_from_file and document.keys().isdisjoint((*LEVEL_KEYS, "msg"))
+    return text if is_unparsed or is_whole_line(text) else document
+
+
+@lru_cache(maxsize=1024)
+def _further_keys(keys: tuple[str, ...]) -> list[str]:
+    return [key for key in keys if key.partition(".")[0] not in _METADATA or key in LEVEL_KEYS]
+
+
+@lru_cache(maxsize=1024)
+def source_keys(keys: tuple[str, ...], *, wraps_text: bool) -> list[str]:
+    """Return the keys of a shipper's record that describe its source. Beside parsed fields, only known ones do."""
+    if wraps_text:
+        return [key for key in keys if key not in (*_OF_LINE, "message") and may_name_writer(key)]
+    labels = {Label.REPLICA, Label.POD}
+    if Label.POD in map(label_of, keys):
+        labels |= {Label.NAMESPACE, Label.CLUSTER}
+    objects = (*_OF_SOURCE, *_LABEL_OBJECTS)
+    known = (key for key in keys if key.partition(".")[0] in objects or key.startswith("log.file."))
+    return [*known, *(key for key in keys if label_of(key) in labels)]

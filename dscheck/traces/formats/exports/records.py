@@ -1,0 +1,290 @@
+"""Takes the records of an export out of their batches and wrappers. Each has a line of text, a time and labels."""
+
+import json
+from collections.abc import Iterator, Mapping
+from typing import Any, NamedTuple
+
+from dscheck.traces.events.event import Place
+from dscheck.traces.formats.exports.documents import Lines
+from dscheck.traces.formats.exports.payloads import (
+    holds_event,
+    is_whole_line,
+    may_name_writer,
+    shipped_payload,
+    source_keys,
+    writer_fields,
+)
+from dscheck.traces.formats.json_text import object_or_none, repeated_keys
+from dscheck.traces.formats.level_names import OF_OTLP
+from dscheck.traces.formats.origins import Origin, origin_of
+from dscheck.traces.formats.writer_labels import Label, flattened, label_of
+from dscheck.traces.lazy_pattern import lazy_pattern
+
+_FLUENT_DATE = lazy_pattern(r"\d{10}\.\d++|[\d-]{10}T[\d:]{8}\.\d{6}Z")  # the first member of each record
+_LOKI_KEYS = frozenset({"line", "timestamp", "labels", "fields", "date", "structuredMetadata", "parsed"})
+_TIME_KEYS = ("time", "@timestamp", "timestamp", "ts", "date")
+_NUMBERS_PER_LEVEL = 4  # in OTLP
+# In a shipper's record, these may be data that it has parsed from the line.
+_NOT_OF_SHIPPER = (Label.NODE, Label.SERVICE, Label.PROCESS)
+_ENCODER = json.JSONEncoder(ensure_ascii=False)
+
+
+class Stream(NamedTuple):
+    """The source of some records, with all labels that may tell its writer from another."""
+
+    origin: Origin
+    labels: tuple[tuple[str, str], ...]
+
+
+class Record(NamedTuple):
+    """What a service wrote, with all that the export says about it.
+
+    Attributes:
+        payload: a line, or an object.
+        stream: an index into `RecordParser.streams`.
+        labels: all other members of the record and of its stream.
+        fields: those of them that count as fields of the line, such as `node`.
+        is_stored: it comes from a store, which does not keep the order of the lines.
+        channel: tells apart the outputs of one writer.
+        is_part: the next record of its writer and channel continues its line.
+        is_hit: it comes from Elasticsearch.
+        offset: the position of a hit in its log file.
+    """
+
+    line: int
+    payload: Any
+    time: Any
+    stream: int
+    labels: Mapping[str, Any]
+    fields: Mapping[str, Any] | None = None
+    is_stored: bool = True
+    channel: str = ""
+    is_part: bool = False
+    is_hit: bool = False
+    offset: int | None = None
+
+    @property
+    def text(self) -> str:
+        """The payload as the service wrote it."""
+        return self.payload if isinstance(self.payload, str) else _ENCODER.encode(self.payload)
+
+
+class RecordParser:
+    """Parses the JSON values of one export.
+
+    Attributes:
+        streams: the sources of the records so far.
+        counts_records: some records share a line, so they are located by their number instead.
+    """
+
+    def __init__(self, file: str) -> None:
+        self.streams: list[Stream] = []
+        self.counts_records = False
+        self._stream_numbers: dict[str, int] = {}  # by the text of the labels
+        self._place = Place(file, 0)
+        self._lines: Lines = {}
+        self._last_line = 0
+        self._total = 0
+        self._has_next = False
+        self._has_failed = False
+        self._ids: set[str] = set()
+
+    def is_export(self, document: Any) -> bool:
+        """Return whether a value is a batch or a wrapper."""
+        return self._unwrapped(document) is not None
+
+    def is_incomplete(self, count: int) -> bool:
+        """Return whether the responses of a store announce more than this number of records."""
+        return self._has_next or self._has_failed or self._total > count
+
+    def records(self, line: int, document: Any, lines: Lines) -> list[Record]:
+        """Return the records in the next value of the file."""
+        self._place = Place(self._place.file, line)
+        self._lines = lines
+        return self._records(document)
+
+    def _records(self, document: Any) -> list[Record]:
+        records = self._unwrapped(document)
+        return [self._shipped(self._line_of(document), document)] if records is None else records
+
+    def _unwrapped(self, document: Any) -> list[Record] | None:
+        """Return the records in a batch or a wrapper, or None if a value is neither."""
+        match document:
+            case {"_source": dict()}:
+                return self._hit(document)
+            case {"resourceLogs": list()} | {"resource_logs": list()}:
+                return list(self._otlp_records(document))
+            case {"data": {"resultType": "streams", "result": list(batch)}} | {"streams": list(batch)}:
+                pass
+            case {"entries": list(batch)}:
+                self._has_next = bool(document.get("nextPageToken"))
+            case {"hits": {"hits": list(batch)} as hits}:
+                total = _object(hits, "total").get("value", hits.get("total"))
+                is_lower_bound = _object(hits, "total").get("relation") == "gte"
+                self._total = max(self._total, total + is_lower_bound if isinstance(total, int) else 0)
+                self._has_failed |= bool(document.get("timed_out") or _object(document, "_shards").get("failed"))
+            case {"stream": dict(labels), "values": list(values)}:
+                stream = self._stream(labels)
+                return [self._loki_value(value, stream, labels) for value in values]
+            case {"line": str(text), "timestamp": time} if document.keys() <= _LOKI_KEYS:
+                labels = _object(document, "labels") | _object(document, "fields")  # logcli; Grafana's download
+                members = _object(document, "structuredMetadata") | labels | document
+                return [self._of_loki(Record(self._line_of(document), text, time, self._stream(labels), members))]
+            case {"jsonPayload": payload} | {"textPayload": payload} | {"protoPayload": payload}:
+                return self._cloud_entry(document, payload)
+            case {"logName": str(), "resource": dict()}:  # such as a request to Cloud Run
+                return self._cloud_entry(document, document.get("httpRequest", ""))
+            case _:
+                return [self._shipped(self._line_of(document), document)] if _is_of_fluent_bit(document) else None
+        return [record for element in batch for record in self._records(element)]
+
+    def _line_of(self, written: Any) -> int:
+        """Return the location of the next record, which no other one has."""
+        line = self._lines.get(id(written), self._place.line)
+        self.counts_records |= line <= self._last_line
+        self._last_line = max(line, self._last_line + 1)
+        return self._last_line
+
+    def _stream(self, labels: Mapping[str, Any], unnamed: tuple[Label, ...] = ()) -> int:
+        """Return the number of the stream with some labels. The `unnamed` ones do not decide its origin."""
+        number = self._stream_numbers.setdefault(repr(labels), len(self.streams))
+        if number == len(self.streams):
+            flat = {key: str(value) for key, value in flattened(labels) if isinstance(value, str | int)}
+            origin = origin_of(tuple(pair for pair in flat.items() if label_of(pair[0]) not in (None, *unnamed)))
+            of_writer = (
+                (key, value)
+                for key, value in flat.items()
+                if may_name_writer(key) and value not in ("stdout", "stderr")
+                if not (origin.process and label_of(key) is Label.PROCESS)  # The times show which are restarts.
+            )
+            self.streams.append(Stream(origin, tuple(of_writer)))
+        return number
+
+    def _is_new(self, *identity: Any) -> bool:
+        """Return whether a record has not occurred before. Pages may overlap."""
+        count = len(self._ids)
+        self._ids.add(str(identity) if identity[0] else str(count))
+        return len(self._ids) > count
+
+    def _hit(self, hit: dict[str, Any]) -> list[Record]:
+        inner = hit["_source"]
+        line = self._line_of(hit)
+        if not self._is_new(hit.get("_id"), hit.get("_index"), inner):
+            return []
+        written = _object(inner, "log").get("offset", inner.get("log.offset"))
+        offset = written if isinstance(written, int) else None
+        return [self._shipped(line, inner)._replace(labels=hit | inner, is_stored=True, is_hit=True, offset=offset)]
+
+    def _cloud_entry(self, entry: dict[str, Any], payload: Any) -> list[Record]:
+        labels = _object(entry, "labels") | _object(_object(entry, "resource"), "labels")
+        record = Record(self._line_of(entry), payload, entry.get("timestamp"), self._stream(labels), labels | entry)
+        return [record] if self._is_new(entry.get("insertId"), record.time, payload) else []
+
+    def _loki_value(self, value: Any, stream: int, labels: dict[str, Any]) -> Record:
+        line = self._line_of(value)
+        match value:
+            case [time, str(text), dict(metadata)]:
+                metadata = metadata | _object(metadata, "structuredMetadata")
+                stream = self._stream(labels | {key: metadata[key] for key in filter(label_of, metadata)})
+                labels = labels | metadata
+            case [time, str(text)]:
+                pass
+            case _:
+                return self._shipped(line, value)
+        # Loki stores the attributes of a record that came by OTLP beside its line.
+        has_fields = "=" not in text and "{" not in text and not labels.keys().isdisjoint(("hold", "term", "kind"))
+        if has_fields and holds_event(labels, text):
+            return Record(line, {"message": text, **labels}, time, stream, labels)
+        return self._of_loki(Record(line, text, time, stream, labels))
+
+    def _of_loki(self, stored: Record) -> Record:
+        """Unwrap the line of a record. By default, Fluent Bit stores its whole record as the line, without labels."""
+        text = stored.payload
+        inner = object_or_none(text) if '"kubernetes"' in text or '"container_name"' in text else None
+        if inner is None or not ("log" in inner or _object(inner, "kubernetes")) or repeated_keys(text, inner):
+            return stored
+        record = self._shipped(stored.line, inner, self.streams[stored.stream].labels)
+        return record._replace(time=record.time or stored.time, labels={**stored.labels, **inner}, is_stored=True)
+
+    def _shipped(self, line: int, document: Any, outer_labels: tuple[tuple[str, str], ...] = ()) -> Record:
+        """Return a record of Fluent Bit or Filebeat."""
+        if not isinstance(document, dict):
+            return Record(line, document, None, self._stream({}), {}, is_stored=False)
+        payload = shipped_payload(document)
+        is_line = isinstance(payload, str)
+        keys = source_keys(tuple(document), wraps_text=is_line and not payload.startswith("{"))
+        labels = dict(outer_labels) | {key: document[key] for key in keys}
+        if path := _object(_object(document, "log"), "file").get("path"):
+            labels["log.file.path"] = path
+        return Record(
+            line,
+            payload,
+            next((document[key] for key in _TIME_KEYS if key in document), None),
+            self._stream(labels, _NOT_OF_SHIPPER),
+            document,
+            writer_fields(document) if is_line else None,
+            is_stored=False,
+            channel=f"{_object(document, 'kubernetes').get('container_name')} {document.get('stream')}",
+            is_part=document.get("logtag", document.get("_p")) == "P",  # CRI's mark, if no parser has joined the parts
+        )
+
+    def _otlp_records(self, document: Mapping[str, Any]) -> Iterator[Record]:
+        """Yield the records of https://opentelemetry.io/docs/specs/otlp/#json-protobuf-encoding."""
+        from dscheck.traces.formats.spans.conversion import objects_in, plain_value
+
+        place = self._place
+
+        def attributes(owner: Mapping[str, Any]) -> dict[str, Any]:
+            pairs = objects_in(owner, place, "attributes")
+            return {str(one.get("key")): plain_value(one.get("value")) for one in pairs}
+
+        for of_resource in objects_in(document, place, "resourceLogs", "resource_logs"):
+            resource = attributes(_object(of_resource, "resource"))
+            without_file = self._stream(resource)
+            for scope in objects_in(of_resource, place, "scopeLogs", "scope_logs", "instrumentationLibraryLogs"):
+                for written in objects_in(scope, place, "logRecords", "log_records", "logs"):
+                    record = {key.replace("_", "").lower(): value for key, value in written.items()}
+                    times = (record.get("timeunixnano"), record.get("observedtimeunixnano"))
+                    time = next((time for time in times if time not in (None, 0, "0")), None)
+                    own = attributes(record)
+                    payload = _otlp_payload(plain_value(record.get("body")) or record.get("eventname") or "", own)
+                    files = {key: value for key, value in own.items() if key.startswith("log.file.") and label_of(key)}
+                    stream = self._stream(files | resource) if files else without_file
+                    labels = resource | own | {"level": _otlp_level(record), "trace": record.get("traceid")}
+                    fields = writer_fields(own) if isinstance(payload, str) else None
+                    yield Record(self._line_of(written), payload, time, stream, labels, fields)
+
+
+def _is_of_fluent_bit(document: Any) -> bool:
+    match document:
+        case {"log": str() | dict(), "date": _} | {"log": str(), "kubernetes": dict()} | {"log_processed": dict()}:
+            return True
+        case {"date": _, "container_name": str()} | {"date": _, "kubernetes": dict()}:
+            return True
+        case {"date": date}:
+            return next(iter(document)) == "date" and _FLUENT_DATE.fullmatch(str(date)) is not None
+    return False
+
+
+def _object(members: Mapping[str, Any], key: str) -> dict[str, Any]:
+    return value if isinstance(value := members.get(key), dict) else {}
+
+
+def _otlp_payload(body: Any, attributes: dict[str, Any]) -> Any:
+    """Return a body that is a line of a log, or else the record that a message forms with its attributes."""
+    if isinstance(body, dict):
+        return body | attributes
+    if all(key.startswith("log") for key in attributes):  # The collector adds `log.file.name` to a line.
+        return body
+    names_writer = any(label_of(key) not in (None, Label.NODE, Label.FILE) for key in attributes)
+    is_line = isinstance(body, str) and is_whole_line(body) and not names_writer and not holds_event(attributes, body)
+    return body if is_line else {"message": body, **attributes}
+
+
+def _otlp_level(record: Mapping[str, Any]) -> Any:
+    number = record.get("severitynumber")
+    if text := record.get("severitytext"):
+        return text
+    if isinstance(number, int) and 0 < number <= _NUMBERS_PER_LEVEL * len(OF_OTLP):
+        return OF_OTLP[(number - 1) // _NUMBERS_PER_LEVEL]
+    return None

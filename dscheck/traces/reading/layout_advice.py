@@ -1,0 +1,112 @@
+"""Proposes the line of a mapping file, or the pattern, that says where a log has its time, level or node."""
+
+import json
+import re
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from dscheck.base.wording import listed
+from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.formats.level_names import logged_level, resembled_error
+from dscheck.traces.formats.service_logs.log_lines import FILE, TEXT
+from dscheck.traces.formats.time_formats import proposed_layout
+from dscheck.traces.formats.timestamps import parse_time
+from dscheck.traces.formats.writer_labels import flattened
+from dscheck.traces.reading.advice import Advice, SampleLine
+from dscheck.traces.reading.detection.log_fields import MESSAGE_KEYS, is_time_key
+from dscheck.traces.reading.detection.node_keys import node_candidates
+
+_MAX_KEYS = 12
+_MAX_WORDS = 12  # before a level
+_MAX_LENGTH = 400  # characters in which a part of a line is looked for
+
+
+def layout_remedy(trace: Trace, field: str, place: Place | None = None) -> str:
+    """Return how to state the `ts`, `level` or `node` that an event lacks; empty for other fields and native traces."""
+    of_run = trace.advice.samples if isinstance(trace.advice, Advice) else ()
+    samples = [line for line in of_run if place is None or line.place.file == place.file]
+    if not samples and field == "level" and trace.format == "native" and not trace.has_header:
+        first = trace.events[0]  # A log of JSON with a `node` and no known level resembles that format.
+        samples = [SampleLine(first.place, first.other, "", None, ())]
+    if not samples:
+        return ""
+    line = next((line for line in samples if line.place == place), samples[0])
+    if field == "ts":
+        return _time_remedy(line)
+    if field == "level":
+        return _level_remedy(line, trace.format)
+    return node_remedy(samples) if field == "node" else ""
+
+
+def _in_mapping(condition: str, *lines: str) -> str:
+    return "\n  ".join((f"{condition}, pass --mapping with a file that has:", *lines))
+
+
+def _path(key: str) -> str:
+    """Return a key as the source of a mapping rule."""
+    return ".".join(json.dumps(part) if " + " in part else part for part in key.split("."))
+
+
+def _any_key(field: str, line: SampleLine) -> str:
+    keys = [key for key, _ in flattened(line.fields) if not key.startswith("@")]
+    if keys:
+        return _in_mapping(f"If it is one of {listed(keys, _MAX_KEYS)}", f"{field} = KEY")
+    return f"If the lines have it, say where, as in --pattern '^(?<{field}>\\S+)' for their first word."
+
+
+def _time_remedy(line: SampleLine) -> str:
+    rules = []
+    written = line.text if line.time is None else str(line.time)
+    if line.time is None:
+        values = {key: str(value)[:_MAX_LENGTH] for key, value in flattened(line.fields) if not key.startswith("@")}
+        dated = (key for key, value in values.items() if parse_time(value) or proposed_layout(value))
+        if key := min(dated, key=MESSAGE_KEYS.__contains__, default=None):
+            written = values[key]
+            rules.append(f"{'text' if key in MESSAGE_KEYS else 'ts'} = {_path(key)}")
+    condition = "To read the time"
+    if not parse_time(written) and (layout := proposed_layout(written[:_MAX_LENGTH])):
+        rules.append(f"time_format = {layout}")
+        if order := re.match(r"%([dm])\W%[dm]", layout):
+            condition = f"If its dates begin with the {'day' if order[1] == 'd' else 'month'}"
+    return _in_mapping(condition, *rules) if rules else _any_key("ts", line)
+
+
+def _level_remedy(line: SampleLine, form: str) -> str:
+    for key, value in flattened(line.fields):
+        if isinstance(value, str) and not key.startswith("@") and logged_level(value):
+            return _in_mapping(f"If `{key}` is the level", f"level = {_path(key)}")
+    words = re.findall(r"[A-Za-z]+", line.text)[:_MAX_WORDS] if TEXT in line.fields else []
+    for at, word in enumerate(words):
+        if logged_level(word) or (word.isupper() and len(word) > len("AM") and resembled_error(word)):
+            options = "" if form in ("log", "text", "ndjson") else f"--from {form} "
+            pattern = f"^[^A-Za-z]*(?:[A-Za-z]+[^A-Za-z]+){{{at}}}(?<level>[A-Za-z]+)"
+            return f"If `{word}` is the level, pass:\n  {options}--pattern '{pattern}'"
+    return _any_key("level", line)
+
+
+def varying_keys(records: Iterable[Iterable[tuple[str, Any]]]) -> list[str]:
+    """Return the keys that have several values, those with the fewest first."""
+    values = defaultdict(set)
+    for record in records:
+        for key, value in record:
+            values[key].add(str(value))
+    return sorted((key for key in values if len(values[key]) > 1), key=lambda key: len(values[key]))
+
+
+def node_rule(key: str) -> str:
+    """Return the remedy that makes a key the node."""
+    return _in_mapping(f"If `{key}` names the node", f"node = {_path(key)}")
+
+
+def node_remedy(samples: Sequence[SampleLine]) -> str:
+    """Return how to state the node of some lines."""
+    records: list[Mapping[str, Any]] = [dict(flattened(line.fields)) for line in samples]
+    keys = [*varying_keys(line.stream for line in samples), *node_candidates(records)]
+    if key := next((key for key in keys if key != FILE and not is_time_key(key)), None):
+        return node_rule(key)
+    names = [re.findall(r"\b([A-Za-z]{1,40}[-_]?)(\d+)\b", str(record.get(TEXT, ""))) for record in records]
+    if stem := next((stem for stem in varying_keys(names) if all(stem in dict(own) for own in names)), None):
+        example = stem + dict(reversed(names[0]))[stem]
+        return _in_mapping(f"If `{example}` names the node", f"node = {TEXT}", rf"  /\b({stem}\d+)/ -> \1")
+    return _any_key("node", samples[0])

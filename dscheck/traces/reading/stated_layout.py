@@ -1,0 +1,52 @@
+"""Applies what a mapping says about the layout of a line: its `text`, its `level` and its `time_format`."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
+from dscheck.traces.formats.service_logs.log_lines import STATED_TEXT, TEXT, TIME, LogRecord, leading_time
+from dscheck.traces.formats.time_formats import time_pattern
+from dscheck.traces.reading.detection.log_fields import is_time_key, resembles_time
+from dscheck.traces.reading.mapping.expressions import as_text
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
+from dscheck.traces.reading.skipped_lines import SkippedLines
+
+
+def state_text(record: LogRecord, mapping: FieldMapping) -> dict[str, Any]:
+    """Move the text of a record to `STATED_TEXT`. Return the members that it was taken from."""
+    value = mapping.part_of("text", record)
+    if value is None:
+        return {}
+    paths = (rule.paths[0] for rule in mapping.parts if rule.name == "text" and rule.reads_one_path)
+    sources = [key for key in paths if record.get(key) == value and key not in (TEXT, *mapping.source_keys)]
+    record[STATED_TEXT] = as_text(value)
+    if TEXT in mapping.source_keys:
+        record[TEXT] = record[STATED_TEXT]
+    return {key: record.pop(key) for key in set(sources)}
+
+
+def state_time(record: LogRecord, line: str, layout: str | None) -> None:
+    """Date a record by the first timestamp in its text, unless it has a key for its time or an earlier timestamp."""
+    if any(key != TIME and is_time_key(key) and resembles_time(record[key]) for key in record):
+        return
+    text = line if TEXT in record else record.get(STATED_TEXT, "")
+    known = record.get(TIME) or leading_time(text) or ""
+    found = time_pattern(layout).search(text) if layout else None
+    # A date in the message may have that layout too, and so may a part of a longer timestamp.
+    if found and not (known and (known in text[: found.start()] or found[0] in known)):
+        record[TIME] = found[0]
+    elif ":" in known:
+        record[TIME] = known
+
+
+def stated_level(fields: Mapping[str, Any], found: Any, mapping: FieldMapping) -> Any:
+    """Return the level that a mapping gives an entry, or None. Its rule reads the one that was `found` as `level`."""
+    return mapping.part_of("level", fields if found is None else {**fields, "level": found})
+
+
+def note_unused_parts(mapping: FieldMapping, name: str, file: str, skipped: SkippedLines) -> None:
+    """Report the rules for the `level` or the `text` that fit no record of a file."""
+    for rule in mapping.parts:
+        if rule.name == name and not rule.lines[0].fits:
+            text = f"{mapping.file}:{rule.line}: `{rule.lines[0].text}` fits no line of {file}."
+            skipped.assume(Assumption(AssumptionKind.READING, text, EVERY_SUBJECT))

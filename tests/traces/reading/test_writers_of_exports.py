@@ -1,0 +1,284 @@
+"""The nodes, lines, order and locations of exports, and the same choice of the node in logs and tables."""
+
+import csv
+import io
+import json
+from pathlib import Path
+
+import pytest
+
+import dscheck
+from dscheck.traces.formats.exports import collectors
+from dscheck.traces.formats.readers import read_traces
+
+SECOND = 1746522000
+OWNER = 'event ran = "ran job {id}"\nrule r: forall a, b in ran: a.id == b.id implies a.node == b.node\n'
+NO_ERRORS = 'rule r: forall e in lines: e.level != "ERROR"\n'
+ORDER = 'event paid = "paid"\nevent shipped = "shipped"\nrule r: forall s in shipped: exists p in paid: p -> s\n'
+LEADS = "ran job 1 role=leader term=2"
+
+
+def date(second):
+    return f"2025-05-06T09:00:{second:02}.000Z"
+
+
+def nested(labels):
+    whole = {}
+    for key, value in labels.items():
+        *path, last = key.split(".")
+        inner = whole
+        for name in path:
+            inner = inner.setdefault(name, {})
+        inner[last] = value
+    return whole
+
+
+def loki(steps):
+    streams = [{"stream": labels, "values": [[f"{SECOND + at}000000000", text]]} for at, labels, text in steps]
+    return json.dumps({"data": {"resultType": "streams", "result": streams}})
+
+
+def attributes(labels):
+    return [{"key": key, "value": {"stringValue": value}} for key, value in labels.items()]
+
+
+def otlp(steps, own=()):
+    resources = []
+    for at, labels, text in steps:
+        record = {"timeUnixNano": f"{SECOND + at}000000000", "body": {"stringValue": text}, "attributes": list(own)}
+        resources.append({"resource": {"attributes": attributes(labels)}, "scopeLogs": [{"logRecords": [record]}]})
+    return json.dumps({"resourceLogs": resources})
+
+
+def elasticsearch(steps):
+    hits = [{"_source": {"@timestamp": date(at), "message": text, **nested(labels)}} for at, labels, text in steps]
+    return json.dumps({"hits": {"hits": hits}})
+
+
+def cloud_logging(steps):
+    request = {"logName": "requests", "resource": {}, "severity": "INFO", "timestamp": date(0)}
+    entries = [{"textPayload": text, "resource": {"labels": own}, "timestamp": date(at)} for at, own, text in steps]
+    return json.dumps([request, *entries])
+
+
+def fluent_bit(steps):
+    return "\n".join(json.dumps({"date": date(at), "log": text, **nested(labels)}) for at, labels, text in steps)
+
+
+def dotted_log(steps):
+    return "\n".join(json.dumps({"time": date(at), "level": "info", "msg": text, **own}) for at, own, text in steps)
+
+
+def nested_log(steps):
+    return dotted_log([(at, nested(labels), text) for at, labels, text in steps])
+
+
+def table(steps):
+    rows = [{"time": date(at), "message": text, **labels} for at, labels, text in steps]
+    writer = csv.DictWriter(out := io.StringIO(), list(rows[0]))
+    writer.writeheader()
+    writer.writerows(rows)
+    return out.getvalue()
+
+
+EXPORTS = [loki, otlp, elasticsearch, cloud_logging, fluent_bit]
+
+
+@pytest.fixture
+def verify(tmp_path: Path):
+    def verified(text, **files):
+        log = tmp_path / ("all.csv" if text.startswith("time,") else "all.json")
+        log.write_text(text + "\n", "utf-8")
+        for name, content in files.items():
+            (tmp_path / name).write_text(content, "utf-8")
+        return dscheck.verify(log, **{name: tmp_path / name for name in files})
+
+    return verified
+
+
+# The labels that two writers share, the one in which they differ, and whether that makes two nodes.
+WRITERS = [
+    ({"host.name": "h"}, "service.node.name", True),
+    ({"host.name": "h"}, "kubernetes.pod.name", True),
+    ({"host.name": "h"}, "container.name", True),
+    ({"node_name": "h"}, "pod", True),
+    ({"container.name": "db"}, "host.name", True),
+    ({"kubernetes.pod_name": "db"}, "kubernetes.namespace_name", True),
+    ({"k8s.pod.name": "db"}, "k8s.cluster.name", True),
+    ({"pod": "db"}, "namespace", True),
+    ({"kubernetes.pod.name": "db"}, "host.name", False),
+    ({"service.instance.id": "db"}, "k8s.pod.name", False),
+]
+
+
+@pytest.mark.parametrize("form", [*EXPORTS, dotted_log, nested_log, table])
+@pytest.mark.parametrize(("shared", "key", "are_two"), WRITERS, ids=str)
+def test_labels_rank_alike_in_every_format(form, shared, key, are_two, verify):
+    other = dict.fromkeys((*shared, key), "other")
+    steps = [
+        (1, other, "ran job 2 role=leader term=1"),
+        (2, shared | {key: "a"}, LEADS),
+        (3, shared | {key: "b"}, LEADS),
+    ]
+    outcome = "rejected" if are_two else "accepted"
+    assert verify(form(steps), rules=OWNER).outcome == outcome
+    if form is not table:
+        assert verify(form(steps)).outcome == outcome
+
+
+@pytest.mark.parametrize("form", [dotted_log, nested_log])
+def test_object_names_the_node(form, verify):
+    text = form([(1, {"node.name": "a"}, LEADS), (2, {"node.name": "b"}, LEADS)])
+    assert (verify(text).outcome, verify(text, rules=OWNER).outcome) == ("rejected", "rejected")
+
+
+def test_units_of_one_host_are_nodes(verify):
+    assert verify(loki([(at, {"host": "h", "unit": f"web@{at}"}, LEADS) for at in (1, 2)])).outcome == "rejected"
+
+
+def test_namesake_after_the_sample_is_another_node(verify):
+    first = [(1, {"pod": f"db-{at % 2}", "namespace": "east"}, "role=follower term=1") for at in range(1001)]
+    last = [(2, {"pod": "db-0", "namespace": name}, LEADS) for name in ("east", "west")]
+    assert verify(dotted_log(first + last)).outcome == "rejected"
+
+
+def test_containers_of_two_files_keep_their_machines(tmp_path):
+    for host in "gh":
+        steps = [(1, "web", "role=follower term=2"), (2, "db", LEADS)]
+        text = nested_log([(at, {"host.name": host, "container.name": name}, line) for at, name, line in steps])
+        (tmp_path / f"{host}.log").write_text(text + "\n", "utf-8")
+    assert dscheck.verify(tmp_path, merge=True).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("pids", "outcome"), [("7788", "accepted"), ("7878", "rejected")])
+def test_successive_processes_are_restarts(pids, outcome, verify):
+    steps = [(at, {"host.name": "h", "process.pid": pid}, "ran job 1") for at, pid in enumerate(pids)]
+    assert verify(otlp(steps), rules=OWNER).outcome == outcome
+
+
+@pytest.mark.parametrize("form", EXPORTS)
+def test_streams_of_one_node_must_agree(form, verify):
+    def export(job, key="slot", values="ab"):
+        lines = ("INFO ran job 1", f"INFO ran job {job}")
+        return form([(at, {"host": "h", key: values[at]}, lines[at]) for at in (0, 1)])
+
+    report = verify(export(1), rules=OWNER)
+    assert (report.outcome, "node = slot" in str(report)) == ("unknown", True)
+    assert verify(export(2), rules=OWNER).outcome == "accepted"
+    assert verify(export(1, "level", ("info", "warn")), rules=OWNER).outcome == "accepted"
+    assert verify(export(1, "source", ("stdout", "stderr")), rules=OWNER).outcome == "accepted"
+    for fields, outcome in (("action=run", "unknown"), ("node={slot}", "rejected"), ("node={host}", "accepted")):
+        report = verify(export(1), rules=OWNER.replace("\n", f' as "{fields}"\n', 1))
+        assert report.traces[0].findings[0].outcome == outcome
+    assert verify(export(1), rules=OWNER, mapping="node = slot").outcome == "rejected"
+    assert verify(export(1), rules=OWNER, mapping='node = "h"').outcome == "accepted"
+
+
+def test_stream_without_a_label_is_another_stream(verify):
+    text = loki([(1, {"host": "h"}, "ran job 1 step=run"), (2, {"host": "h", "slot": "b"}, "ran job 1 step=run")])
+    assert verify(text, rules=OWNER).outcome == "unknown"
+    rule = "rule r: forall a, b in run: a.node == b.node"
+    assert verify(text, rules=rule, mapping="action = step").outcome == "unknown"
+
+
+def test_container_that_a_service_handles_is_no_node(verify):
+    text = dotted_log([(at, {"container_name": name}, "ran job 1") for at, name in enumerate(("photos", "mail"))])
+    assert verify(text, rules=OWNER).outcome == "accepted"
+
+
+def test_tag_of_fluent_bit_is_a_label(verify):
+    text = "\n".join(f'web-{at}: [{SECOND + at}.5, {{"log":"ran job 1"}}]' for at in (1, 2))
+    assert verify(text, rules=OWNER).outcome == "unknown"
+    assert verify(text, rules=OWNER, mapping="node = tag").outcome == "rejected"
+
+
+@pytest.mark.parametrize("form", EXPORTS)
+@pytest.mark.parametrize("key", ["slot", "kubernetes.labels.slot"])
+def test_mapping_gives_the_checks_a_label(form, key, verify):
+    text = form([(at, {"host": "h", key: f"s{at}"}, f"INFO {LEADS}") for at in (1, 2)])
+    report = verify(text)
+    assert (report.outcome, f"node = {key}" in str(report)) == ("unknown", True)
+    assert verify(text, mapping=f"node = {key}").outcome == "rejected"
+
+
+def otlp_attributes(steps):
+    return otlp([(at, {}, text) for at, _, text in steps], attributes(steps[0][1]))
+
+
+@pytest.mark.parametrize("form", [*EXPORTS, otlp_attributes])
+@pytest.mark.parametrize(
+    "extra", [{"env": "prod"}, {"fields.env": "prod"}, {"kind": "Job", "role": "web"}, None], ids=str
+)
+@pytest.mark.parametrize(("level", "outcome"), [("INFO", "accepted"), ("ERROR", "rejected")])
+def test_further_label_leaves_the_line_as_it_is(form, extra, level, outcome, verify):
+    line = f"{date(1)} {level} cache warm"
+    assert verify(form([(1, extra or {"event.original": line}, line)]), rules=NO_ERRORS).outcome == outcome
+
+
+@pytest.mark.parametrize("form", [elasticsearch, fluent_bit])
+@pytest.mark.parametrize(
+    ("fields", "text", "outcome"),
+    [
+        ({"role": "leader", "term": 2}, "won", "rejected"),
+        ({}, LEADS, "rejected"),
+        ({"is_leader": True}, "won", "unknown"),
+    ],
+)
+def test_fields_beside_a_line_are_read(form, fields, text, outcome, verify):
+    steps = [(1, {"node": "c"}, "role=follower term=2"), (1, {"node": "a"}, LEADS), (2, {"node": "b", **fields}, text)]
+    assert verify(form([(at, own, f"INFO {line}") for at, own, line in steps])).outcome == outcome
+
+
+def hits(steps, *, is_descending, has_offsets):
+    """Return a response to a search. The steps are in the order of writing, and with offsets, indexed in reverse."""
+    listed = [
+        (second, {"host.name": host} | ({"log.offset": offset} if has_offsets else {}), f"INFO {text}")
+        for offset, (second, host, text) in enumerate(steps)
+    ]
+    return elasticsearch(sorted(listed[:: -1 if has_offsets else 1], key=lambda hit: hit[0], reverse=is_descending))
+
+
+@pytest.mark.parametrize("is_descending", [False, True])
+@pytest.mark.parametrize("has_offsets", [False, True])
+@pytest.mark.parametrize("is_healthy", [False, True])
+def test_ties_of_elasticsearch(is_descending, has_offsets, is_healthy, verify):
+    tie = ["paid lock=L hold=true", "shipped lock=L hold=false"][:: 1 if is_healthy else -1]
+    steps = [(0, "b", "up"), (1, "a", "up"), *((2, "a", text) for text in tie)]
+    steps += [(3, "b", "lock=L hold=true"), (4, "b", "lock=L hold=false"), (5, "a", "idle")]
+    text = hits(steps, is_descending=is_descending, has_offsets=has_offsets)
+    outcome = "accepted" if is_healthy else "rejected"
+    if is_descending and not has_offsets:
+        outcome = "unknown"
+    assert (verify(text, rules=ORDER).outcome, verify(text).outcome) == (outcome, outcome)
+    assert verify(text, rules=NO_ERRORS).outcome == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("first", "tied", "outcome"), [("paid", "shipped", "accepted"), ("shipped", "paid", "rejected")]
+)
+def test_tie_that_decides_nothing_keeps_the_verdict(first, tied, outcome, verify):
+    steps = [(1, "a", first), (2, "a", tied), (2, "a", "paid"), (3, "a", "idle")]
+    assert verify(hits(steps, is_descending=True, has_offsets=False), rules=ORDER).outcome == outcome
+
+
+@pytest.mark.parametrize("form", [loki, otlp, elasticsearch, cloud_logging])
+@pytest.mark.parametrize("indent", [None, 2])
+def test_each_record_has_its_own_location(form, indent, tmp_path):
+    text = json.dumps(
+        json.loads(form([(at, {"pod": "a"}, f"role=leader term={at}") for at in (1, 2, 3)])), indent=indent
+    )
+    (tmp_path / "all.json").write_text(text, "utf-8")
+    (trace,) = read_traces([str(tmp_path / "all.json")])
+    assert len({event.place for event in trace.events}) == 3
+    if indent:
+        for event in trace.events:
+            assert f"term={event.term}" in "".join(text.split("\n")[event.place.line :][:4])
+
+
+@pytest.mark.parametrize("form", [loki, fluent_bit])
+def test_export_is_parsed_once(form, verify, monkeypatch):
+    readings = []
+    documents = collectors.documents
+    monkeypatch.setattr(collectors, "documents", lambda source: readings.append(source) or documents(source))
+    steps = [(1, {"pod": "a"}, LEADS), *[(2, {"pod": "a"}, "idle")] * 1100, (3, {"pod": "b"}, LEADS)]
+    assert (verify(form(steps)).outcome, len(readings)) == ("rejected", 1)
