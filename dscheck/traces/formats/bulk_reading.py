@@ -97,10 +97,12 @@ def _with_lookahead(blocks: Iterator[LineBlock], lines: int) -> Iterator[LineBlo
     first: list[LineBlock] = []
     for block in blocks:
         first.append(block)
-        if block.first_line + block.line_count > lines or sum(len(held.data) for held in first) > _MAX_LOOKAHEAD_BYTES:
+        seen = block.first_line + block.line_count - first[0].first_line
+        if seen >= lines or sum(len(held.data) for held in first) > _MAX_LOOKAHEAD_BYTES:
             break
     line_count = sum(block.line_count for block in first)
-    return chain(iter(LineBlock(b"".join([block.data for block in first]), 1, line_count).split(LEADING_LINES)), blocks)
+    joined = LineBlock(b"".join([block.data for block in first]), first[0].first_line if first else 1, line_count)
+    return chain(iter(joined.split(LEADING_LINES)), blocks)
 
 
 class _ScannedBlock:

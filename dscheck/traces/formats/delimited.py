@@ -80,7 +80,7 @@ def read_parts(
         longest = max(longest, lines, key=lambda one: one.count)
         if any(map(bytes.strip, lines.blocks)):
             part = LogPart(source, lines, f"{source.name} ({lines.title})" if lines.title else source.name)
-            kept = [one for one in read(part, replace(options, is_part_of_stack=True)) if one.events or one.unparsed]
+            kept = [one for one in read(part, replace(options, may_lack_events=True)) if one.events or one.unparsed]
             traces += (replace(one, name=one.name.replace(source.name, part.run, 1)) for one in kept)
     if not any(trace.events for trace in traces):  # The reader explains what it misses.
         return tuple(read(LogPart(source, longest, source.name), options))

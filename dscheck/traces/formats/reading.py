@@ -28,7 +28,7 @@ class ReadOptions:
         among_others: the file may be one of several that form a run.
         files: all files being read, so that logs of the same name get distinct nodes.
         separates_systems: the logs of known systems become the `companions` of the other logs of their run.
-        is_part_of_stack: the lines are those of some containers, which need not have events.
+        may_lack_events: the lines are those of some containers, or of one part of a delimited log.
         omitted_writers: the containers of an export that belong to other parts of its stack.
         unread: event attributes that no check will read, unless the header names a spec.
         reads_entries: the key `entry` of a service log is what a replica applies, even without a mapping rule.
@@ -50,7 +50,7 @@ class ReadOptions:
     times: TimeDefaults = NO_DEFAULTS
     system: str | None = None
     separates_systems: bool = False
-    is_part_of_stack: bool = False
+    may_lack_events: bool = False
     reads_entries: bool = False
     prefers_line_times: bool = False
     omitted_writers: frozenset[str] = frozenset()

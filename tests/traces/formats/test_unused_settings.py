@@ -44,7 +44,6 @@ NOTED = {
     "carry": (LOG, {"mapping": "carry = node"}, "without a rule for `node`"),
 }
 DOUBTED = {
-    "delimiter that matches": (f"{LOG}---\n{LOG}", {"delimiter": "^---$"}, "one file per execution"),
     "unsorted history": (history(1, 3, 2, 4), SORT, "Sort it"),
     "sort with one timestamp missing": (lines(A | {"ts": 2}, A | {"ts": 1}, A | {"ts": 3}, B), SORT, "Sort it"),
     "keep that drops": (SHIVIZ, {"mapping": "keep = event\n  start -> true\n  end -> false"}, "`keep` excludes"),

@@ -14,6 +14,7 @@ from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Place, Trace
 from dscheck.traces.events.packed_events import packed
+from dscheck.traces.formats.delimited import delimiter_of, read_parts
 from dscheck.traces.formats.exports.documents import BATCH
 from dscheck.traces.formats.json_text import starts_array_of_objects
 from dscheck.traces.formats.readers import json_lines
@@ -201,6 +202,13 @@ def read_source(source: Source, name: str | None = None, options: ReadOptions = 
     Raises:
         TraceError: the source cannot be read. The error includes the reason for the chosen format.
     """
+    if not delimiter_of(options):
+        return _read_unsplit(source, name, options)
+    reader, _ = choose(source, name, options)
+    return read_parts(source, reader.name, options, lambda part, given: _read_unsplit(part, name, given))
+
+
+def _read_unsplit(source: Source, name: str | None, options: ReadOptions) -> tuple[Trace, ...]:
     reader, why = choose(source, name, options)
     is_export = reader.name == "export" and options.pattern is None
     may_be_stack = is_export or (name is None and reader.name == "log")

@@ -199,7 +199,7 @@ class MappedReader:
         service = service_of_file(self._file, options.files)
         unrelated = unrelated_containers(self.skipped, self._node_logs, events)
         quiet = settle_prose(self.skipped, self._file, self._quiet_sources(events, service), unrelated)
-        if not (events or options.is_part_of_stack):
+        if not (events or options.may_lack_events):
             self._report_no_events()
         for problem in mapping_doubts(self.mapping):
             self.skipped.doubt(0, problem, Cause.SETUP)
@@ -255,7 +255,7 @@ class MappedReader:
         for name in self.skipped.containers():
             if name not in self._node_logs.containers:
                 yield QuietSource(name, service_of(name))
-        if not (events or self.skipped.containers() or self._options.is_part_of_stack) and self._options.among_others:
+        if not (events or self.skipped.containers() or self._options.may_lack_events) and self._options.among_others:
             yield QuietSource(self._file, service)
 
     def needs_next_line(self) -> bool:

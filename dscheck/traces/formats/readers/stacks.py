@@ -52,7 +52,7 @@ def read_stack(source: Source, options: ReadOptions, read: _Read, *, is_export: 
             return read(stack.whole(), replace(options, system=next(iter(systems))))
         application = None
         try:
-            application = read(*stack.without(known, replace(options, is_part_of_stack=True)))
+            application = read(*stack.without(known, replace(options, may_lack_events=True)))
         except TraceError:
             if len(systems) > 1:
                 raise
@@ -60,7 +60,7 @@ def read_stack(source: Source, options: ReadOptions, read: _Read, *, is_export: 
             # Any container may be a further member. The mapping doubts each line with an event that it does not know.
             return read(stack.whole(), replace(options, system=next(iter(systems))))
         # The header that a mapping file gives is that of the application.
-        options = replace(with_mapped_settings(options), mapping=None, is_part_of_stack=True)
+        options = replace(with_mapped_settings(options), mapping=None, may_lack_events=True)
         companions = [read(*stack.only(own, replace(options, system=name))) for name, own in systems.items()]
         return replace(application, companions=tuple(companions))
 
@@ -127,7 +127,7 @@ class _Stack(ABC):
         return map(self._spool.read, self._block_sizes)
 
     def _as_source(self, blocks: Iterator[bytes], head: str) -> Source:
-        source = Source(self._source.name, blocks)
+        source = Source(self._source.name, blocks, self._source.lines_before)
         source.head = head
         source.doubts += self._source.doubts
         return source

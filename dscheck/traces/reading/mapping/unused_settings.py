@@ -11,6 +11,7 @@ from dataclasses import replace
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, Place, Trace
+from dscheck.traces.formats.delimited import can_split, delimiter_of
 from dscheck.traces.formats.header_fields import KINDS
 from dscheck.traces.formats.line_order import has_falling_times
 from dscheck.traces.formats.reading import ReadOptions
@@ -35,6 +36,10 @@ def with_unused_settings(
     trace: Trace, options: ReadOptions, mapping: FieldMapping, source: Source | None = None
 ) -> Trace:
     """Add a note or a doubt for each setting that did not apply to a trace, which was read with these options."""
+    if source and delimiter_of(options) and can_split(source, trace.format):
+        options = replace(options, delimiter=None)
+        others = tuple(setting for setting in mapping.settings if setting[0] != "delimiter")
+        mapping = replace(mapping, delimiter=None, settings=others)
     notes = [f"{subject} has no effect {where}." for subject, where in _unused(trace, options, mapping)]
     doubts = []
     if mapping.sorts and Fact.SORTED not in trace.edges.facts and not trace.spans and has_falling_times(trace):
@@ -53,7 +58,7 @@ def with_unused_settings(
             doubts.append(Doubt(Cause.SETUP, problem, "Use it in all of them.", place))
     delimiter = options.delimiter or mapping.delimiter
     if delimiter and source and trace.format in _LOGS and trace.skipped and _may_contain(source, delimiter):
-        problem = f"`delimiter` does not split {source.name}, which is no ShiViz log."
+        problem = f"`delimiter` does not split {source.name}, which is a table or has records of several lines."
         doubts.append(Doubt(Cause.SETUP, problem, "Pass one file per execution.", Place(source.name, 0)))
     return replace(trace, notes=(*trace.notes, *notes), unparsed=(*trace.unparsed, *doubts))
 
