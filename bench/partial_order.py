@@ -16,8 +16,9 @@ from dscheck.base.options import Limits
 from dscheck.base.source import SourceFile
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.reductions import dead_messages, dead_variables
+from dscheck.engines.reductions.dead_guesses import Guesses
+from dscheck.engines.reductions.message_removal import eliminate
 from dscheck.engines.strategy import explore_system
-from dscheck.engines.strategy.pacing import ANALYSES
 from dscheck.language.analysis import read_spec
 from dscheck.model.analysis.read_sets import reads_in
 from dscheck.model.layout import layout_of
@@ -82,7 +83,7 @@ def main() -> None:
             with suppress(Refused):
                 system = dead_variables.with_resets(system, dead_variables.find_dead_variables(system))
             with suppress(Refused):
-                system = dead_messages.eliminate(system, dead_messages.dead_messages(system, ANALYSES[0][1]))
+                system = eliminate(system, Guesses(system, dead_messages.inboxes_of(system)).dead)
             whole, less = counts(system)
             print(f"| {path.stem} {name} | {whole:,} | {less:,} | {whole / less:.1f} |", flush=True)
 

@@ -38,6 +38,7 @@ MILLION = ("--reduce", "none", "--max-states", "1000000")
 TIMED_LIMIT = "--max-states 400000"  # for a baseline that does not merge zones
 CLOCK_LIMIT = ("--max-states", "100000000")
 LOCK_SAFETY = "only = {mutex, in_order}"
+RAFT_SAFETY = "only = {one_leader, log_matching, leader_completeness, state_machine_safety}"
 TIMED_SPECS = (
     "bully_timed",
     "chubby_timed",
@@ -93,13 +94,21 @@ GROUPS = {
         "tendermint-3": Row(SHIPPED / "tendermint.dsc", "ROUNDS = 3, only = {agreement, decides}"),
         "multi-paxos-3": Row(SHIPPED / "multi_paxos.dsc", "SLOTS = 3"),
     },
+    "reduced": {  # by `dead` and `order`, despite FIFO channels, bounds, liveness or shared variables
+        "lock-6": Row(SHIPPED / "centralized_lock.dsc", "N = 6, only = {mutex, contention, cost}"),
+        "lock-10": Row(SHIPPED / "centralized_lock.dsc", "N = 10, only = {mutex, contention, cost}"),
+        "epochs-3": Row(SHIPPED / "kafka_epochs.dsc", "N = 3, EPOCHS = 4"),
+        "read-index-4": Row(SHIPPED / "read_index.dsc", "N = 4"),
+        "raft-5": Row(SHIPPED / "raft.dsc", f"N = 5, TERMS = 1, {RAFT_SAFETY}"),
+        "ring-9": Row(SHIPPED / "chang_roberts.dsc", "N = 9"),
+        "ring-12": Row(SHIPPED / "chang_roberts.dsc", "N = 12"),
+    },
     "symmetric": {
         "paxos-5": check_of(SHIPPED / "paxos.dsc", "three --set F=2"),
         "multi-paxos-leaders": check_of(SHIPPED / "multi_paxos.dsc", "three_acceptors --set LEADERS=3"),
         "tendermint-4": check_of(SHIPPED / "tendermint.dsc", "four --set ROUNDS=3"),
         "zab": check_of(MODELS / "zab.dsc", "repaired --max-states 10000000"),
     },
-    # No analysis succeeds.
     "kafka": {"kafka": check_of(MODELS / "kafka_epochs.dsc", "three --max-states 23600000")},
     "liveness": {"lock-unreduced": check_of(MODELS / "queue_lock.dsc", "liveness --set N=6 --reduce none")},
     "timed": {

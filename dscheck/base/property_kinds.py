@@ -101,12 +101,12 @@ class Kind(NamedTuple):
 _ALL = frozenset(REDUCTIONS)
 # An assumption must also delay and release its timeout in some run, which added runs cannot show.
 _NO_ADDED_RUNS = _ALL.difference(PROVING_REDUCTIONS)
-# Partial-order reduction keeps only some interleavings, which may differ from the others in count and probability.
+# Partial-order reduction keeps only some interleavings, which have the counts of the others but not their probability.
 # Merging zones redirects an edge to a larger zone, and so creates paths and cycles that no run follows.
 # The run on ranks has the same counts, so a bound carries over, and `tight` is treated like a goal.
-_WHOLE_GRAPH = _ALL - {"order", *ZONE_REDUCTIONS}
+_WHOLE_GRAPH = _ALL.difference(ZONE_REDUCTIONS)
 # Resetting dead variables is a bisimulation that keeps every fairness obligation. Omitting deliveries or interleavings
-# does not keep them.
+# does not keep them, so `dead` and `order` apply only after `progress_proofs.py` has replaced the property.
 _VALUES = frozenset({"values"})
 # The engine follows obligations and instances through the permutations, but not the state of an automaton.
 _VALUES_AND_SYMMETRY = _VALUES | {"symmetry"}
@@ -116,7 +116,7 @@ _RANKS = frozenset({"ranks"})
 
 _TEMPORAL = Kind(Method.FAIR_CYCLES, Claim.LIVENESS, Depth.DEPTH_LIMIT, _VALUES_AND_SYMMETRY | _RANKS, is_exported=True)
 _DEADLOCK = Kind(Method.FINAL_STATES, Claim.SAFETY, Depth.EXPANDED, _ALL, is_exported=True)
-_QUANTITY = Kind(Method.PROBABILITIES, Claim.QUANTITY, Depth.NONE, _WHOLE_GRAPH - _RANKS)
+_QUANTITY = Kind(Method.PROBABILITIES, Claim.QUANTITY, Depth.NONE, _WHOLE_GRAPH - _RANKS - {"order"})
 
 # The formulas of one method are numbered in the order of these rows, and saved checkpoints depend on those numbers.
 KINDS: Mapping[str, Kind] = {

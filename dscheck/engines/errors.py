@@ -7,10 +7,6 @@ from dscheck.base.source import Span
 from dscheck.search.exploration import Exploration
 
 
-class TakesLong(Refused):
-    """Preparing the engine would exceed its time budget."""
-
-
 class Prevented(Refused):
     """A part of the spec rules out a reduction that would otherwise suit it. `span` locates that part, if known."""
 

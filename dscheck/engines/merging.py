@@ -1,5 +1,6 @@
 """Combining the results of several searches of one system, so that a restart loses nothing."""
 
+from collections.abc import Set as AbstractSet
 from dataclasses import replace
 
 from dscheck.base.limits import SearchEnd
@@ -90,4 +91,20 @@ def with_findings(breadth_first: Exploration, guided: Exploration) -> Exploratio
         fired=breadth_first.fired,
         unexercised=breadth_first.unexercised,
         notes=breadth_first.notes,
+    )
+
+
+def without_properties(result: Exploration, names: AbstractSet[str]) -> Exploration:
+    """Remove the auxiliary properties from a result."""
+    return replace(
+        result,
+        outcomes={name: outcome for name, outcome in result.outcomes.items() if name not in names},
+        kinds={name: kind for name, kind in result.kinds.items() if name not in names},
+        violations={
+            name: violation
+            for name, violation in result.violations.items()
+            if names.isdisjoint({name, violation.formula})
+        },
+        depths={name: depth for name, depth in result.depths.items() if name not in names},
+        unevaluated={name: failed for name, failed in result.unevaluated.items() if name not in names},
     )

@@ -155,6 +155,7 @@ def lower(
         constraint=conjunction(*constraints) if constraints else None,
         expectations=tuple(expectations),
         receipts=tuple(tally_only_deliveries(lowering)),
+        has_exact_guards=not lowering.inexact_guards,
         timing=timing,
     )
     if deadlines and configuration.durations.offsets:

@@ -348,6 +348,7 @@ class System:
         asymmetric: For each unordered process set that is not symmetric, the construct that breaks the symmetry.
         constraint: The state constraint. It has no effect until `constraints.constrained` applies it.
         expectations: The formulas of a scenario's `expect` lines.
+        has_exact_guards: Whether a step that is no fault is enabled whenever its guard is true.
         starts_midway: Whether the initial states are the ends of other runs.
         timing: What its zones mean, or None if it has none because nothing depends on real time.
     """
@@ -373,6 +374,7 @@ class System:
     asymmetric: Mapping[str, Span] = field(default_factory=dict)
     constraint: Expression | None = None
     expectations: tuple[Expression, ...] = ()
+    has_exact_guards: bool = True
     starts_midway: bool = False
     timing: Timing | None = None
 

@@ -4,7 +4,7 @@ from dscheck.base.diagnostics import Refused
 from dscheck.base.options import ZONE_REDUCTIONS, Limits
 from dscheck.base.property_kinds import KINDS, Claim, Method
 from dscheck.engines.errors import Prevented
-from dscheck.model.domains import Stamp, holds_stamps
+from dscheck.model.domains import Bag, Stamp, holds_stamps
 from dscheck.model.system import Property, System
 
 
@@ -54,6 +54,11 @@ def require_local_analysis(system: System, reduction: str) -> None:
         if variable.role == "knowledge":
             raise Refused("messages carry happens-before information")
     require_preserved(system, reduction)
+
+
+def is_fifo(system: System) -> bool:
+    """Return whether the system has channels that keep their order."""
+    return any(variable.role == "channel" and not isinstance(variable.domain, Bag) for variable in system.variables)
 
 
 def has_lamport_clocks(system: System) -> bool:

@@ -17,7 +17,9 @@ from typing import NamedTuple
 
 from dscheck.engines.effort import report_effort
 
-Sent = tuple[tuple[int, int], ...]  # pairs of a channel's slot and a message's number, ordered by slot
+# Pairs of a channel's slot and a message's number. Each increment of counter i is a message to the slot ~i, so two
+# orders that send the same also count the same.
+Sent = tuple[tuple[int, int], ...]
 Result = tuple[int, Sent]  # the number of a local state, and what was sent on the way there
 
 

@@ -5,7 +5,7 @@ small variable of the same process (its *phase*) in the role of the program coun
 dead variables are bisimilar.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Self
@@ -17,7 +17,8 @@ from dscheck.engines.reductions.applicability import require_preserved, require_
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem, lift_runs
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.intervals import cardinality
-from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, written_by
+from dscheck.model.analysis.read_sets import is_own, read_by, reads_in, writes_in, written_by
+from dscheck.model.analysis.rewriting import map_effects
 from dscheck.model.analysis.traversal import children_of, effects_in, free_names, parts_of
 from dscheck.model.domains import Bool, Enum, Id, Int, Optional, Value, holds_stamps, members
 from dscheck.model.effects import Choose, Effects, ForEach, If, LetIn, Require, Write
@@ -30,6 +31,7 @@ from dscheck.semantics.operators import MEANINGS
 
 _UNKNOWN, _SOME = object(), object()  # Abstract values: any value, and any value except `none`.
 _MAX_PHASES = 12  # The largest domain of a phase variable.
+_RESETS = "resets of dead variables"  # names the block that ends a rule
 _TOTAL = frozenset({"not", "iff", "==", "!=", "<", "<=", ">", ">=", "+", "-", "in", "set"})
 
 
@@ -41,12 +43,14 @@ class DeadVariable:
         first: The initial value, to which it is reset.
         condition: A formula over `self` that is true only while the variable is dead.
         text: A sentence that describes the reset.
+        is_unread: Whether it is outside the cone of influence, so that its writes are dropped instead.
     """
 
     variable: Variable
     first: Expression
     condition: Expression
     text: str
+    is_unread: bool = False
 
 
 def find_dead_variables(system: System) -> tuple[DeadVariable, ...]:
@@ -64,11 +68,17 @@ def classify_variables(system: System) -> Iterator[DeadVariable | str]:
         Refused: The reduction does not preserve some property.
     """
     require_preserved(system, DeadVariableReduction.name)
+    unread = _unread_variables(system)
+    system = _without_variables(system, unread)
     readers = _other_readers(system)
     firsts = {
         effect.variable: effect.value for effect in reversed([*effects_in(system.initial)]) if isinstance(effect, Write)
     }
     for variable in system.variables:
+        if variable.name in unread:
+            text = f"dead-variable reduction: {variable.name} is reset"
+            yield DeadVariable(variable, firsts[variable.name], TRUE, text, is_unread=True)
+            continue
         if variable.role != "variable" or not variable.indices:
             continue
         first = firsts[variable.name]
@@ -80,6 +90,35 @@ def classify_variables(system: System) -> Iterator[DeadVariable | str]:
             yield f"{variable.name} is kept: its timestamps decide whether a cycle closes"
         else:
             yield _classify(system, variable, first)
+
+
+def _unread_variables(system: System) -> set[str]:
+    """Return the variables with one initial value that flow only into each other, by writes that cannot fail."""
+    can_fail = FailureAnalysis(system.definitions).effects_can_fail
+    writes = [write for rule in system.rules for write in writes_in(rule.body)]
+    written = {write.variable for write in writes} - {write.variable for write in writes if can_fail((write,))}
+    initial = writes_in(system.initial)
+    unread = set()
+    for variable in map(system.variable, written):
+        first, *later = (write.value for write in initial if write.variable == variable.name)
+        has_one_start = not (later or free_names(first) or reads_in(first))
+        if variable.role in {"variable", "shared"} and has_one_start and not holds_stamps(variable.domain):
+            unread.add(variable.name)
+    unread -= read_by(system, (system.properties, tuple(one.condition for one in system.obligations)))
+    while unread and (read := unread & read_by(system, _without_variables(system, unread).rules)):
+        unread -= read
+    return unread
+
+
+def without_writes(effects: Effects, variables: Collection[str]) -> Effects:
+    """Remove the writes to these variables."""
+    return map_effects(effects, lambda one: () if isinstance(one, Write) and one.variable in variables else None)
+
+
+def _without_variables(system: System, unread: Collection[str]) -> System:
+    if not unread:
+        return system
+    return replace(system, rules=tuple(replace(rule, body=without_writes(rule.body, unread)) for rule in system.rules))
 
 
 def _other_readers(system: System) -> dict[str, str]:
@@ -280,7 +319,20 @@ def with_resets(system: System, dead: Sequence[DeadVariable]) -> System:
                 own = Bound("self", entry.variable.indices[0])
                 yield If(entry.condition, (Write(entry.variable.name, (own,), entry.first),), ())
 
-    return replace(system, rules=tuple(replace(rule, body=(*rule.body, *resets(rule))) for rule in system.rules))
+    def resetting(rule: Rule) -> Rule:
+        block = tuple(resets(rule))
+        return replace(rule, body=(*rule.body, LetIn(_RESETS, TRUE, block))) if block else rule
+
+    system = _without_variables(system, {entry.variable.name for entry in dead if entry.is_unread})
+    return replace(system, rules=tuple(map(resetting, system.rules)))
+
+
+def reset_conditions(body: Effects) -> tuple[Effects, dict[str, Expression]]:
+    """Split the body of a rule into its own effects, and the condition under which it resets each variable."""
+    match body:
+        case (*own, LetIn(name, _, block)) if name == _RESETS:
+            return tuple(own), {writes_in(one.then)[0].variable: one.test for one in block if isinstance(one, If)}
+    return body, {}
 
 
 @record

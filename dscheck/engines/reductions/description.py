@@ -1,11 +1,14 @@
 """The description of the reductions for `show --reductions`."""
 
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 
 from dscheck.base.diagnostics import Refused
 from dscheck.engines.local_steps import LocalStepper, LocalStepperFactory
 from dscheck.engines.reductions import dead_messages, dead_variables, lamport_ranks, partial_order, symmetry
 from dscheck.engines.reductions.applicability import has_lamport_clocks, require_preserved
+from dscheck.engines.reductions.dead_guesses import Guesses
+from dscheck.engines.reductions.progress_proofs import new_attempt
 from dscheck.model.system import System
 
 
@@ -20,6 +23,8 @@ def describe_reductions(
         smaller = dead_variables.with_resets(system, dead_variables.find_dead_variables(system))
     except Refused:
         smaller = system
+    with suppress(Refused):
+        smaller = new_attempt(smaller).system
 
     def values() -> Iterator[str]:
         return (
@@ -28,9 +33,11 @@ def describe_reductions(
         )
 
     def messages() -> Iterator[str]:
-        dead = dead_messages.dead_messages(smaller, None, new_stepper)
-        yield from dead_messages.describe(dead)
-        described = {(entry.kind, entry.channel.indices[1].process) for entry in dead}
+        dead = Guesses(smaller, dead_messages.inboxes_of(smaller)).dead
+        yield from dead_messages.describe(smaller, dead)
+        if dead:
+            yield "these conditions are guesses, which the search checks and may narrow"
+        described = {(entry.inbox.kind, entry.inbox.channel.indices[1].process) for entry in dead}
         for kind, process in dict.fromkeys(
             (rule.about, rule.process) for rule in system.rules if rule.kind == "arrival"
         ):

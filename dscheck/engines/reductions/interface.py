@@ -14,8 +14,7 @@ from dscheck.base.diagnostics import Refused
 from dscheck.base.internal_errors import NotConfirmed
 from dscheck.base.limits import guarded
 from dscheck.base.options import Limits
-from dscheck.base.record import record
-from dscheck.engines.errors import TakesLong
+from dscheck.base.record import mutable, record
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model.layout import State, layout_of
@@ -32,6 +31,25 @@ _Result = TypeVar("_Result")
 _MAX_REPEATED_STEPS = 10_000
 
 
+class ProofFailed(Exception):
+    """A search has refuted a `ProofAttempt`. The reductions inside the attempt need not lift its result."""
+
+
+@mutable
+class ProofAttempt:
+    """A system with `facts`: the names of properties that imply the original ones, but are never reported."""
+
+    system: System
+    facts: frozenset[str]
+    has_failed: bool = False
+
+    def require_unrefuted(self, result: Exploration) -> None:
+        """Raise `ProofFailed` if a fact is false or has no value."""
+        if self.facts & {*result.violations, *result.unevaluated}:
+            self.has_failed = True
+            raise ProofFailed
+
+
 @record
 class SearchProblem:
     """The part of a search that reductions change.
@@ -41,6 +59,7 @@ class SearchProblem:
         symmetric_sets: the process sets that the engine permutes.
         precedences: the moves that the engine prioritises.
         max_states: a limit beside that of the user, or None.
+        attempt: the proof that this search is part of, if any.
     """
 
     system: System
@@ -50,6 +69,7 @@ class SearchProblem:
     merging: ZoneMerging = ZoneMerging.EQUAL
     confirmation: Confirmation | None = None
     max_states: int | None = None
+    attempt: ProofAttempt | None = None
 
 
 Explore = Callable[[SearchProblem], Exploration]  # searches with the reductions that come after the caller
@@ -67,15 +87,13 @@ class AnalysisCache:
         The key must contain everything that the result depends on and that differs between the passes of a check.
 
         Raises:
-            Refused: the analysis failed, now or before. After `TakesLong` it may be tried again.
+            Refused: the analysis failed, now or before.
         """
         result: _Result | Refused | None = next((result for known, result in self._results if known == key), None)
         if result is None:
             try:
                 with guarded(limits):
                     result = analyse()
-            except TakesLong:
-                raise
             except Refused as refusal:
                 result = copy(refusal)  # without the traceback, which holds the tables of the analysis
             self._results.append((key, result))
@@ -92,7 +110,6 @@ class ReductionContext:
         wanted: names from `options.REDUCTIONS`.
         limits: returns the limits with the time that is left.
         new_stepper: creates what runs the local steps of an analysis. No result depends on it.
-        max_tries: the budget of the dead-message analysis (see `effort`); None for no limit.
         min_permutations: with fewer, symmetry only fixes which processes are Byzantine. None if the user has named
             the reductions: then symmetry is applied in full or not at all.
         walks: `native.walks.coverage_of_walks`, or None unless the search uses the plain store of the native engine.
@@ -102,7 +119,6 @@ class ReductionContext:
     limits: Callable[[], Limits]
     cache: AnalysisCache
     new_stepper: "LocalStepperFactory"
-    max_tries: int | None = None
     min_permutations: int | None = None
     walks: Callable[[System, Coverage, int, int], Iterator[Coverage]] | None = None
 

@@ -6,16 +6,14 @@ it reads. This over-approximates the system but stays small, typically a few hun
 global ones.
 """
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache
-from itertools import chain, count, product
+from itertools import count, product
 from math import inf, prod
-from typing import NamedTuple
 
 from dscheck.base.diagnostics import Refused
 from dscheck.engines.effort import STEPS_PER_TRY, report_effort
-from dscheck.engines.errors import TakesLong
 from dscheck.engines.interpreter import PythonStepper
 from dscheck.engines.local_steps import (
     Batch,
@@ -28,7 +26,6 @@ from dscheck.engines.local_steps import (
     patched,
     restricted,
 )
-from dscheck.engines.reductions.local_symmetry import Permutation, generators
 from dscheck.model.analysis.read_sets import foreign_reads, is_own, writes_in, written_by
 from dscheck.model.analysis.traversal import children_of, effects_in, parts_of
 from dscheck.model.domains import Bool, Value, members
@@ -138,24 +135,15 @@ class Process:
         return [slot for slot, (variable, _) in enumerate(slots) if variable.name in seen and slot not in self.own]
 
 
-class Trial(NamedTuple):
-    """Some inputs, with their outcomes in those local states in which they were tried together, by number."""
-
-    inputs: Sequence[Input]
-    batch: Batch
-    outcomes: dict[int, Sequence[Outcome]]
-
-
 class _Inputs:
     """The growing set of one process's actions, or of its deliveries, in every environment."""
 
     def __init__(self, stepper: LocalStepper, process: Process) -> None:
-        self.trials: list[Trial] = []
         self._stepper = stepper
         self._process = process
         self._ages: dict[Input, int] = {}  # how many were known before each
         self._tried: dict[int, int] = {}  # how many were known at the last visit of each local state
-        self._current: dict[int, Trial] = {}  # of the inputs from each age on
+        self._current: dict[int, Batch] = {}  # of the inputs from each age on
 
     def __len__(self) -> int:
         return len(self._ages)
@@ -173,11 +161,8 @@ class _Inputs:
             return ()
         if tried not in self._current:
             new = [one for one, age in self._ages.items() if age >= tried]
-            self._current[tried] = Trial(new, self._stepper.batch(self._process.number, self._process.own, new), {})
-            self.trials.append(self._current[tried])
-        trial = self._current[tried]
-        outcomes = trial.outcomes[number] = trial.batch(local)
-        return outcomes
+            self._current[tried] = self._stepper.batch(self._process.number, self._process.own, new)
+        return self._current[tried](local)
 
 
 class LocalGraph:
@@ -185,7 +170,6 @@ class LocalGraph:
 
     Attributes:
         states: In the order of their discovery, which numbers them.
-        after: The numbers of the successors of each.
         steps: The number of pairs of a local state and an input that have been tried.
         too_large: Whether the exploration was abandoned.
     """
@@ -193,22 +177,19 @@ class LocalGraph:
     def __init__(self, process: Process, stepper: LocalStepper, initial: Iterable[State]) -> None:
         self.process = process
         self.states: list[Local] = []
-        self.after: list[set[int]] = []
         self.actions = _Inputs(stepper, process)
         self.deliveries = _Inputs(stepper, process)
         self.steps = 0
         self.too_large = False
-        self._numbers: dict[Local, int] = {}
+        self._known: set[Local] = set()
         for state in initial:
-            self.number_of(tuple(state[slot] for slot in process.own))
+            self.add(tuple(state[slot] for slot in process.own))
 
-    def number_of(self, local: Local) -> int:
-        """Return the number of a local state, which is added if it is new."""
-        number = self._numbers.setdefault(local, len(self.states))
-        if number == len(self.states):
+    def add(self, local: Local) -> None:
+        """Add a local state if it is new."""
+        if local not in self._known:
+            self._known.add(local)
             self.states.append(local)
-            self.after.append(set())
-        return number
 
 
 class LocalAnalysis:
@@ -219,35 +200,28 @@ class LocalAnalysis:
         blank: An initial state with empty channels.
         processes: All processes, including those that have no graph.
         graphs: Those of the completely explored processes.
-        symmetric: The process sets of which only the first member has a graph.
     """
 
     def __init__(
         self,
         system: System,
         steps: int | None,
-        purpose: str = "which messages are dead",
         max_states: float = inf,
         *,
         new_stepper: LocalStepperFactory = LocalStepper,
-        uses_symmetry: bool = False,
     ) -> None:
         """Run the analysis.
 
         Args:
             system: A system without clocks.
             steps: The budget in local steps, or None for no limit.
-            purpose: The purpose of the analysis, for the message when the budget runs out.
             max_states: The maximum number of local states of one process.
             new_stepper: Creates what runs the steps.
-            uses_symmetry: Whether to explore only one of several symmetric processes.
 
         Raises:
-            Refused: The analysis does not apply.
-            TakesLong: The budget was not sufficient.
+            Refused: The analysis does not apply, or the budget was not sufficient.
         """
         self._left = inf if steps is None else steps
-        self._purpose = purpose
         self._max_states = max_states
         initial, _ = PythonStepper(system, Formulas()).initial()
         if not initial:
@@ -260,19 +234,13 @@ class LocalAnalysis:
         self.processes = [
             Process(weakened, name, number) for name, size in system.processes.items() for number in range(size)
         ]
-        symmetries = {name: generators(system, name, initial) for name in system.processes if uses_symmetry}
-        self.symmetric = {name for name, found in symmetries.items() if found}
-        self._generators = list(chain.from_iterable(symmetries.values()))
         self._begin_environment(system, initial)
         self.blank: State = tuple(() if slot in self.sent else value for slot, value in enumerate(initial[0]))
         self.stepper = new_stepper(weakened, self.blank)
-        explored = (one for one in self.processes if one.number == 0 or one.name not in self.symmetric)
-        self.graphs = [LocalGraph(process, self.stepper, initial) for process in explored]
+        self.graphs = [LocalGraph(process, self.stepper, initial) for process in self.processes]
         self._updates = cache(self._publish)
         # Local states, sent messages and shown values only grow. At the fixed point, by induction on executions,
-        # every reachable state of the system projects to them. With symmetry, a step of another member of a set is the
-        # image of a step of the first member in a permuted state, which is reachable too. So it is enough to close the
-        # messages and the shown values under the permutations.
+        # every reachable state of the system projects to them.
         while sum(self._walk(graph) for graph in self.graphs):
             self.graphs = [graph for graph in self.graphs if not graph.too_large]
 
@@ -288,13 +256,13 @@ class LocalAnalysis:
         self.sent = {slot: dict.fromkeys(message for state in initial for message in state[slot]) for slot in channels}
 
     def spend(self, work: int, foreseen: int = 0, *, per_try: int = 1) -> None:
-        """Charge work to the budget, and raise `TakesLong` if less than the `foreseen` work is left.
+        """Charge work to the budget, and raise `Refused` if less than the `foreseen` work is left.
 
         `per_try` units of this work take as long as one try of `effort`.
         """
         self._left -= work
         if self._left < foreseen:
-            raise TakesLong(f"it would take too long to determine {self._purpose}")
+            raise Refused("it would take too long to determine which steps commute")
         report_effort(-(-work // per_try), foreseen // per_try)
 
     def messages_to(self, process: Process) -> list[InFlight]:
@@ -335,7 +303,8 @@ class LocalAnalysis:
         outcomes = inputs.try_new(number, local)
         graph.steps += len(outcomes)
         updates = [update for outcome in dict.fromkeys(outcomes) for update in self._updates(graph.process, outcome)]
-        graph.after[number].update([graph.number_of(patched(local, update)) for update in dict.fromkeys(updates)])
+        for update in dict.fromkeys(updates):
+            graph.add(patched(local, update))
 
     def _publish(self, process: Process, outcome: Outcome) -> list[Patch]:
         """Record what an outcome sends and shows. Return how its steps change the local state."""
@@ -344,21 +313,10 @@ class LocalAnalysis:
             updates.append(tuple((process.own.index(slot), value) for slot, value in changes if slot in process.own))
             for slot, value in changes:
                 if slot in self.sent:
-                    self._add_orbits(self.sent, [(slot, message) for message in value], Permutation.message)
+                    self.sent[slot].update(dict.fromkeys(value))
                 elif slot in self._shown:
-                    self._add_orbits(self._shown, [(slot, value)], Permutation.entry)
+                    self._shown[slot][value] = None
         return updates
-
-    def _add_orbits(
-        self,
-        known: dict[int, dict[Value, None]],
-        found: list[tuple[int, Value]],
-        image: Callable[[Permutation, int, Value], tuple[int, Value]],
-    ) -> None:
-        for slot, value in found:  # The list grows during the loop.
-            if value not in known[slot]:
-                known[slot][value] = None
-                found += (image(permutation, slot, value) for permutation in self._generators)
 
     def _is_abandoned(self, graph: LocalGraph) -> bool:
         """Give up a process as soon as it is certain to be too large. Raise `Refused` if another one depends on it."""
@@ -366,7 +324,7 @@ class LocalAnalysis:
         if len(graph.states) > self._max_states or self._least_steps(graph) > _MAX_LOCAL_INPUTS:
             if process.sends or self._shown.keys() & {*process.own, *process.shared}:
                 raise Refused(f"{process.name} has too many local states")
-            graph.too_large = True  # Its messages simply stay live.
+            graph.too_large = True  # None of its moves is prioritised.
         return graph.too_large
 
     def _least_steps(self, graph: LocalGraph) -> int:

@@ -9,7 +9,7 @@ prioritised until the fault budgets are spent.
 from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence, Sized
 from dataclasses import replace
-from functools import cache
+from functools import cache, partial
 from itertools import combinations
 from typing import NamedTuple
 
@@ -18,14 +18,14 @@ from dscheck.base.property_kinds import Claim, Method
 from dscheck.engines.effort import STEPS_PER_TRY, report_effort
 from dscheck.engines.local_steps import Input, Local, LocalStepper, LocalStepperFactory, Outcome, Patch, patched
 from dscheck.engines.precedence import Move, Precedence
-from dscheck.engines.reductions.applicability import require_local_analysis
+from dscheck.engines.reductions.applicability import is_fifo, require_local_analysis
 from dscheck.engines.reductions.commuting import MoveEffect, Sent, prioritised_states
 from dscheck.engines.reductions.local_states import LocalAnalysis, Process, local_guard
 from dscheck.engines.reductions.visibility import Observation, entry, local_parts, needs_silence, observation_of
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.read_sets import foreign_reads, is_own, writes_in, written_by
 from dscheck.model.analysis.traversal import conjuncts
-from dscheck.model.domains import Bag, Domain, Message, Value, element_of, holds_ids
+from dscheck.model.domains import Domain, Message, Value, element_of, holds_ids
 from dscheck.model.expressions import Apply, Literal, Read
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import Property, Rule, System
@@ -88,7 +88,11 @@ def _seen_by_properties(system: System) -> Iterator[Observation]:
     """Yield what the properties observe.
 
     The reduction preserves all final states, which covers `final` and assumptions. Reachability is checked
-    separately.
+    separately, and `tight` like a goal.
+
+    A run that exceeds a bound keeps its counts if a prioritised move in it comes first. If it lacks the move, it still
+    exceeds the bound after it, unless the move lowers the sum or changes the condition or the limit. A run that ends in
+    silence lacks no prioritised delivery.
     """
     can_fail = FailureAnalysis(system.definitions).can_fail
     for prop in system.properties:
@@ -96,6 +100,19 @@ def _seen_by_properties(system: System) -> Iterator[Observation]:
             yield observation_of(system, prop.condition, 1, {}, prop.name)
         elif prop.method is Method.STEPS and (prop.claim is Claim.SAFETY or can_fail(prop.condition)):
             yield observation_of(system, prop.condition, 0, {}, prop.name)
+    for bound in _bounds_before_silence(system):
+        for formula in filter(None, (bound.condition, bound.limit)):
+            yield observation_of(system, formula, 0, {}, bound.name)
+
+
+def _bounds_before_silence(system: System) -> list[Property]:
+    bounds = (prop for prop in system.properties if prop.method is Method.COUNTERS)
+    return [bound for bound in bounds if not needs_silence(system, bound.condition, True)]
+
+
+def _lowers_a_sum(counters: Sequence[str], bounds: Iterable[Property], sent: Sent) -> bool:
+    counted = [counters[~slot] for slot, _ in sent if slot < 0]
+    return any(sum(factor * counted.count(name) for name, factor in bound.counters) < 0 for bound in bounds)
 
 
 def _is_observed_in_states(prop: Property) -> bool:
@@ -111,7 +128,9 @@ def _can_overtake(system: System, rule: Rule) -> bool:
 
 
 def _silence_matters(system: System) -> bool:
-    return any(needs_silence(system, rule.guard, True) for rule in system.rules) or any(
+    conditions = [rule.guard for rule in system.rules]
+    conditions += (prop.condition for prop in system.properties if prop.method is Method.COUNTERS)
+    return any(needs_silence(system, condition, True) for condition in conditions) or any(
         needs_silence(system, prop.condition, False) for prop in system.properties if _is_observed_in_states(prop)
     )
 
@@ -157,12 +176,11 @@ def order_of(system: System, kept: int = 0, new_stepper: LocalStepperFactory = L
     """Find the moves to prioritise without losing any coverage in the mask `kept`.
 
     Raises:
-        Refused: No move can be prioritised.
-        TakesLong: The budget was not sufficient.
+        Refused: No move can be prioritised, or the budget was not sufficient.
     """
     seen = check_applicable(system)
     isolated = [name for name in system.processes if _is_isolated(system, name)]
-    analysis = LocalAnalysis(system, MAX_LOCAL_STEPS, "which steps commute", _MAX_LOCAL_STATES, new_stepper=new_stepper)
+    analysis = LocalAnalysis(system, MAX_LOCAL_STEPS, _MAX_LOCAL_STATES, new_stepper=new_stepper)
     rules = (
         replace(rule, guard=local_guard(system, rule.guard)) if _waits_for_others(system, rule) else rule
         for rule in system.rules
@@ -243,7 +261,7 @@ class _LocalGraph:
         self.process = process
         self.first: dict[tuple[int, int], MoveEffect] = {}
         slots = layout_of(system).slots
-        self._fifo = any(of.role == "channel" and not isinstance(of.domain, Bag) for of, _ in slots)
+        self._fifo = is_fifo(system)
         rules = {
             at: rule
             for at, rule in enumerate(system.rules)
@@ -300,10 +318,13 @@ class _LocalGraph:
     def _effect(self, move: int, outcome: Outcome) -> tuple[list[tuple[Patch, Sent]], bool, int]:
         """Return the parts of a `MoveEffect`, with updates of the local state in place of the states reached."""
         paths = []
-        for changes in (step.changes for step in outcome.steps if step.changes is not None):
+        for _, changes, counts in outcome.steps:
+            if changes is None:
+                continue
             after = dict((*self._inputs[move].patch, *changes))
             update = tuple((place, after[slot]) for place, slot in enumerate(self._slots) if slot in after)
             sent = [(slot, self._message_numbers[one]) for slot in self.process.outbox for one in after.get(slot, ())]
+            sent += ((~counter, 0) for counter, amount in enumerate(counts) for _ in range(amount))
             paths.append((update, tuple(sent if self._fifo else sorted(sent))))
         taken = bytes(patched((0,) * 2 * len(self._system.branches), tuple((at, 1) for at in outcome.branches)))
         marks = coverage_mask(self._system, [step.rule for step in outcome.steps], taken)
@@ -325,6 +346,7 @@ class _LocalGraph:
         self._analysis.spend(len(mine) * len(self._states))
         shown = [[self._value(part, local) for part in mine] for local in self._states]
         only_arrivals = _silence_matters(self._system)
+        lowers_a_sum = cache(partial(_lowers_a_sum, self._system.counters, _bounds_before_silence(self._system)))
         for number, move in enumerate(self._moves):
             if self._waiting.intersection(move.rules) or (only_arrivals and move.channel < 0):
                 continue
@@ -333,6 +355,7 @@ class _LocalGraph:
                 for place, possible in enumerate(self._graph)
                 if (done := possible.get(number))
                 and not done.fails
+                and not any(lowers_a_sum(sent) for _, sent in done.results)
                 and all(all(map(Observation.allows, mine, shown[place], shown[end])) for end, _ in done.results)
             ]
             self._analysis.spend(len(places) * len(self._moves) // _PAIRS_PER_STEP, per_try=STEPS_PER_TRY)
@@ -376,7 +399,7 @@ class _LocalGraph:
             _, channel, message = self._moves[number]
             arrived = None if channel < 0 else in_flight(channel, message)
             for end, sent in done.results:
-                messages = [in_flight(slot, self._messages[at]) for slot, at in sent]
+                messages = [in_flight(slot, self._messages[at]) for slot, at in sent if slot >= 0]
                 yield _Edge((place, number), (states[place], states[end]), arrived, messages)
 
     def names(self) -> list[str]:

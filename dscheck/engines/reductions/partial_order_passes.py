@@ -1,7 +1,7 @@
 """Partial-order reduction as a `Reduction`: the reduced search, and the passes that complete it.
 
-The reduced search proves that no property is violated. Shortest counterexamples, witnesses and coverage need all
-interleavings, which are explored only until those are found.
+The reduced search proves that no property is violated. Shortest counterexamples, and the witnesses and coverage that it
+misses, need all interleavings, which are explored only until those are found.
 """
 
 from collections.abc import Collection, Sequence
@@ -11,14 +11,15 @@ from typing import Self
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import SearchEnd, end_of
-from dscheck.base.property_kinds import Claim
+from dscheck.base.property_kinds import Claim, Method
 from dscheck.base.record import record
-from dscheck.engines.merging import not_searched, with_notes
+from dscheck.engines.merging import not_searched, with_notes, without_properties
 from dscheck.engines.reductions import partial_order
 from dscheck.engines.reductions.dead_messages import stuttering_invariants
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.reductions.partial_order import Order, coverage_mask
 from dscheck.engines.reductions.symmetry import refuse_order_dependent_failure, with_strict_failures
+from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.domains import Bool
 from dscheck.model.expressions import Apply, Expression
 from dscheck.model.system import Property, System
@@ -76,9 +77,11 @@ class PartialOrderReduction:
     def lift(self, result: Exploration, explore: Explore) -> Exploration:
         """See `Reduction`."""
         is_violated = bool(result.violations.keys() - _releases(self.system))  # The auxiliary invariants count too.
-        result = with_notes(_without(result, self.stuttering), *self.order.sentences)
+        result = with_notes(without_properties(result, {prop.name for prop in self.stuttering}), *self.order.sentences)
         if is_violated:
             result = _with_shortest_counterexamples(self.unreduced, result, explore)
+        elif result.unevaluated:  # Some other order may violate a bound before its formula fails.
+            result = _explore_unreduced(self.unreduced, explore, "a formula cannot be evaluated in some state")
         elif result.end is SearchEnd.EXHAUSTED:
             result = self._with_coverage_and_witnesses(result, explore)
         else:
@@ -137,13 +140,21 @@ def _with_shortest_counterexamples(unreduced: SearchProblem, result: Exploration
 
 
 def _with_witnesses(unreduced: SearchProblem, result: Exploration, explore: Explore) -> Exploration:
-    """Add the shortest witnesses to a result, and find out which antecedents of implications are ever true.
+    """Add the missing witnesses to a result, and find out which antecedents of implications are ever true.
 
     The analysis lets prioritised moves hide the states that satisfy a goal, so only an unreduced search shows that a
-    goal is unreachable.
+    goal is unreachable, or that its formula has a value in all states before it.
     """
     system = unreduced.system
-    sought_properties = [prop for prop in system.properties if prop.claim in {Claim.WITNESS, Claim.EXPECTED_VIOLATION}]
+    if any(prop.kind == "tight" and prop.name not in result.witnesses for prop in system.properties):
+        return _explore_unreduced(unreduced, explore, "no prioritised run meets a bound exactly")
+    can_fail = FailureAnalysis(system.definitions).can_fail
+    sought_properties = [
+        prop
+        for prop in system.properties
+        if prop.claim is Claim.EXPECTED_VIOLATION
+        or (prop.method is Method.GOAL and (prop.name not in result.witnesses or can_fail(prop.condition)))
+    ]
     # The deepest goal comes first, because the others are found on the way.
     sought_properties.sort(key=lambda prop: -len(run.steps) if (run := result.witnesses.get(prop.name)) else 0)
     goals: dict[str | tuple[str, str], Property] = {
@@ -162,7 +173,7 @@ def _with_witnesses(unreduced: SearchProblem, result: Exploration, explore: Expl
             sought = explore(replace(_with_properties(unreduced, [goal]), stop_at=lambda name: name == _GOAL))
             if sought.unevaluated:
                 return _explore_unreduced(unreduced, explore, "a formula cannot be evaluated in some state")
-            whole = _without(sought, [goal])
+            whole = without_properties(sought, {_GOAL})
             if whole.end is SearchEnd.FOUND:
                 continue
             if whole.end is not SearchEnd.EXHAUSTED and all(_shows(result, key) for key in goals):
@@ -179,7 +190,7 @@ def _with_witnesses(unreduced: SearchProblem, result: Exploration, explore: Expl
         statistics=result.statistics if fewer >= all_orders else replace(whole.statistics, complete=True),
         outcomes={**result.outcomes, **{prop.name: whole.outcomes[prop.name] for prop in sought_properties}},
         violations=whole.violations,
-        witnesses=whole.witnesses,
+        witnesses={**result.witnesses, **whole.witnesses},
         unexercised=(),
         notes=(*result.notes, note),
     )
@@ -203,19 +214,3 @@ def _note_not_shortest(result: Exploration) -> Exploration:
 
 def _with_properties(problem: SearchProblem, more: Sequence[Property]) -> SearchProblem:
     return replace(problem, system=replace(problem.system, properties=(*problem.system.properties, *more)))
-
-
-def _without(result: Exploration, added: Sequence[Property]) -> Exploration:
-    """Remove the auxiliary properties from a result."""
-    names = {prop.name for prop in added}
-    return replace(
-        result,
-        outcomes={name: outcome for name, outcome in result.outcomes.items() if name not in names},
-        kinds={name: kind for name, kind in result.kinds.items() if name not in names},
-        violations={
-            name: violation
-            for name, violation in result.violations.items()
-            if names.isdisjoint({name, violation.formula})
-        },
-        unevaluated={name: failed for name, failed in result.unevaluated.items() if name not in names},
-    )

@@ -12,6 +12,10 @@ def reductions_for(context: ReductionContext) -> Iterator[type[Reduction]]:
         from dscheck.engines.reductions.dead_variables import DeadVariableReduction
 
         yield DeadVariableReduction
+    if "order" in context.wanted or "dead" in context.wanted:
+        from dscheck.engines.reductions.progress_proofs import ProgressProof
+
+        yield ProgressProof
     if "order" in context.wanted:  # Before dead messages, whose added effects read the network.
         from dscheck.engines.reductions.partial_order_passes import PartialOrderReduction
 

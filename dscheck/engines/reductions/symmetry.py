@@ -46,7 +46,7 @@ def symmetric_sets(system: System, least: int) -> tuple[str, ...]:
     _refuse_monotonic_clocks(system)
     require_preserved(system, SymmetryReduction.name)
     for prop in system.properties:
-        if not _are_instances_symmetric(system, prop, orders):
+        if not are_instances_symmetric(system, prop, orders):
             raise Prevented(f"the instances of `{prop.name}` are not symmetric", prop.span)
     return tuple(orders)
 
@@ -74,7 +74,7 @@ def _refuse_monotonic_clocks(system: System) -> None:
         raise Prevented(f"{process} has a monotonic clock", system.variable(reading_variable(process)).span)
 
 
-def _are_instances_symmetric(system: System, prop: Property, sets: Collection[str]) -> bool:
+def are_instances_symmetric(system: System, prop: Property, sets: Collection[str]) -> bool:
     """Return whether the instances differ in their arguments, and every permutation turns them into each other."""
     given = {tuple(part.value for part in instance.arguments) for instance in prop.instances}
     same = {name: range(system.processes[name]) for name in sets}

@@ -43,7 +43,7 @@ def observation_of(system: System, formula: Expression, slope: int, known: Known
     Raises:
         Refused: The formula reads the network or is too large.
     """
-    if _sees_network(system, formula):
+    if sees_network(system, formula):
         raise Refused(f"{name} reads the network state")
     numbers = count()
     simplifier = Simplifier(system, lambda bound: f"{bound} {next(numbers)}", unrolls=True, max_size=_MAX_UNROLLED)
@@ -77,14 +77,15 @@ def local_parts(system: System, whole: Observation, own: Collection[int]) -> Ite
 def needs_silence(system: System, formula: Expression, truth: bool) -> bool:
     """Return whether the formula reads the network and can have the value `truth` only under `silence`."""
     silence = system.definitions.get("silence")
-    if silence is None or not _sees_network(system, formula):
+    if silence is None or not sees_network(system, formula):
         return False
     noisy = {**system.definitions, "silence": replace(silence, body=Literal(False, Bool()))}
     simple = Simplifier(replace(system, definitions=noisy), str, unrolls=False).simplify(formula, {})
     return isinstance(simple, Literal) and simple.value != truth
 
 
-def _sees_network(system: System, formula: Expression) -> bool:
+def sees_network(system: System, formula: Expression) -> bool:
+    """Return whether the formula reads a channel, as `silence` does."""
     return not read_by(system, formula).isdisjoint(
         variable.name for variable in system.variables if variable.role == "channel"
     )

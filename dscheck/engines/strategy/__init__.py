@@ -121,6 +121,8 @@ def search_guided(request: Request, guide: Guide, reduce: str, auto: AutoReducti
     guide.is_alone = True
     wanted = auto.chosen if reduce == "auto" else reductions_in(reduce)
     names = [name for name in wanted if name not in {"ranks", *ZONE_REDUCTIONS}]
+    if any(prop.instances for prop in request.system.properties):
+        names = [name for name in names if name != "dead"]  # It would attempt a proof, which finds no lasso.
     if reduce == "auto":
         result = ReducedSearch(request, names, auto.cache, MIN_PERMUTATIONS).run()
     else:

@@ -14,15 +14,14 @@ from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import OutOfMemory
 from dscheck.base.options import ZONE_REDUCTIONS, Limits
 from dscheck.engines.effort import listening
-from dscheck.engines.reductions.applicability import require_lamport_clocks, require_mergeable_zones
+from dscheck.engines.reductions.applicability import is_fifo, require_lamport_clocks, require_mergeable_zones
 from dscheck.engines.reductions.interface import AnalysisCache
 from dscheck.engines.request import MIN_PACED_LEVEL, Level, Request
 from dscheck.engines.strategy.reduced import context_of, refusals_of, showing_progress
 
-# The reductions that need an analysis, each with the tries after which that is given up.
-# With a budget, the dead-message analysis begins only if random walks meet a delivery without effect.
-ANALYSES = (("dead", 2_000_000), ("order", None), ("dead", None))
+ANALYSES = ("dead", "order")  # the reductions that need an analysis
 SETUP_TRIES = 5_000  # the cost of beginning an analysis
+BRIEF_TRIES = 1_000  # that `order` may spend before `dead` in a FIFO network
 TRANSITIONS_PER_TRY = 200  # that take about as long as one try
 SYMMETRIC_TRANSITIONS_PER_TRY = 80
 
@@ -61,7 +60,7 @@ class AutoReductions:
 
         if saved := read_plan(folder):
             self.chosen = saved
-            self._pending = [analysis for analysis in ANALYSES if analysis[0] not in saved]
+            self._pending = [analysis for analysis in ANALYSES if analysis not in saved]
         return bool(saved)
 
     def save(self) -> None:
@@ -72,14 +71,14 @@ class AutoReductions:
             write_plan(folder, self.chosen)
 
     def rule_out(self, name: str) -> None:
-        """Cancel the pending analyses of a reduction."""
-        self._pending = [analysis for analysis in self._pending if analysis[0] != name]
+        """Cancel the pending analysis of a reduction."""
+        self._pending = [analysis for analysis in self._pending if analysis != name]
 
     def analyse_next(self) -> None:
         """Run the next pending analysis, if there is one, without pacing."""
         if self._pending:
             with showing_progress(self._request):
-                self._analyse(self._request.remaining_limits())
+                self._analyse(self._pending[0], self._request.remaining_limits())
 
     def between_levels(self, levels: Iterator[Level], poll: Callable[[], None], *, is_symmetric: bool) -> bool:
         """See `Pacer`. Run the pending analyses as the search pays for them, until one succeeds."""
@@ -87,11 +86,30 @@ class AutoReductions:
         try:
             while self._pending:
                 credit.spend(SETUP_TRIES, 0)
-                with listening(credit.spend):  # `poll` watches the memory
-                    if self._analyse(replace(self._request.remaining_limits(), max_memory=sys.maxsize)):
+                limits = replace(self._request.remaining_limits(), max_memory=sys.maxsize)  # `poll` watches the memory
+                if self._is_order_quick(credit, limits):
+                    return True
+                with listening(credit.spend):
+                    if self._analyse(self._pending[0], limits):
                         return True
         except _SearchEnded:
             pass  # The unfinished analysis stays pending, and nothing of it is cached.
+        return False
+
+    def _is_order_quick(self, credit: "_Credit", limits: Limits) -> bool:
+        """Try `order` briefly before `dead` in a FIFO network, where it would displace that after another restart."""
+        left = BRIEF_TRIES
+
+        def spend(tries: int, foreseen: int) -> None:
+            nonlocal left
+            left -= tries
+            if left < foreseen:
+                raise _NotBrief
+            credit.spend(tries, foreseen)
+
+        if self._pending == ["dead", "order"] and is_fifo(self._request.system):
+            with suppress(_NotBrief), listening(spend):
+                return self._analyse("order", limits)
         return False
 
     def at_full_memory(self) -> bool:
@@ -103,25 +121,25 @@ class AutoReductions:
             self.analyse_next()
         return self.needs_restart
 
-    def _analyse(self, limits: Limits) -> bool:
-        """Choose the next pending reduction if it applies on top of the chosen ones. Return whether it does."""
-        name, max_tries = self._pending[0]
-        context = replace(
-            context_of(self._request, [*self.chosen, name], self.cache), limits=lambda: limits, max_tries=max_tries
-        )
+    def _analyse(self, name: str, limits: Limits) -> bool:
+        """Choose a pending reduction if it applies on top of the chosen ones. Return whether it does."""
+        context = replace(context_of(self._request, [*self.chosen, name], self.cache), limits=lambda: limits)
         try:
             refusal = refusals_of(self._request, context).get(name)
         except OutOfMemory:
             refusal = "the analysis ran out of memory"
-        del self._pending[0]
+        self.rule_out(name)
         if refusal is not None:
             self.decisions.append(f"reduction `{name}` does not apply: {refusal}")
             return False
         self.decisions.append(f"reduction `{name}` applies, so the search restarts")
         self.chosen.append(name)
-        self.rule_out(name)
         self.needs_restart = True
         return True
+
+
+class _NotBrief(Exception):
+    """An analysis needs more than `BRIEF_TRIES`."""
 
 
 class _SearchEnded(Exception):

@@ -13,7 +13,7 @@ from dscheck.base.progress import Progress
 from dscheck.engines.effort import listening
 from dscheck.engines.merging import FINISHED, not_searched, with_notes
 from dscheck.engines.reductions.applicability import has_lamport_clocks
-from dscheck.engines.reductions.interface import AnalysisCache, Reduction, ReductionContext, SearchProblem
+from dscheck.engines.reductions.interface import AnalysisCache, ProofFailed, Reduction, ReductionContext, SearchProblem
 from dscheck.engines.registry import coverage_of_walks, local_stepper, run_search
 from dscheck.engines.request import Request
 from dscheck.engines.zone_merging import ZoneMerging
@@ -85,7 +85,7 @@ class ReducedSearch:
 
     def _search(self, reductions: Sequence[type[Reduction]], problem: SearchProblem) -> Exploration:
         """Apply the first reduction, search with the others, and lift the result."""
-        if not reductions:
+        if not reductions or self._end is not None:
             return self._run_pass(problem)
         first, *others = reductions
         search = partial(self._search, others)
@@ -95,7 +95,11 @@ class ReducedSearch:
         except Refused as reason:
             for other in others:  # They may apply without the first.
                 self.refusals.pop(other.name, None)
-            self.refusals[first.name] = str(reason)
+            if first.name in self._context.wanted:
+                self.refusals[first.name] = str(reason)
+        except ProofFailed:
+            if problem.attempt is not None:  # An earlier reduction has begun it.
+                raise
         return search(problem)
 
     def _run_pass(self, problem: SearchProblem) -> Exploration:
@@ -140,6 +144,8 @@ class ReducedSearch:
             self._end = result.end
         elif request.pacer is not None and request.pacer.needs_restart:
             self._end = SearchEnd.MAX_STATES
+        if problem.attempt is not None:
+            problem.attempt.require_unrefuted(result)
         return result
 
 

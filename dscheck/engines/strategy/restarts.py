@@ -7,8 +7,8 @@
 4. Restart whenever an analysis succeeds.
 5. When the memory is full, finish the analyses. Only then restart in the compact store.
 
-Liveness allows fewer reductions than safety. So a large check with both also searches for its safety properties alone,
-after a first part of step 2.
+Liveness allows fewer reductions than safety, unless all runs end (`progress_proofs`). So a large check with both also
+searches for its safety properties alone, after a first part of step 2.
 
 Steps 1 to 4 depend on counts and never on time, so a check reports the same numbers on every machine.
 """
@@ -18,7 +18,7 @@ from dataclasses import replace
 from math import factorial, inf, prod
 
 from dscheck.base.diagnostics import Refused
-from dscheck.base.limits import SearchEnd, end_of
+from dscheck.base.limits import LimitReached, SearchEnd, end_of
 from dscheck.base.options import PROVING_REDUCTIONS, NativeOptions, reductions_in
 from dscheck.base.property_kinds import KINDS, Claim, Method
 from dscheck.engines.merging import FINISHED, merge
@@ -57,9 +57,19 @@ def search_breadth_first(
         if is_final:
             return result
         auto.decisions.append(f"restarting after {result.statistics.states:,} states to try reductions")
-    if safety is None:
+    if safety is None or _may_prove_liveness(request, auto):
         return _search_with_restarts(request, auto, result)
     return _search_safety_early(request, safety, auto, result)
+
+
+def _may_prove_liveness(request: Request, auto: AutoReductions) -> bool:
+    """Return whether the liveness properties seem to follow from safety properties, and so rule out no reduction."""
+    from dscheck.engines.reductions.progress_proofs import attempt_for
+
+    with suppress(Refused, LimitReached):  # The next search notices the limit.
+        attempt_for(request.system, context_of(request, (), auto.cache))
+        return True
+    return False
 
 
 def _search_safety_early(
@@ -149,12 +159,16 @@ def _search_with_restarts(request: Request, auto: AutoReductions, result: Explor
             auto.decisions.append(f"searched {later.statistics.states:,} states with reductions: {applied}")
             if later.engine != "native" and later.end is SearchEnd.MAX_MEMORY:
                 auto.at_full_memory()  # The native engine calls this itself, before it changes the store.
-            if not auto.needs_restart or later.end in {*FINISHED, SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}:
+            if not _restarts_after(later, auto):
                 return result
     except KeyboardInterrupt as interrupt:
         if result is None:
             raise
         return replace(result, end=end_of(interrupt))
+
+
+def _restarts_after(result: Exploration, auto: AutoReductions) -> bool:
+    return auto.needs_restart and result.end not in {*FINISHED, SearchEnd.INTERRUPTED, SearchEnd.TIMEOUT}
 
 
 def _search_small(
@@ -180,6 +194,9 @@ def _search_small(
             small = min(small, SMALL_IF_SYMMETRIC)
         elif not (is_only_search or may_restart):
             is_only_search = _is_irreducible(request, auto)
+            if is_only_search and not is_byzantine and request.recorder is None:
+                result = run_search(replace(request, pacer=auto))
+                return result, not _restarts_after(result, auto)
     if not is_only_search:
         request = request.limited_to(small)
     if is_byzantine:
@@ -215,8 +232,8 @@ def _has_symmetric_liveness(request: Request, auto: AutoReductions) -> bool:
 
 
 def _is_irreducible(request: Request, auto: AutoReductions) -> bool:
-    """Return whether a restart cannot add a reduction. Liveness allows only those with a fast analysis."""
-    if not all(unpreserved_properties(request.system, name) for name, _ in ANALYSES):
+    """Return whether a liveness check has no reduction to restart with, unless a paced analysis finds one."""
+    if not all(unpreserved_properties(request.system, name) for name in ANALYSES):
         return False
     wanted = [name for name in auto.chosen if name != "symmetry" or request.engine in {"auto", "native"}]
     for name in sorted(wanted, key=lambda name: name != "symmetry"):  # Its analysis is the shortest.

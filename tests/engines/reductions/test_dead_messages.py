@@ -9,8 +9,10 @@ from dscheck.base.diagnostics import Refused
 from dscheck.base.options import NativeOptions
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.local_steps import LocalStepper
-from dscheck.engines.reductions.dead_messages import dead_messages, eliminate
+from dscheck.engines.reductions.dead_guesses import Guesses
+from dscheck.engines.reductions.dead_messages import inboxes_of
 from dscheck.engines.reductions.local_states import LocalAnalysis
+from dscheck.engines.reductions.message_removal import eliminate
 from dscheck.engines.strategy import explore_system, pacing, restarts
 from dscheck.model.layout import layout_of
 from dscheck.search.stepper import Formulas
@@ -78,7 +80,8 @@ REASONS = {
     "final: A.n == 0": "",
     "final: true\nstep grows: A.n >= old(A.n)": "",
     "final: true\nstep counts: A.n > old(A.n)": "",
-    "final: true\ninvariant heard: quiet implies A.n == 0 or B.got": "heard reads the network state",
+    "final: true\ninvariant heard: quiet implies A.n == 0 or B.got": "",
+    "final: true\ninvariant heard: B.got implies quiet": "heard reads the network state",
     "final: true\neventually heard: B.got": "is a liveness property",
 }
 
@@ -91,7 +94,7 @@ def test_an_election_is_explored_without_old_votes():
         "dead-message elimination: Ask to Node has no effect when message.term <= term",
         (
             "dead-message elimination: Vote to Node has no effect when message.term < term "
-            "or message.term <= term and leads or message.term == term and sender in votes"
+            "or leads and message.term <= term or sender in votes and 2 * len(votes) <= 3 and message.term <= term"
         ),
     )
 
@@ -121,23 +124,22 @@ def test_the_states_are_the_unreduced_ones_without_dead_messages():
         live = {slot: tuple(pending for pending in state[slot] if is_live(state, slot, pending)) for slot in channels}
         return tuple(live.get(slot, value) for slot, value in enumerate(state))
 
-    less = graph_of(eliminate(system, dead_messages(system, None)))
-    assert less.keys() == set(map(cleared, whole)) != whole.keys()
+    less = graph_of(eliminate(system, Guesses(system, inboxes_of(system)).dead))
+    assert {state[:-1] for state in less} == set(map(cleared, whole)) != whole.keys()
 
 
-@pytest.mark.parametrize(("small", "tries", "states"), [(300, 250_000, 53), (24_345, 250_000, 24_345)])
-def test_only_large_searches_are_reduced_automatically(small, tries, states, monkeypatch):
+@pytest.mark.parametrize(("small", "states"), [(300, 53), (24_345, 24_345)])
+def test_only_large_searches_are_reduced_automatically(small, states, monkeypatch):
     monkeypatch.setattr(restarts, "SMALL", small)
-    monkeypatch.setattr(pacing, "ANALYSES", [("dead", tries)])
+    monkeypatch.setattr(pacing, "ANALYSES", ["dead"])
     (system,) = systems(ELECTION)
     assert explore_system(system, "reference").statistics.states == states
 
 
-def test_the_analysis_is_skipped_if_every_sampled_delivery_has_an_effect(monkeypatch):
-    monkeypatch.setattr("dscheck.engines.reductions.dead_messages.LocalAnalysis", None)
+def test_the_reduction_is_skipped_if_no_sampled_message_is_dead():
     text = (Path(__file__).parents[3] / "specs" / "quorum_lock.dsc").read_text("utf-8")
-    with pytest.raises(Refused, match="no delivery without effect"):
-        dead_messages(systems(text)[0], 250_000)
+    system = systems(text)[0]
+    assert not Guesses(system, inboxes_of(system)).dead
 
 
 def test_a_hopeless_analysis_stops_long_before_its_budget_is_spent(monkeypatch):
@@ -169,8 +171,6 @@ def test_every_engine_eliminates_the_same_messages(name, options):
 def test_an_observed_delivery_is_kept(claim, reason, order):
     (system,) = systems(ONE_WAY.format(order=order, claim=claim))
     whole, less = compared(system, "dead")
-    if order == "fifo" and "eventually" not in claim:
-        reason = "in a FIFO network, a message delays those behind it"
     kept = [note for note in less.notes if "was not applied" in note]
     assert [reason in note for note in kept] == ([True] if reason else [])
     assert less.statistics.states <= whole.statistics.states

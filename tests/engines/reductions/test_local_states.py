@@ -1,4 +1,4 @@
-"""The analyses of single processes give the same results on both steppers, and with or without symmetry."""
+"""The analyses of single processes give the same results on both steppers."""
 
 from ctypes import c_int
 from pathlib import Path
@@ -10,7 +10,6 @@ from dscheck.engines.effort import listening
 from dscheck.engines.native import local_steps
 from dscheck.engines.native.local_steps import NativeLocalStepper
 from dscheck.engines.reductions import local_states
-from dscheck.engines.reductions.dead_tables import dead_tables
 from dscheck.engines.reductions.local_states import LocalAnalysis
 from dscheck.engines.reductions.partial_order import order_of
 from tests.support.fixtures.native import system_of
@@ -20,19 +19,10 @@ from tests.support.oracles.unreduced_search import compared, random_protocol, sy
 NETWORK = "network:\n    order unordered\nfinal: true\n"
 
 
-def tables(system, **how):
-    """Return the dead messages of every process and local state, in a form that does not depend on their order."""
-    analysis = LocalAnalysis(system, 50_000, **how)
-    return {
-        (table.process.name, table.process.number, local): {
-            (message, label)
-            for label, mask in dead.items()
-            for at, message in enumerate(table.messages)
-            if mask >> at & 1
-        }
-        for table in dead_tables(system, analysis)
-        for local, dead in zip(table.states, table.dead, strict=True)
-    }
+def states_of(system, **how):
+    """Return the local states of every process."""
+    graphs = LocalAnalysis(system, 50_000, **how).graphs
+    return {(graph.process.name, graph.process.number, local) for graph in graphs for local in graph.states}
 
 
 def or_refusal(analyse, *arguments, **how):
@@ -43,15 +33,15 @@ def or_refusal(analyse, *arguments, **how):
 
 
 def assert_all_ways_agree(system):
-    expected = or_refusal(tables, system)
+    expected = or_refusal(states_of, system)
     if "too long" not in expected:
-        assert or_refusal(tables, system, new_stepper=NativeLocalStepper, uses_symmetry=True) == expected
+        assert or_refusal(states_of, system, new_stepper=NativeLocalStepper) == expected
         assert or_refusal(order_of, system, 0, NativeLocalStepper) == or_refusal(order_of, system)
 
 
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in range(1, 12))])
 @pytest.mark.parametrize("protocol", [random_protocol, racing_protocol])
-def test_native_and_symmetric_analyses_agree_with_python(protocol, seed):
+def test_native_analyses_agree_with_python(protocol, seed):
     assert_all_ways_agree(systems(protocol(seed))[0])
 
 
@@ -60,32 +50,6 @@ def test_native_and_symmetric_analyses_agree_with_python(protocol, seed):
 def test_the_analyses_of_many_protocols_agree(protocol):
     for seed in range(1_000, 1_200):
         assert_all_ways_agree(systems(protocol(seed))[0])
-
-
-SYMMETRIES = {
-    "a set": ("process P[3]:\n    action go(q in others):\n        send M to q", {"P"}),
-    "a ring": ("process P[3] ring:\n    action go:\n        send M to next(self)", {"P"}),
-    "ordered IDs": ("process P[3] ordered:\n    action go(q in P) when q < self:\n        send M to q", set()),
-    "a failure that depends on the order": (
-        "process P[3]:\n    action go when exists q in P: 1 / (1 if q == self else 0) > 0:\n        send M to others",
-        set(),
-    ),
-    "initial states that depend on the order": (
-        (
-            "shared var last: P? = none\nprocess P[3]:\n    on start:\n        last = self\n"
-            "    action go when last == self:\n        send M to others"
-        ),
-        set(),
-    ),
-}
-
-
-@pytest.mark.parametrize(("text", "symmetric"), SYMMETRIES.values(), ids=SYMMETRIES)
-def test_only_an_exact_symmetry_spares_processes(text, symmetric):
-    system = system_of(f"protocol S\nmessage M\n{text}\n    on M:\n        pass\n{NETWORK}")
-    analysis = LocalAnalysis(system, None, uses_symmetry=True)
-    assert (analysis.symmetric, len(analysis.graphs)) == (symmetric, 1 if symmetric else 3)
-    assert tables(system, uses_symmetry=True) == tables(system)
 
 
 def test_python_takes_the_steps_that_exceed_the_interpreter():
@@ -100,8 +64,8 @@ process A:
         pass
 """
     system = system_of(text + NETWORK)
-    found = tables(system, new_stepper=NativeLocalStepper)
-    assert found == tables(system)
+    found = states_of(system, new_stepper=NativeLocalStepper)
+    assert found == states_of(system)
     assert len(found) == 3
 
 
@@ -127,9 +91,9 @@ process A:
 
 def test_steps_that_are_halted_and_repeated_have_the_same_outcomes(monkeypatch):
     system = systems(random_protocol(0))[0]
-    expected = tables(system, new_stepper=NativeLocalStepper)
+    expected = states_of(system, new_stepper=NativeLocalStepper)
     monkeypatch.setattr(local_steps._Interruptible, "run", lambda self, call: call(c_int(1)) or self._in_thread(call))
-    assert tables(system, new_stepper=NativeLocalStepper) == expected
+    assert states_of(system, new_stepper=NativeLocalStepper) == expected
 
 
 def test_a_large_process_that_writes_a_shared_variable_is_not_abandoned(monkeypatch):
@@ -154,9 +118,9 @@ process Receiver:
 invariant never: not Receiver.got
 """
     monkeypatch.setattr(local_states, "_MAX_LOCAL_INPUTS", 20)
-    _, less = compared(system_of(text + NETWORK), "dead")
+    _, less = compared(system_of(text + NETWORK), "order")
     assert "never" in less.violations
-    assert less.notes == ("reduction `dead` was not applied: Clock has too many local states",)
+    assert less.notes == ("reduction `order` was not applied: Clock has too many local states",)
 
 
 def test_a_crash_that_always_fails_is_no_environment_of_the_other_processes():
@@ -184,5 +148,5 @@ def test_a_graph_that_must_become_too_large_is_refused_early(monkeypatch):
     monkeypatch.setattr(LocalAnalysis, "spend", lambda _, work, *__, **___: spent.append(work))
     system = systems((Path(__file__).parents[3] / "bench/models/kafka_epochs.dsc").read_text("utf-8"))[-1]
     with pytest.raises(Refused, match="Broker has too many local states"):
-        LocalAnalysis(system, None, new_stepper=NativeLocalStepper, uses_symmetry=True)
+        LocalAnalysis(system, None, new_stepper=NativeLocalStepper)
     assert sum(spent) < local_states._MAX_LOCAL_INPUTS / 5

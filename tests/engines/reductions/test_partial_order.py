@@ -40,7 +40,7 @@ def two(first, second, rest="", messages=""):
 RAISE, MARK = "action lift when x == 0: x = 1", "action mark when y == 0: y = 1"
 # The protocol that exposes each mutant: its text, or the seed of a racing protocol.
 SHOWN_BY = {
-    "a witness is not sought": 3,
+    "a witness is not sought": two(RAISE, MARK, "reachable early: P.x < Q.y"),
     "a violation is not shortened": 5,
     "results are not compared": 14,
     "nothing overtakes in a bag": 14,
@@ -91,7 +91,7 @@ def test_prioritised_steps_are_reported():
     ("more", "options", "reason"),
     [
         ("progress entry for p in Node: p.used == 0 ~> p.used == 1", {}, "`entry` is a liveness property"),
-        ("bound cost: sent(Ok) <= 2", {}, "cost is a property of whole executions"),
+        ("chance cost: exists p in Node: p.used == 1", {}, "cost is a property of whole executions"),
         ("invariant busy: silence or (exists p in Node: p.used == 1)", {}, "busy reads the network state"),
         ("", {"limits": Limits(max_depth=30)}, "beyond the depth limit"),
     ],
@@ -103,11 +103,10 @@ def test_an_inapplicable_reduction_gives_its_reason(more, options, reason):
     assert found.notes[-1].endswith(reason)
 
 
-@pytest.mark.parametrize("claim", ["invariant late: not", "reachable late:"])
-def test_a_counterexample_is_kept_if_the_unreduced_search_is_too_large(claim):
-    system = ricart_agrawala(more=f"{claim} (forall p in Node: p.used == 1 and p.place == idle)")
+def test_a_counterexample_is_kept_if_the_unreduced_search_is_too_large():
+    system = ricart_agrawala(more="invariant late: not (forall p in Node: p.used == 1 and p.place == idle)")
     found = explore_system(system, reduce="values,order", limits=Limits(max_states=900))
-    replay(system, found.witnesses.get("late") or found.violations["late"].schedule)
+    replay(system, found.violations["late"].schedule)
     assert "not all interleavings were explored, so shorter runs may exist" in found.notes
 
 
@@ -158,11 +157,7 @@ def test_shipped_specs_agree(spec, reduce, monkeypatch):
     """The properties that would prevent the reduction are removed."""
     monkeypatch.setattr(partial_order, "MAX_LOCAL_STEPS", 200_000)
     for system in systems(spec.read_text("utf-8")):
-        kept = (
-            prop
-            for prop in system.properties
-            if not prop.instances and prop.kind not in {"bound", "tight", "chance", "mean"}
-        )
+        kept = (prop for prop in system.properties if not prop.instances and prop.kind not in {"chance", "mean"})
         safety = replace(system, properties=tuple(kept))
         with suppress(Refused):
             partial_order.check_applicable(safety)

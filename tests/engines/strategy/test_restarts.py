@@ -13,7 +13,7 @@ from dscheck.runtime.errors import CompilerProblem
 from tests.support.fixtures.native import COUNTERS, PEERS, machine, same, system_of
 from tests.support.fixtures.systems import ricart_agrawala
 
-RING = system_of((PEERS / "cr.dsc").read_text(), N=8)  # only partial-order reduction helps here
+RING = system_of((PEERS / "cr.dsc").read_text(), N=8)
 
 
 @pytest.fixture

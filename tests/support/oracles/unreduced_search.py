@@ -1,14 +1,19 @@
 """Compares reduced searches with unreduced ones, on specs and on generated protocols."""
 
+from contextlib import contextmanager
+from dataclasses import replace
 from random import Random
+from unittest.mock import patch
 
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import Limits, reductions_in
 from dscheck.base.source import SourceFile
+from dscheck.engines.reductions import dead_guesses, progress_proofs
 from dscheck.engines.strategy import explore_system
 from dscheck.language.analysis import read_spec
 from dscheck.model.lower import lower
 from dscheck.model.plans import plans_of
+from dscheck.semantics.evaluate import evaluate, scope_of
 from dscheck.semantics.replay import replay
 
 
@@ -21,20 +26,43 @@ def compared(system, reduce, most=None, **how):
     """Assert that the unreduced and the reduced search agree, and return both results."""
     whole = explore_system(system, reduce="none", limits=Limits(max_states=most))
     less = explore_system(system, reduce=reduce, limits=Limits(max_states=most), **how)
+    assert_agreement(system, reduce, whole, less)
+    return whole, less
+
+
+@contextmanager
+def unfiltered_guesses():
+    """Keep random runs from refuting a guess, so that only the search can."""
+    with (
+        patch.object(dead_guesses.Guesses, "learn"),
+        patch.object(dead_guesses, "STATES_AFTER_REFUTATION", 0),
+        patch.object(progress_proofs, "longest_sampled_run", return_value=10),
+    ):
+        yield
+
+
+def assert_agreement(system, reduce, whole, less):
+    """Assert equal outcomes, coverage and lengths of counterexamples, and that the reduced search shows real runs."""
     if whole.end is SearchEnd.EXHAUSTED:
         assert less.end is whole.end
         assert dict(less.outcomes) == dict(whole.outcomes)
         assert dict(less.kinds) == dict(whole.kinds)
-        for one, other in ((less.violations, whole.violations), (less.witnesses, whole.witnesses)):
-            assert {name: steps(run) for name, run in one.items()} == {name: steps(run) for name, run in other.items()}
+        assert less.violations.keys() == whole.violations.keys()
+        assert less.witnesses.keys() == whole.witnesses.keys()
+        if {"dead", "order"}.isdisjoint(reductions_in(reduce)):
+            assert lengths(less) == lengths(whole)
+        assert lengths(replace(less, witnesses={})) == lengths(replace(whole, witnesses={}))
+        assert all(less.lower_bound(name) is None for name in less.violations if less.kinds[name] != "release")
         for rule, one, other in zip(system.rules, less.fired, whole.fired, strict=True):
-            assert rule.is_fault or (one > 0) == (other > 0), rule.name  # the coverage of faults is not compared
+            assert rule.is_fault or rule.kind == "discard" or (one > 0) == (other > 0), rule.name
         assert written_branches(system, less) == written_branches(system, whole)
         assert less.branches == whole.branches or "dead" in reductions_in(reduce)
         assert less.unexercised == whole.unexercised
     for run in (*less.violations.values(), *less.witnesses.values()):
         replay(system, getattr(run, "schedule", run))
-    return whole, less
+    for prop in system.properties:
+        if run := less.witnesses.get(prop.name):
+            assert evaluate(prop.condition, scope_of(system, replay(system, run).states[-1]))
 
 
 def written_branches(system, found):

@@ -17,13 +17,13 @@ from dscheck.base.limits import OutOfMemory, SearchEnd
 from dscheck.base.options import Limits, NativeOptions
 from dscheck.cli.commands import run
 from dscheck.cli.progress import progress_line
-from dscheck.engines.errors import CheckpointError, PlaceError, TakesLong
+from dscheck.engines.errors import CheckpointError, PlaceError
 from dscheck.engines.native import supervisor
 from dscheck.engines.native.partitioned import search as partitioned_search
 from dscheck.engines.native.partitioned.partition import Partition
 from dscheck.engines.native.partitioned.worker_pool import LocalPool, WorkerLost
 from dscheck.engines.reductions import dead_messages, partial_order
-from dscheck.engines.strategy import explore_system, pacing, restarts
+from dscheck.engines.strategy import explore_system, restarts
 from tests.support.fixtures.native import (
     COUNTERS,
     LIMITS,
@@ -121,13 +121,13 @@ def test_all_reductions_are_tried_before_the_compact_store(monkeypatch):
 
 
 def test_the_compact_store_is_tried_after_reductions_fill_the_memory(monkeypatch):
-    def full(_system, tries, _stepper):
-        raise TakesLong("many tries") if tries == pacing.ANALYSES[0][1] else OutOfMemory
+    def full(*_):
+        raise OutOfMemory
 
     monkeypatch.setattr(restarts, "SMALL", 100)
     monkeypatch.setattr(partial_order, "order_of", full)
-    monkeypatch.setattr(dead_messages, "check_applicable", lambda _: None)
-    monkeypatch.setattr(dead_messages, "dead_messages", full)
+    monkeypatch.setattr(dead_messages, "inboxes_of", lambda _: [])
+    monkeypatch.setattr(dead_messages, "Guesses", full)
     with machine(3):
         found = explore_system(SYSTEM, native=NativeOptions(workers=2))
     assert_matches_plain_store(SYSTEM, found)

@@ -1,0 +1,286 @@
+"""Guesses which of the conditions for an idle delivery stay true. No verdict depends on a guess being right.
+
+The guess is the greatest set of cubes whose disjunction no sampled step makes false, as in Houdini (Flanagan and
+Leino, 2001). The samples come from random runs, and from the searches that have refuted a guess.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import reduce
+from itertools import islice, permutations, product
+from operator import and_, itemgetter, or_
+
+from dscheck.base.diagnostics import Refused
+from dscheck.engines.effort import STEPS_PER_TRY, report_effort
+from dscheck.engines.reductions.idle_deliveries import ALWAYS, NEGATED, Cube, IdleDeliveries, Inbox
+from dscheck.engines.reductions.message_removal import DeadMessages, holds_messages
+from dscheck.engines.reductions.sampling import Sampler, Visit
+from dscheck.model.analysis.read_sets import read_by, reads_in, written_by
+from dscheck.model.analysis.traversal import free_names
+from dscheck.model.domains import Bool, Enum, Int, Value, members
+from dscheck.model.expressions import Apply, Expression, Literal, Read
+from dscheck.model.layout import State, layout_of
+from dscheck.model.lowering.context import BOOL, TRUE, conjunction, disjunction
+from dscheck.model.system import System
+from dscheck.search.exploration import Coverage
+from dscheck.semantics.evaluate import evaluate, scope_of
+
+SAMPLED_STATES = 600  # in each round; another follows if it has taken a new rule or branch
+STATES_AFTER_REFUTATION = 200
+MAX_REFUTATIONS = 4  # of the guesses for one inbox, each of which costs a search
+_MAX_ROUNDS = 6
+_RUN_LENGTH = 60
+_MAX_CANDIDATES = 20_000
+
+
+class Guesses:
+    """The current guesses for one system.
+
+    Attributes:
+        covered: what runs of the system are known to take. The delivery of a dead message takes nothing else.
+        dead: the guesses.
+    """
+
+    def __init__(self, system: System, inboxes: Iterable[Inbox]) -> None:
+        """Guess from random runs, or raise `Refused` if the handlers rule out idle deliveries."""
+        inboxes = [inbox for inbox in inboxes if IdleDeliveries(system, inbox, None).cubes]
+        if not inboxes:
+            raise Refused("every message in flight can have an effect")
+        self._system = system
+        self._sampler = Sampler(system)
+        visits: list[Visit] = []
+        self.covered = Coverage()
+        for _ in range(_MAX_ROUNDS):
+            visits += self._visits(None, SAMPLED_STATES)
+            if self._sampler.coverage() == self.covered:
+                break
+            self.covered = self._sampler.coverage()
+        derived = (IdleDeliveries(system, inbox, self.covered) for inbox in inboxes)
+        self._candidates = [_Candidates(system, idle, visits) for idle in derived if idle.cubes]
+        if any(candidates.is_useful() for candidates in self._candidates):
+            self.learn(visits)
+        self.dead = self._guess()
+
+    def refine(self, before: State, after: State) -> None:
+        """Guess again, after a search has found that this step revives a message."""
+        for candidates in list(self._candidates):
+            previous = candidates.guess()
+            for receiver in range(candidates.inbox.channel.indices[1].size):
+                candidates.add_step(receiver, before, after)
+            if candidates.guess() != previous:
+                candidates.refutations += 1
+                if candidates.refutations > MAX_REFUTATIONS or not candidates.is_useful():
+                    self._candidates.remove(candidates)
+        self.learn(self._visits(before, STATES_AFTER_REFUTATION))
+        self.dead = self._guess()
+
+    def _visits(self, start: State | None, states: int) -> list[Visit]:
+        visits: list[Visit] = []
+        while len(visits) < states:
+            visits += islice(self._sampler.run(start), _RUN_LENGTH)
+            visits += islice(self._sampler.run(self._sampler.after_rare_step()), _RUN_LENGTH)
+        return list(dict(visits).items())
+
+    def learn(self, visits: Sequence[Visit]) -> None:
+        """Add the steps of these states to the samples."""
+        for process, size in self._system.processes.items():
+            own = [one for one in self._candidates if one.inbox.channel.indices[1].process == process]
+            read = {name for candidates in own for name in candidates.variables}
+            writers = {at for at, rule in enumerate(self._system.rules) if read & written_by(rule.body)}
+            steps = [(state, after) for state, edges in visits for rule, after in edges if rule in writers]
+            if not steps:
+                continue
+            for receiver in range(size):
+                local = itemgetter(*_slots(self._system, read, receiver))
+                distinct = {(local(before), local(after)): (before, after) for before, after in steps}
+                report_effort(len(distinct) // STEPS_PER_TRY)
+                for (before, after), candidates in product(distinct.values(), own):
+                    candidates.add_step(receiver, before, after)
+
+    def _guess(self) -> tuple[DeadMessages, ...]:
+        if not any(candidates.is_useful() for candidates in self._candidates):
+            return ()
+        return tuple(filter(None, (candidates.guess() for candidates in self._candidates)))
+
+
+class _Candidates:
+    """The cubes that may describe the dead messages of one inbox, and the samples that decide among them.
+
+    A *case* is the bit mask of the literals that are true of one message in one state.
+    """
+
+    def __init__(self, system: System, idle: IdleDeliveries, visits: Sequence[Visit]) -> None:
+        self.inbox = idle.inbox
+        self.refutations = 0
+        self._system = system
+        self._idle = idle
+        self._cubes = _strengthened(system, idle)
+        self._literals = {number: idle.literals[number] for number in sorted(frozenset().union(*self._cubes))}
+        self._names = sorted({name for one in self._literals.values() for name in free_names(one)} - {"self"})
+        self._messages = list(product(*(members(idle.operands[name].domain) for name in self._names)))
+        status = read_by(system, holds_messages(system, self.inbox))
+        self.variables = status | read_by(system, tuple(self._literals.values()))
+        receivers = range(self.inbox.channel.indices[1].size)
+        self._status_slots = [_slots(system, status, receiver) for receiver in receivers]
+        self._slots = [_slots(system, self.variables, receiver) for receiver in receivers]
+        self._tables = [_TruthTable(system, *item, self._names, self._messages) for item in self._literals.items()]
+        self._known_cases: dict[tuple[Value, ...], list[int]] = {}
+        self._in_flight = set(self._cases_in_flight(visits))
+        self._steps = {(case, case) for case in self._in_flight}
+
+    def _cases_in_flight(self, visits: Sequence[Visit]) -> Iterator[int]:
+        positions: dict[tuple[int, Value], int] = {}
+        for slot, (variable, ends) in enumerate(layout_of(self._system).slots):
+            if variable.name != self.inbox.channel.name:
+                continue
+            sender, receiver = ends
+            found = ((state, one) for state, _ in visits for one in state[slot] if one[0] == self.inbox.kind)
+            for state, message in found:
+                if (sender, message) not in positions:
+                    scope = scope_of(self._system, state).bind("sender", sender).bind("message", message)
+                    values = tuple(evaluate(self._idle.operands[name], scope) for name in self._names)
+                    positions[sender, message] = self._messages.index(values)
+                yield self._cases(receiver, state)[positions[sender, message]]
+
+    def _cases(self, receiver: int, state: State) -> list[int]:
+        """Return the case of each possible message."""
+        key = receiver, *[state[slot] for slot in self._slots[receiver]]
+        if key not in self._known_cases:
+            rows = [table.row(receiver, state) for table in self._tables]
+            self._known_cases[key] = list(map(sum, zip(*rows, strict=True))) if rows else [0]
+        return self._known_cases[key]
+
+    def add_step(self, receiver: int, before: State, after: State) -> None:
+        """Add a sample, unless no message to this receiver outlives the step."""
+        if all(before[slot] and after[slot] for slot in self._status_slots[receiver]):
+            self._steps.update(zip(self._cases(receiver, before), self._cases(receiver, after), strict=True))
+
+    def is_useful(self) -> bool:
+        """Return whether the guess would have removed a message from the random runs."""
+        cubes = self._stable_cubes()
+        return any(all(case >> number & 1 for number in cube) for cube in cubes for case in self._in_flight)
+
+    def guess(self) -> DeadMessages | None:
+        """Return a condition that no sample refutes, if there is one."""
+        cubes = self._stable_cubes()
+        if not cubes:
+            return None
+        condition = disjunction(*(_conjunction([self._literals[number] for number in cube]) for cube in cubes))
+        operands = {name: self._idle.operands[name] for name in sorted(free_names(condition) - {"self"})}
+        return DeadMessages(self.inbox, condition, operands)
+
+    def _stable_cubes(self) -> list[list[int]]:
+        report_effort()
+        before = self._where_true([case for case, _ in self._steps])
+        after = self._where_true([case for _, case in self._steps])
+        stable = set(self._cubes)
+        while True:
+            lasting = reduce(or_, (after[cube] for cube in stable), 0)
+            refuted = {cube for cube in stable if before[cube] & ~lasting}
+            if not refuted:
+                break
+            stable -= refuted
+        chosen = []
+        for cube in sorted(stable, key=lambda cube: (-after[cube].bit_count(), len(cube), sorted(cube))):
+            if after[cube] & lasting:
+                chosen.append(sorted(cube))
+                lasting &= ~after[cube]
+        return chosen
+
+    def _where_true(self, cases: Sequence[int]) -> dict[Cube, int]:
+        """Return for each cube the bit mask of the cases in which it is true."""
+        masks = {
+            number: sum(1 << at for at, case in enumerate(cases) if case >> number & 1) for number in self._literals
+        }
+        everywhere = (1 << len(cases)) - 1
+        return {cube: reduce(and_, map(masks.__getitem__, cube), everywhere) for cube in self._cubes}
+
+
+class _TruthTable:
+    """The values of one literal, each of which is evaluated once."""
+
+    def __init__(
+        self, system: System, number: int, literal: Expression, names: list[str], messages: list[tuple[Value, ...]]
+    ) -> None:
+        self._system = system
+        self._layout = layout_of(system)
+        self._number = number
+        self._literal = literal
+        self._reads = [(self._layout.base[read.variable], len(read.indices)) for read in reads_in(literal)]
+        used = free_names(literal)
+        self._bindings = [tuple(pair for pair in zip(names, one, strict=True) if pair[0] in used) for one in messages]
+        self._rows: dict[tuple[Value, ...], list[int]] = {}
+
+    def row(self, receiver: int, state: State) -> list[int]:
+        """Return what the literal adds to the case of each possible message."""
+        key = receiver, *[state[base + receiver * stride] for base, stride in self._reads]
+        if key not in self._rows:
+            scope = scope_of(self._system, state, layout=self._layout)
+            truths = {
+                given: evaluate(self._literal, replace(scope, bindings=dict(given, self=receiver)))
+                for given in set(self._bindings)
+            }
+            report_effort(len(truths) // STEPS_PER_TRY)
+            self._rows[key] = [truths[given] << self._number for given in self._bindings]
+        return self._rows[key]
+
+
+def _conjunction(literals: list[Expression]) -> Expression:
+    """Join literals, writing `a < b` for `a != b and a <= b`, and omitting `role != x` beside `role == y`."""
+    shorter = dict(enumerate(literals))
+    for (first, unequal), (second, other) in permutations(enumerate(literals), 2):
+        match unequal, other:
+            case Apply("!=", pair), Apply("<=" | "<" | ">=" | ">" as sign, same) if pair == same:
+                shorter.pop(first, None)
+                shorter[second] = Apply(sign[0], pair, BOOL)
+            case Apply("!=", (left, Literal(x))), Apply("==", (again, Literal(y))) if left == again and x != y:
+                shorter.pop(first, None)
+    return conjunction(*dict.fromkeys(shorter.values()))
+
+
+def _slots(system: System, variables: Iterable[str], receiver: int) -> list[int]:
+    """Return the slots of a receiver's variables, and of budgets."""
+    base = layout_of(system).base
+    return [base[name] + receiver * len(system.variable(name).indices) for name in variables]
+
+
+def _strengthened(system: System, idle: IdleDeliveries) -> list[Cube]:
+    """Return the cubes, and stronger ones that are more likely to last: `t != term` does not, but `t < term` does."""
+    if idle.cubes == ALWAYS:
+        return list(ALWAYS)
+    tested = tuple(idle.literals)
+    orders = dict.fromkeys((*ALWAYS, *_orderings(idle, tested)))
+    phases = (*ALWAYS, *_phases(system, idle, tested))
+    crashes = (*ALWAYS, *_after_last_crash(system, idle))
+    combinations = islice(product(phases, orders, crashes, idle.cubes), _MAX_CANDIDATES)
+    return list({frozenset[int]().union(*parts) for parts in combinations})
+
+
+def _orderings(idle: IdleDeliveries, tested: Iterable[Expression]) -> Iterator[Cube]:
+    for literal in tested:
+        if isinstance(literal, Apply) and literal.operator in NEGATED:
+            are_integers = all(isinstance(argument.domain, Int) for argument in literal.arguments)
+            if are_integers or literal.operator not in {"==", "!="}:
+                yield from (idle.cube_of(Apply(sign, literal.arguments, BOOL)) for sign in ("<=", ">=", "<", ">"))
+
+
+def _phases(system: System, idle: IdleDeliveries, tested: tuple[Expression, ...]) -> Iterator[Cube]:
+    for name in sorted(read_by(system, tested)):
+        own = Read(name, (idle.inbox.receiver,), system.variable(name).domain)
+        if isinstance(own.domain, Enum):
+            for phase in members(own.domain):
+                yield from idle.implying(Apply("==", (own, Literal(phase, own.domain)), BOOL), True)
+        elif isinstance(own.domain, Bool):
+            yield from (*idle.implying(own, True), *idle.implying(own, False))
+
+
+def _after_last_crash(system: System, idle: IdleDeliveries) -> Iterator[Cube]:
+    """Yield that the receiver is up and a budget of its crashes is spent. No step of another process falsifies that."""
+    process = idle.inbox.channel.indices[1].process
+    if holds_messages(system, idle.inbox) != TRUE:
+        return
+    is_up = Read(f"up {process}", (idle.inbox.receiver,), BOOL)
+    guards = tuple(rule.guard for rule in system.rules if rule.kind == "crash" and rule.process == process)
+    for read in reads_in(guards):
+        if system.variable(read.variable).role == "budget":
+            yield idle.cube_of(is_up, Apply("==", (read, Literal(0, read.domain)), BOOL))

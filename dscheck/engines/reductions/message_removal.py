@@ -1,0 +1,234 @@
+"""The system that removes dead messages and checks that they stay dead, and the real runs that its runs stand for."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+
+from dscheck.base.diagnostics import Refused
+from dscheck.base.record import record
+from dscheck.engines.reductions.idle_deliveries import Inbox
+from dscheck.model.analysis.intervals import MANY
+from dscheck.model.analysis.read_sets import read_by, reads_in, written_by
+from dscheck.model.analysis.rewriting import before_step, map_effects
+from dscheck.model.domains import Bag, Domain, Int, List, Set, Value, element_of, members
+from dscheck.model.effects import Effect, Effects, ForEach, If, Write
+from dscheck.model.expressions import Apply, Bound, Collected, Expression, Invoke, Let, Literal, Quantified, Read
+from dscheck.model.layout import State, layout_of
+from dscheck.model.lowering.context import BOOL, FALSE, TRUE, conjunction, disjunction, negation
+from dscheck.model.lowering.deliveries import is_kind, take_from_channel
+from dscheck.model.system import Definition, Property, Rule, System, Variable
+from dscheck.semantics.evaluate import evaluate, scope_of
+from dscheck.semantics.replay import Schedule, ScheduledStep
+from dscheck.semantics.step import Transition, initial_states, rule_transitions
+
+REVIVED = "a dead message is revived"  # names the last variable of the reduced system, and the invariant that denies it
+
+
+@record
+class DeadMessages:
+    """The messages of an inbox that are guessed to be dead.
+
+    Attributes:
+        condition: implies that a delivery is idle. It is a formula over `self` and the names of the operands.
+        operands: expressions over `sender` and `message`.
+    """
+
+    inbox: Inbox
+    condition: Expression
+    operands: Mapping[str, Expression]
+
+
+def holds_messages(system: System, inbox: Inbox) -> Expression:
+    """Return a formula over `self` that is false only while nothing can be in flight to that receiver.
+
+    A crash empties the inbox until the recovery, unless the process has a rule to discard messages one by one.
+    """
+    process = inbox.channel.indices[1].process
+    kinds = {rule.kind for rule in system.rules if rule.process == process}
+    if "crash" in kinds and "discard" not in kinds:
+        return Read(f"up {process}", (inbox.receiver,), BOOL)
+    return TRUE
+
+
+def eliminate(system: System, dead: Sequence[DeadMessages]) -> System:
+    """Return the system whose states have no dead messages. The rules and branches keep their numbers."""
+    rules = system.rules
+    initial: Effects = (*system.initial, Write(REVIVED, (), FALSE))
+    definitions = dict(system.definitions)
+    for channel in dict.fromkeys(entry.inbox.channel for entry in dead):
+        own = [entry for entry in dead if entry.inbox.channel == channel]
+        definitions[_test_name(channel.name)] = _test(channel, own)
+        rules = tuple(_removing(system, rule, channel, own) for rule in rules)
+        initial += (_sweep_all(channel),)
+    return replace(
+        system,
+        variables=(*system.variables, Variable(REVIVED, (), BOOL, "shared", ghost=True, hidden=True)),
+        definitions=definitions,
+        initial=initial,
+        rules=rules,
+        properties=(*system.properties, Property(REVIVED, "invariant", negation(Read(REVIVED, (), BOOL)))),
+    )
+
+
+def _test_name(channel: str) -> str:
+    return f"dead in {channel}"
+
+
+def _test(channel: Variable, dead: Sequence[DeadMessages]) -> Definition:
+    cases = []
+    for entry in dead:
+        condition = entry.condition
+        for name, operand in entry.operands.items():
+            condition = Let(name, operand, condition, BOOL)
+        cases.append(conjunction(is_kind(entry.inbox.message, entry.inbox.kind), condition))
+    senders, receivers = channel.indices
+    parameters = ("sender", senders), ("self", receivers), ("message", element_of(channel.domain))
+    return Definition(_test_name(channel.name), parameters, disjunction(*cases))
+
+
+def _removing(system: System, rule: Rule, channel: Variable, dead: Sequence[DeadMessages]) -> Rule:
+    """Extend a rule for one channel. It reads as little as possible, which lets the engine reuse its results."""
+    senders, receivers = channel.indices
+    own = Bound("self", receivers)
+    written = written_by(rule.body)
+    body = rule.body
+    if rule.process == senders.process:
+        body = map_effects(body, partial(_unless_dead, channel))
+        if senders == receivers and body != rule.body:
+            body += (_sweep(channel, own, own),)
+    reads = [read for entry in dead for read in reads_in(entry.condition) if read.variable in written]
+    changes = dict.fromkeys(Apply("!=", (read, replace(read, old=True)), BOOL) for read in reads if read.indices)
+    if changes:
+        checks = (_revival_check(system, entry) for entry in dead if written & read_by(system, entry.condition))
+        body += (If(disjunction(*changes), (*checks, _sweep_inbound(channel, own)), ()),)
+    if any(not read.indices for read in reads):  # It spends a budget, which concerns every receiver.
+        body += (_sweep_all(channel),)
+    return replace(rule, body=body)
+
+
+def _unless_dead(channel: Variable, effect: Effect) -> Effects | None:
+    """Omit the send of a dead message. One to the sender itself is judged after the step, which may yet revive it."""
+    match effect:
+        case Write(channel.name, ends, Apply("add", (_, message)) | Apply("concatenate", (_, Apply(_, (message,))))):
+            to_another = Apply("!=", ends, BOOL) if channel.indices[0] == channel.indices[1] else TRUE
+            is_dead = Invoke(_test_name(channel.name), (*ends, message), BOOL)
+            return (If(conjunction(to_another, is_dead), (), (effect,)),)
+    return None
+
+
+def _revival_check(system: System, dead: DeadMessages) -> Effect:
+    revives = conjunction(before_step(dead.condition, {}), negation(dead.condition))
+    for name, operand in dead.operands.items():
+        revives = Quantified("exists", name, _all_values(operand.domain), revives, BOOL)
+    holds = holds_messages(system, dead.inbox)
+    return If(conjunction(before_step(holds, {}), holds, revives), (Write(REVIVED, (), TRUE),), ())
+
+
+def _all_values(domain: Domain) -> Literal:
+    return Literal(frozenset(members(domain)), Set(domain))
+
+
+def _sweep_all(channel: Variable) -> Effect:
+    receiver = Bound("swept receiver", channel.indices[1])
+    return ForEach(receiver.name, _all_values(receiver.domain), (_sweep_inbound(channel, receiver),))
+
+
+def _sweep_inbound(channel: Variable, receiver: Bound) -> Effect:
+    sender = Bound("swept sender", channel.indices[0])
+    return ForEach(sender.name, _all_values(sender.domain), (_sweep(channel, sender, receiver),))
+
+
+def _sweep(channel: Variable, sender: Bound, receiver: Bound) -> Effect:
+    """Remove the dead messages between two processes."""
+    where = Read(channel.name, (sender, receiver), channel.domain)
+    message = Bound("swept message", element_of(channel.domain))
+    is_dead = Invoke(_test_name(channel.name), (sender, receiver, message), BOOL)
+    if not isinstance(channel.domain, Bag):
+        live = Collected("list", message.name, where, negation(is_dead), message, channel.domain)
+        return Write(channel.name, where.indices, live)
+    # A loop over a bag visits equal messages only once.
+    other = Bound("swept copy", message.domain)
+    remains = Quantified("exists", other.name, where, Apply("==", (other, message), BOOL), BOOL)
+    rounds = Apply("positions", (where,), List(Int(0, MANY), None))
+    take_all = ForEach("swept position", rounds, (If(remains, (take_from_channel(where, message),), ()),))
+    return ForEach(message.name, where, (If(is_dead, (take_all,), ()),))
+
+
+class RealRuns:
+    """Turns the runs of `eliminate(system, …)` that revive no message into runs of `system`."""
+
+    def __init__(self, system: System, reduced: System) -> None:
+        self._system = system
+        self._layout = layout_of(system)
+        self._tests = [
+            (slot, ends, test.body)
+            for slot, (variable, ends) in enumerate(self._layout.slots)
+            if (test := reduced.definitions.get(_test_name(variable.name)))
+        ]
+
+    def lift(self, run: Schedule, *, ends_in_silence: bool) -> Schedule:
+        """Insert the deliveries of the dead messages that delay a step, or the silence at the end.
+
+        Raises:
+            Refused: there is no such run, because an idle delivery has reset a dead variable that `on start` wrote.
+        """
+        if run.initial is None:
+            return run
+        initial = next(state for state in initial_states(self._system)[0] if self._reduced(state) == run.initial)
+        state = initial
+        taken: list[Transition] = []
+        for wanted in run.steps:
+            taken += self._steps_for(state, wanted)
+            state = taken[-1].successor or state
+        if ends_in_silence:
+            taken += self._idle_deliveries(state, lambda _: True)
+        steps = (ScheduledStep(one.rule, one.successor, one.weights(self._system), one.failed) for one in taken)
+        return Schedule(initial, tuple(steps))
+
+    def _steps_for(self, state: State, wanted: ScheduledStep) -> list[Transition]:
+        """Try the step alone, then after the dead messages of one channel, and then after all of them."""
+        one_channel = (slot.__eq__ for slot, _, _ in self._tests if state[slot])
+        selections: list[Callable[[int], bool]] = [lambda _: False, *one_channel, lambda _: True]
+        for is_selected in selections:
+            idle = list(self._idle_deliveries(state, is_selected))
+            start = idle[-1].successor if idle else state
+            assert start is not None
+            for step in rule_transitions(self._system, wanted.rule, start):
+                if self._matches(step, wanted):
+                    return [*idle, step]
+        raise Refused(f"{self._system.rules[wanted.rule].name} depends on the delivery of a dead message")
+
+    def _matches(self, step: Transition, wanted: ScheduledStep) -> bool:
+        if step.successor is None:
+            return bool(step.failed and wanted.failed and step.failed.failure == wanted.failed.failure)
+        has_counts = not wanted.counts or step.weights(self._system) == wanted.counts
+        return has_counts and self._reduced(step.successor) == wanted.successor
+
+    def _idle_deliveries(self, state: State, is_selected: Callable[[int], bool]) -> Iterator[Transition]:
+        """Deliver dead messages from the channels with the selected slots, for as long as possible."""
+        for slot, ends, test in self._tests:
+            while is_selected(slot) and (step := self._idle_delivery(state, slot, ends, test)):
+                yield step
+                assert step.successor is not None
+                state = step.successor
+
+    def _idle_delivery(self, state: State, slot: int, ends: Sequence[int], test: Expression) -> Transition | None:
+        sender, receiver = ends
+        labels = [[receiver, sender, one] for one in state[slot] if self._is_dead(state, ends, test, one)]
+        channel = self._layout.slots[slot][0].name
+        for number, rule in enumerate(self._system.rules):
+            if labels and not rule.is_fault and channel in read_by(self._system, rule.parameters):
+                for step in rule_transitions(self._system, number, state):
+                    if [binding.value for binding in step.bindings] in labels:
+                        return step
+        return None
+
+    def _is_dead(self, state: State, ends: Sequence[int], test: Expression, message: Value) -> bool:
+        scope = scope_of(self._system, state, layout=self._layout)
+        return bool(evaluate(test, replace(scope, bindings={"sender": ends[0], "self": ends[1], "message": message})))
+
+    def _reduced(self, state: State) -> State:
+        values = list(state)
+        for slot, ends, test in self._tests:
+            values[slot] = tuple(one for one in state[slot] if not self._is_dead(state, ends, test, one))
+        return *values, False
