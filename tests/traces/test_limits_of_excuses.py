@@ -106,7 +106,7 @@ def test_prose_of_another_file_is_doubted_if_names_do_not_show_the_replicas(outc
     logs = {
         first: dated("elected role=leader term=1"),
         "standby-1": dated("following role=follower term=1"),
-        "spare": dated("waiting attempt=1", "became leader for term 1"),
+        "spare": dated("waiting", "promoted to primary"),
     }
     assert outcome(logs) == expected
 
