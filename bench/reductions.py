@@ -1,10 +1,10 @@
 """States and wall-clock time with and without state-space reductions.
 
-    python bench/reductions.py [--limit 60] [--order | --in-vain]
+    python bench/reductions.py [--limit 60] [--order | --in-vain | --ranks]
 
 Each check runs with `--reduce none`, `auto` and `all`, from an empty cache. A check that exceeds the time limit shows
 the states reached. `--order` instead shows what partial-order reduction adds to the other reductions, and `--in-vain`
-shows the overhead of `auto` where it gains little or nothing.
+shows the overhead of `auto` where it gains little or nothing. `--ranks` does so for protocols with Lamport clocks.
 """
 
 import argparse
@@ -95,13 +95,30 @@ def print_overhead() -> None:
         print(f"| {row} | {none:.2f} | {auto:.2f} | {auto / none:.2f} |", flush=True)
 
 
+def print_cost_of_ranks() -> None:
+    """Print one row per protocol in models/lamport: states and CPU seconds on one thread."""
+    print("| protocol | `none` | seconds | `auto` | seconds |\n|---|--:|--:|--:|--:|")
+    for spec in sorted((ROOT / "bench" / "models" / "lamport").glob("*.dsc")):
+        command = [sys.executable, "-m", "dscheck", "check", str(spec), "--workers", "1", "--format", "json", "-q"]
+        cells = []
+        for reduce in ("none", "auto"):
+            cost = measured([*command, "--reduce", reduce])
+            assert cost.status == 0, cost.end()
+            cells += [f"{json.loads(cost.output)['files'][0]['checks'][0]['states']:,}", f"{cost.cpu:.1f}"]
+        print(f"| {spec.stem} | {' | '.join(cells)} |", flush=True)
+
+
 def main() -> None:
     """Print one row per check."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--limit", type=float, default=60.0, help="time limit of each search, in seconds")
     parser.add_argument("--order", action="store_true", help="show the gain of partial-order reduction")
     parser.add_argument("--in-vain", action="store_true", help="show the overhead of auto where it gains nothing")
+    parser.add_argument("--ranks", action="store_true", help="show the overhead of auto with Lamport clocks")
     arguments = parser.parse_args()
+    if arguments.ranks:
+        print_cost_of_ranks()
+        return
     if arguments.in_vain:
         print_overhead()
         return

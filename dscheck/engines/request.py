@@ -10,6 +10,7 @@ from dscheck.base.progress import Observer
 from dscheck.base.record import record
 from dscheck.engines.precedence import Precedence
 from dscheck.engines.ranking import is_ranked
+from dscheck.engines.turns import Turn
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model.layout import State
 from dscheck.model.system import System
@@ -119,6 +120,7 @@ class Request:
         recorder: likewise; None if nobody needs the state graph afterwards.
         merging: likewise. Other engines merge only equal zones, which is exact.
         confirmation: likewise.
+        turn: likewise; None unless the search takes turns with another.
     """
 
     system: System
@@ -135,6 +137,7 @@ class Request:
     recorder: GraphRecorder | None = None
     merging: ZoneMerging = ZoneMerging.EQUAL
     confirmation: Confirmation | None = None
+    turn: Turn | None = None
 
     @property
     def has_plain_store(self) -> bool:

@@ -1,17 +1,21 @@
 """The entry points of the native engine. Its results are those of `search.breadth_first`."""
 
+from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
+from typing import cast
 
 from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import guarded
 from dscheck.engines.interpreter import InterpreterStepper
+from dscheck.engines.merging import with_notes
 from dscheck.engines.native.bytecode.compiler import compile_system
 from dscheck.engines.native.guided.scheduling import Companion, search_alone
-from dscheck.engines.native.job import NAME, SearchJob
+from dscheck.engines.native.job import NAME, RunningSearch, SearchJob
 from dscheck.engines.native.library import runtime_library
 from dscheck.engines.native.queries import separate_formulas
 from dscheck.engines.native.stores import search_with_store_fallback
-from dscheck.engines.native.supervisor import Supervisor
+from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.ranking import as_stored, is_ranked
 from dscheck.engines.request import Request
 from dscheck.engines.zone_merging import ZoneMerging
@@ -29,6 +33,8 @@ def explore_natively(request: Request) -> Exploration:
         PlaceError: the disk or the cluster cannot be used.
         NotConfirmed: the reference semantics does not confirm a result.
     """
+    if suspended := _take_suspended(request):
+        return _with_guide(suspended.job, suspended.supervisor, partial(_resume, suspended))
     supervisor = Supervisor(request)
     runtime = runtime_library(supervisor.seconds_left)
     queries = queries_of(request.system)
@@ -47,11 +53,36 @@ def explore_natively(request: Request) -> Exploration:
         else:
             compiled = request.recorder.compile(request.system, queries, initial)
     job = SearchJob(request, compiled, runtime, failures)
-    if request.guide is None:
-        return _search_breadth_first(job, supervisor)
-    if request.guide.is_alone:
-        return search_alone(job, supervisor, request.guide)
-    return Companion(job, supervisor, request.guide).run(lambda: _search_breadth_first(job, supervisor))
+    return _with_guide(job, supervisor, partial(_search_breadth_first, job, supervisor))
+
+
+def _with_guide(job: SearchJob, supervisor: Supervisor, breadth_first: Callable[[], Exploration]) -> Exploration:
+    guide = job.request.guide
+    if guide is None:
+        return breadth_first()
+    if guide.is_alone:
+        return search_alone(job, supervisor, guide)
+    return Companion(job, supervisor, guide).run(breadth_first)
+
+
+def _take_suspended(request: Request) -> RunningSearch | None:
+    """Take over the search that the previous turn has suspended, unless symmetry has been refused in only one."""
+    if request.turn is None or request.turn.suspended is None:
+        return None
+    suspended = cast("RunningSearch", request.turn.suspended)
+    request.turn.suspended = None
+    if (suspended.job.request.symmetry is None) != (request.symmetry is None):
+        suspended.close()
+        return None
+    return suspended
+
+
+def _resume(suspended: RunningSearch) -> Exploration:
+    return _with_remark(suspended.prove(), suspended.checkpoints)
+
+
+def _with_remark(result: Exploration, checkpoints: Checkpoints | None) -> Exploration:
+    return with_notes(result, checkpoints.remark) if checkpoints is not None and checkpoints.remark else result
 
 
 def _search_breadth_first(job: SearchJob, supervisor: Supervisor) -> Exploration:
@@ -62,8 +93,7 @@ def _search_breadth_first(job: SearchJob, supervisor: Supervisor) -> Exploration
 
     is_hull = request.merging is ZoneMerging.HULL
     checkpoints = CheckpointFiles(request.options.checkpoint, job.compiled, request.options.store, is_hull=is_hull)
-    result = search_with_store_fallback(job, supervisor, checkpoints)
-    return replace(result, notes=(*result.notes, checkpoints.remark)) if checkpoints.remark else result
+    return _with_remark(search_with_store_fallback(job, supervisor, checkpoints), checkpoints)
 
 
 def bytecode_as_c(system: System) -> str:

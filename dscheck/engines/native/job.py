@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, cast
 
 from dscheck.base.limits import LimitReached, SearchEnd
-from dscheck.base.record import record
+from dscheck.base.record import mutable, record
 from dscheck.engines.errors import InterpreterLimit
 from dscheck.engines.native.bytecode.compiler import Compiled
 from dscheck.engines.native.ffi import Overflow, ReportStruct, SearchOptions, Store
@@ -17,7 +17,7 @@ from dscheck.engines.native.queries import native_queries
 from dscheck.engines.native.reconstruction import PartitionedFindings, ScheduleBuilder
 from dscheck.engines.native.supervisor import Checkpoints, Supervisor
 from dscheck.engines.request import MIN_PACED_LEVEL, Request
-from dscheck.engines.zone_merging import Confirmation
+from dscheck.engines.turns import Extent, TurnOver
 from dscheck.host.memory import peak_resident_bytes, resident_bytes
 from dscheck.results.verdict import Outcome, Statistics
 from dscheck.search.exploration import Exploration, PartialResults
@@ -75,10 +75,11 @@ class SearchJob:
             owner.enter_context(search)
             schedules = self.schedules(model, search)
             watch = self._cycle_watch(model, search, schedules, supervisor)
-            end = _run_search(model, search, supervisor, checkpoints, watch, self.request.confirmation)
-            model.program.lift_limit()
+            running = RunningSearch(self, model, search, supervisor, checkpoints, watch)
             if self.request.only_proves:
-                return self._result_of_proof(end, search, supervisor, watch)
+                owner.pop_all()
+                return running.prove()
+            end = running.advance()
             results = results_of(model.system, model.queries, search, schedules, self.failures)
             if watch is not None:
                 end = watch.finish(end, results)
@@ -91,7 +92,7 @@ class SearchJob:
                 owner.pop_all()
             return self.finish(result, schedules, search.report())
 
-    def _result_of_proof(
+    def result_of_proof(
         self, end: SearchEnd, search: NativeSearch, supervisor: Supervisor, watch: "CycleWatch | None"
     ) -> Exploration:
         """Return the result of a search of an abstraction. It has no runs, so it is a proof or decides nothing."""
@@ -189,33 +190,70 @@ class SearchJob:
         )
 
 
-def _run_search(
-    model: NativeModel,
-    search: NativeSearch,
-    supervisor: Supervisor,
-    checkpoints: Checkpoints | None,
-    watch: "CycleWatch | None",
-    confirmation: Confirmation | None,
-) -> SearchEnd:
-    if checkpoints is not None and checkpoints.restore_search(search):
-        supervisor.seconds_before = checkpoints.seconds_before
-    else:
-        states = list(map(model.pack, model.initial))
+@mutable
+class RunningSearch:
+    """A search in the runtime, with all that is needed to resume it."""
+
+    job: SearchJob
+    model: NativeModel
+    search: NativeSearch
+    supervisor: Supervisor
+    checkpoints: Checkpoints | None
+    watch: "CycleWatch | None"
+    _has_started: bool = False
+    _turn_due: int = 1  # states
+
+    def advance(self) -> SearchEnd:
+        """Search until the end, or raise `TurnOver`."""
+        end = None if self._has_started else self._start()
+        end = end or self.supervisor.run(self.search, self._at_pause)
+        self.model.program.lift_limit()
+        return end
+
+    def prove(self) -> Exploration:
+        """Run the search of an abstraction for one turn. It is then either suspended or freed."""
+        with ExitStack() as owner:
+            owner.enter_context(self.search)
+            try:
+                end = self.advance()
+            except TurnOver:
+                assert self.job.request.turn is not None
+                self.job.request.turn.suspended = self
+                owner.pop_all()
+                end = SearchEnd.MAX_STATES
+            return self.job.result_of_proof(end, self.search, self.supervisor, self.watch)
+
+    def close(self) -> None:
+        """Free a suspended search."""
+        self.search.close()
+
+    def _start(self) -> SearchEnd | None:
+        search = self.search
+        self._has_started = True
+        if self.job.request.turn is not None:
+            search.pause_at(self._turn_due, "turn")
+        if self.checkpoints is not None and self.checkpoints.restore_search(search):
+            self.supervisor.seconds_before = self.checkpoints.seconds_before
+            return None
+        states = list(map(self.model.pack, self.model.initial))
         # Checking the initial states may take long.
-        if end := supervisor.follow(search, lambda: search.seed(states), search.stop):
-            return end
+        return self.supervisor.follow(search, lambda: search.seed(states), search.stop)
 
-    def at_pause() -> None:
-        if checkpoints is not None:
-            checkpoints.save(model.program, search, supervisor.seconds)
-        if watch is not None:
-            watch.at_level()
-        if confirmation is not None and confirmation.is_over(
-            coverage_of(model.queries, search), search.report().states
-        ):
+    def _at_pause(self) -> None:
+        search = self.search
+        report = search.report()
+        if self.checkpoints is not None:
+            self.checkpoints.save(self.model.program, search, self.supervisor.seconds)
+        if self.watch is not None:
+            self.watch.at_level()
+        confirmation = self.job.request.confirmation
+        if confirmation is not None and confirmation.is_over(coverage_of(self.model.queries, search), report.states):
             raise LimitReached(SearchEnd.FOUND)
-
-    return supervisor.run(search, at_pause)
+        turn = self.job.request.turn
+        if turn is not None and report.states >= self._turn_due:
+            turn.at_level(Extent(report.states, report.queue, report.depth))
+            self._turn_due = report.states + report.states // 8 + 1
+            search.pause_at(self._turn_due, "turn")
 
 
 def collision_assumption(states: int) -> str:

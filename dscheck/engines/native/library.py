@@ -194,6 +194,7 @@ class NativeSearch:
         self._handle: int | None = None
         self.in_use = threading.Lock()
         self._model = model
+        self._pauses: dict[str, int] = {}
         self._c = runtime.functions
         self._handle = self._c.search_new(model.struct, queries_struct(queries), options_struct(options))
         if not self._handle:
@@ -235,9 +236,10 @@ class NativeSearch:
         self._c.search_limit_initial(self._open(), initial)
         return status
 
-    def pause_at(self, states: int) -> None:
-        """Also pause before every level at which this many states are stored."""
-        self._c.search_pause_at(self._open(), states)
+    def pause_at(self, states: int, purpose: str = "") -> None:
+        """Also pause before every level at which this many states are stored. Each purpose has its own number."""
+        self._pauses[purpose] = states
+        self._c.search_pause_at(self._open(), min(self._pauses.values()))
 
     def start(self) -> Status:
         """Start the workers."""

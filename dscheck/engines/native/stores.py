@@ -38,7 +38,8 @@ def search_with_store_fallback(job: SearchJob, supervisor: Supervisor, checkpoin
     result, is_abandoned = _ask_pacer(result, supervisor)
     # The compact store merges only equal zones. That replaces inclusion, and an exact search follows an abstract one.
     is_part_of_proof = job.request.only_proves or job.request.confirmation is not None
-    if is_abandoned or options.store in {"plain", "fingerprint"} or is_part_of_proof:
+    shares_memory = job.request.turn is not None and job.request.turn.shares_memory
+    if is_abandoned or options.store in {"plain", "fingerprint"} or is_part_of_proof or shares_memory:
         return result
     if not starts_compact and (reason := _why_not_compact(result, job.request)):
         return with_notes(result, f"the compact store was not tried, as {reason}; pass `--max-states N` to try it")

@@ -63,8 +63,10 @@ class Checkpoints(Protocol):
     Attributes:
         seconds_before: the search time of earlier processes.
         levels: the checkpoint of the compact store, if there is one.
+        remark: why an existing checkpoint was discarded, or empty.
     """
 
+    remark: str
     seconds_before: float
     levels: SavedLevels | None
 

@@ -16,6 +16,7 @@ from dscheck.base.limits import guarded
 from dscheck.base.options import Limits
 from dscheck.base.record import mutable, record
 from dscheck.engines.precedence import Precedence
+from dscheck.engines.turns import Turn
 from dscheck.engines.zone_merging import Confirmation, ZoneMerging
 from dscheck.model.layout import State, layout_of
 from dscheck.model.system import System
@@ -58,7 +59,7 @@ class SearchProblem:
         stop_at: whether a violation of the named property ends the search after its level.
         symmetric_sets: the process sets that the engine permutes.
         precedences: the moves that the engine prioritises.
-        max_states: a limit beside that of the user, or None.
+        turn: see `Request`.
         attempt: the proof that this search is part of, if any.
     """
 
@@ -68,7 +69,7 @@ class SearchProblem:
     precedences: Sequence[Precedence] = ()
     merging: ZoneMerging = ZoneMerging.EQUAL
     confirmation: Confirmation | None = None
-    max_states: int | None = None
+    turn: Turn | None = None
     attempt: ProofAttempt | None = None
 
 

@@ -25,6 +25,7 @@ from dscheck.engines.reductions.clock_reads import ClockReads
 from dscheck.engines.reductions.dead_variables import never_read_again
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.reductions.overapproximation import Overapproximation
+from dscheck.engines.reductions.race import TurnSizes
 from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.analysis.traversal import children_of, has_requirement, parts_of
 from dscheck.model.domains import List, Message, Record, Set, Stamp, Vector, clocks_in, holds_stamps
@@ -38,8 +39,7 @@ from dscheck.model.system import Obligation, Rule, System, Variable
 from dscheck.search.exploration import Exploration
 from dscheck.semantics.step import initial_states
 
-FIRST_TURN = 500_000  # states; where processes seldom communicate, exact clocks need fewer than ranks
-TURN_GROWTH = 16
+TURNS = TurnSizes(trial=50_000, first=500_000, growth=16)  # Where processes seldom communicate, exact clocks win.
 CONFIRMATION_BUDGETS = (5_000, 5_000_000)  # states, before and after the random runs
 
 
@@ -56,9 +56,9 @@ class LamportRanks:
         system = problem.system
         require_lamport_clocks(system, has_plain_store=context.walks is not None)
         ranked = context.cache.get((cls.name, system), partial(ranked_system, system), context.limits())
-        abstract = replace(problem, system=ranked, max_states=FIRST_TURN)
+        abstract = replace(problem, system=ranked)
         note = "timestamp ranks: one state stands for all whose Lamport timestamps are in the same order"
-        return cls(Overapproximation(cls.name, problem, abstract, context, TURN_GROWTH, CONFIRMATION_BUDGETS, note))
+        return cls(Overapproximation(cls.name, problem, abstract, context, TURNS, CONFIRMATION_BUDGETS, note))
 
     def apply(self) -> SearchProblem:
         """See `Reduction`."""

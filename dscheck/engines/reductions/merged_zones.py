@@ -11,11 +11,11 @@ from dscheck.engines.merging import with_notes
 from dscheck.engines.reductions.applicability import require_mergeable_zones
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
 from dscheck.engines.reductions.overapproximation import Overapproximation
+from dscheck.engines.reductions.race import TurnSizes
 from dscheck.engines.zone_merging import ZoneMerging
 from dscheck.search.exploration import Exploration
 
-FIRST_TURN = 125_000  # states
-TURN_GROWTH = 8
+TURNS = TurnSizes(first=125_000, growth=8)  # Merging shortens runs, so depths are not compared.
 CONFIRMATION_BUDGETS = (5_000, 100_000)  # states, before and after the random runs
 
 
@@ -61,9 +61,9 @@ class ConvexHull:
     def analyse(cls, problem: SearchProblem, context: ReductionContext) -> Self:
         """See `Reduction`."""
         require_mergeable_zones(problem.system, cls.name, has_plain_store=context.walks is not None)
-        abstract = replace(problem, merging=ZoneMerging.HULL, max_states=FIRST_TURN)
+        abstract = replace(problem, merging=ZoneMerging.HULL)
         note = "convex hull: one state stands for all that differ only in their times"
-        return cls(Overapproximation(cls.name, problem, abstract, context, TURN_GROWTH, CONFIRMATION_BUDGETS, note))
+        return cls(Overapproximation(cls.name, problem, abstract, context, TURNS, CONFIRMATION_BUDGETS, note))
 
     def apply(self) -> SearchProblem:
         """See `Reduction`."""

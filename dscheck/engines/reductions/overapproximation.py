@@ -11,6 +11,7 @@ from dscheck.base.diagnostics import Refused
 from dscheck.base.limits import LimitReached, SearchEnd, guarded, memory_limit
 from dscheck.engines.merging import FINISHED, merge, with_notes
 from dscheck.engines.reductions.interface import Explore, ReductionContext, SearchProblem
+from dscheck.engines.reductions.race import Race, TurnSizes, is_proof
 from dscheck.engines.zone_merging import Confirmation
 from dscheck.model.system import System
 from dscheck.results.verdict import Outcome
@@ -23,8 +24,7 @@ WALK_LENGTH = 4  # times the depth of the abstraction, whose merging shortens th
 class Overapproximation:
     """The searches of a reduction that adds runs.
 
-    The added runs may be without end where the real ones are not, so the abstract and the exact search take turns with
-    growing limits.
+    The added runs may be without end where the real ones are not, so the abstract and the exact search take turns.
 
     Attributes:
         abstract: the first turn, which any violation ends.
@@ -36,7 +36,7 @@ class Overapproximation:
         exact: SearchProblem,
         abstract: SearchProblem,
         context: ReductionContext,
-        growth: int,
+        sizes: TurnSizes,
         budgets: Sequence[int],
         note: str,
     ) -> None:
@@ -45,46 +45,30 @@ class Overapproximation:
         Args:
             name: that of the reduction.
             exact: the original problem.
-            abstract: its abstraction, whose `max_states` is the size of the first turn.
+            abstract: its abstraction.
             context: that of the reduction.
-            growth: the ratio of each turn to the one before.
+            sizes: those of the turns.
             budgets: the exact states that may be spent on vacuity, before and after the random runs.
             note: says what an abstract state stands for.
         """
         if context.limits().max_depth is not None:
             raise Refused("the depth is limited")
-        self.abstract = replace(abstract, stop_at=lambda _: True)
+        self._race = Race(exact, replace(abstract, stop_at=lambda _: True), sizes)
+        self.abstract = self._race.abstract
         self._name = name
         self._exact = exact
         self._context = context
-        self._growth = growth
         self._budgets = budgets
         self._meaning = note
 
     def lift(self, result: Exploration, explore: Explore) -> Exploration:
         """See `Reduction`."""
-        turn = self.abstract.max_states
-        assert turn is not None
-        while result.end is not SearchEnd.EXHAUSTED or result.only_abstract is None:
-            if result.end is SearchEnd.FOUND:
-                return self._after_failed_proof(explore)
-            if result.end is not SearchEnd.MAX_STATES or turn >= (self._context.limits().max_states or turn + 1):
-                return explore(self._exact)
-            exact = explore(replace(self._exact, max_states=turn))
-            if exact.end is not SearchEnd.MAX_STATES:
-                return exact
-            if exact.violations:
-                whole = explore(self._exact)
-                return whole if whole.end in FINISHED else merge(exact, whole)
-            has_merged = result.statistics.transitions != exact.statistics.transitions
-            turn *= self._growth if has_merged else self._growth**3  # Otherwise both searches do the same work.
-            result = explore(replace(self.abstract, max_states=turn))
-        return self._confirmed(result, result.only_abstract, explore)
-
-    def _after_failed_proof(self, explore: Explore) -> Exploration:
-        """Search exactly. If that decides nothing, say why the reduction has not helped."""
-        exact = explore(self._exact)
-        if exact.end in FINISHED or exact.violations:
+        abstract, exact = self._race.run(result, explore)
+        if is_proof(abstract):
+            assert abstract.only_abstract is not None
+            return self._confirmed(abstract, abstract.only_abstract, explore)
+        exact = exact or explore(self._exact)
+        if abstract.end is not SearchEnd.FOUND or exact.end in FINISHED or exact.violations:
             return exact
         return with_notes(
             exact,

@@ -61,6 +61,7 @@ class ReducedSearch:
         self._request = request
         self._context = replace(context_of(request, wanted, cache), min_permutations=min_permutations)
         self._passes: list[Exploration] = []
+        self._searches = 0  # the passes that did not resume an earlier one
         self._end: SearchEnd | None = None  # why no further pass may begin
 
     @property
@@ -124,6 +125,7 @@ class ReducedSearch:
             precedences=problem.precedences,
             merging=problem.merging,
             confirmation=problem.confirmation,
+            turn=problem.turn,
         )
         if request.only_proves or problem.confirmation:
             request = replace(request, pacer=None)
@@ -132,11 +134,13 @@ class ReducedSearch:
         if problem.symmetric_sets or problem.precedences:  # Engines read precedences only together with a symmetry.
             with guarded(request.remaining_limits()):
                 request = replace(request, symmetry=Symmetry(problem.system, problem.symmetric_sets))
-        if request.options.checkpoint is not None and self._passes:
+        if problem.turn is None or problem.turn.suspended is None:
+            self._searches += 1
+        if request.options.checkpoint is not None and self._searches > 1:
             # A resumed check asks for the same passes in the same order, so each finds its own folder again.
-            folder = request.options.checkpoint / f"search-{len(self._passes) + 1}"
+            folder = request.options.checkpoint / f"search-{self._searches}"
             request = replace(request, options=replace(request.options, checkpoint=folder))
-        result = run_search(request.limited_to(problem.max_states))
+        result = run_search(request)
         if problem.precedences:  # The omitted interleavings may reach a violation in fewer steps.
             result = replace(result, depths={})
         self._passes.append(result)

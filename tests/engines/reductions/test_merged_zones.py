@@ -89,7 +89,7 @@ def test_a_witness_is_found_beyond_the_budget(monkeypatch):
 
 
 def test_exact_zones_get_their_turn_if_the_hull_grows(monkeypatch):
-    monkeypatch.setattr(merged_zones, "FIRST_TURN", 100)
+    monkeypatch.setattr(merged_zones, "TURNS", merged_zones.TurnSizes(first=100, growth=8))
     check = checked(RUNAWAY.format("invariant low: P.phase <= 3"))
     assert check.met
     assert check.statistics.states < 100
