@@ -27,7 +27,7 @@ from dscheck.language.analysis import read_spec
 from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.run_settings import run_notes, system_of
 from dscheck.results.verdict import EXIT_MET
-from dscheck.traces.simulation import as_json_lines
+from dscheck.traces.simulation import as_json_lines, has_timestamps
 from dscheck.traces.simulation import simulate as walks
 
 _MAX_CHECKED_STEPS = 100_000  # With --judge, all states of a run stay in memory until it ends.
@@ -90,7 +90,8 @@ def simulate(
     dscheck simulate paxos.dsc --judge --check small_quorum --set F=2
 
     Simulate random runs of a spec and write them to one file as traces with vector clocks. Each run has a header
-    that names the spec, so `dscheck verify runs.jsonl` can check conformance without further options.
+    that names the spec, so `dscheck verify runs.jsonl` can check conformance without further options. If the
+    durations of the spec have units, the events have timestamps, which --durations of `verify` checks.
 
     Use --judge for models that are too large for exhaustive search. It takes runs × steps random steps and prints
     a report like `dscheck check`. If it finds no violation, the result is unknown (exit code 3).
@@ -98,7 +99,8 @@ def simulate(
     with reading(file):
         checked = read_spec(SourceFile.read(Path(file)))
     name, system = system_of(checked, check, constants)
-    for note in run_notes(checked, check or name.partition("[")[0], constants, is_checked=judge):
+    selected = check or name.partition("[")[0]
+    for note in run_notes(checked, selected, constants, is_checked=judge, has_timestamps=has_timestamps(system)):
         write_stderr(f"note: {note}")
     if judge:
         if steps > _MAX_CHECKED_STEPS:

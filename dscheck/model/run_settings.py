@@ -76,13 +76,14 @@ def crash_settings(spec: Path, check: str | None, constants: Mapping[str, str], 
 def time_notes(configuration: Configuration, *, keeps_order: bool) -> Iterator[str]:
     """Say what a trace or a test does not check about real time. A test `keeps_order` that the durations impose."""
     durations = configuration.durations
+    remedy = " --durations checks them." if durations.unit and not (keeps_order or durations.ignored) else ""
     if durations.restricts_runs and keeps_order:
         drift = " With drift, a few of them may be impossible." if durations.drift else ""
         yield f"Steps are taken in the orders that the durations allow, but no real time is measured.{drift}"
     elif durations.restricts_runs:
-        yield "Durations, drift and delays are ignored: a timeout or a delivery is accepted at any time."
+        yield f"Durations, drift and delays are ignored: a timeout or a delivery is accepted at any time.{remedy}"
     if names := [f"`{name}`" for name in durations.within if configuration.only is None or name in configuration.only]:
-        yield f"Properties with a deadline are not checked: {listed(names, _MAX_LISTED)}."
+        yield f"Properties with a deadline are not checked: {listed(names, _MAX_LISTED)}.{remedy}"
 
 
 def search_notes(plan: Plan) -> Iterator[str]:
@@ -130,14 +131,20 @@ def override_notes(checked: CheckedSpec, check: str | None, constants: Mapping[s
 
 
 def run_notes(
-    checked: CheckedSpec, check: str | None, constants: Mapping[str, str], *, is_checked: bool = False
+    checked: CheckedSpec,
+    check: str | None,
+    constants: Mapping[str, str],
+    *,
+    is_checked: bool = False,
+    has_timestamps: bool = False,
 ) -> tuple[str, ...]:
     """Say where runs have other settings than `check` and `constants` ask for. None stands for the declared ones.
 
     Unless the model checker judges the runs, which `is_checked` says, also say what else of the check they ignore.
     """
     plan = plan_or_declared(checked, check, constants)
-    ignored = () if is_checked else (*time_notes(plan.configuration, keeps_order=True), *search_notes(plan))
+    of_time = () if has_timestamps else time_notes(plan.configuration, keeps_order=True)
+    ignored = () if is_checked else (*of_time, *search_notes(plan))
     overridden = override_notes(checked, check, constants) if check else ()
     return (*instance_notes(checked, check, constants), *ignored, *overridden)
 

@@ -17,6 +17,7 @@ UNDECIDED = "undecided"
 
 PRESUMED_DOWN = "presumed_down"  # in the data of conformance, the nodes that must have crashed without an event
 STUCK = "stuck"  # a kind of rejection: every event matches, but the run cannot have ended there
+DURATIONS = "durations"  # a kind of finding of conformance, and the key of its data on time
 MISSING_FIELD = "missing field"  # a kind of unknown finding
 UNPRINTED = "unprinted_steps"  # in the data of conformance, the steps of the spec that must occur without an event
 

@@ -6,13 +6,13 @@ the first carries variables.
 
 A process fault is an event of that process, and a message or link fault is an event of the node `network`. A
 crash in mid-step has the field `torn`. Each message that a quorum handler counts is delivered in a separate,
-earlier step.
+earlier step. If the durations of the spec have units, every event has a timestamp.
 """
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from itertools import islice
+from itertools import islice, repeat
 from random import Random
 from typing import Any
 
@@ -64,6 +64,11 @@ def simulate(
 def recorded(system: System, name: str, initial: State, steps: Iterable[tuple[Actor, Transition]]) -> Trace:
     """Convert a run of a spec, which consists of consecutive transitions that do not fail, to a trace."""
     return _Recorder(system, name, initial, everything=False).trace(steps)
+
+
+def has_timestamps(system: System) -> bool:
+    """Return whether the runs of a system are written with timestamps."""
+    return bool(system.timing and system.timing.durations.unit and not system.timing.durations.offsets)
 
 
 def with_origin(system: System, trace: Trace, spec: str, check: str | None, constants: Mapping[str, str]) -> Trace:
@@ -139,6 +144,7 @@ class _Recorder:
         self._repeatable = persistent_kinds(system)
         self._messages = 0
         self._steps = 0
+        self._time: int | None = None
 
     def trace(self, steps: Iterable[tuple[Actor, Transition]], **settings: Any) -> Trace:
         """Record some steps, and return them with a header that has these further fields."""
@@ -148,8 +154,16 @@ class _Recorder:
             for slot, value in enumerate(state)
             if self._is_shown(slot)
         }
-        for actor, step in steps:
+        unit = TraceHeader().unit
+        times: Iterable[int | None] = repeat(None)
+        if state and has_timestamps(system):
+            from dscheck.traces.simulated_times import timestamps
+
+            steps = list(steps)
+            unit, times = timestamps(system, state, [step for _, step in steps])
+        for (actor, step), time in zip(steps, times, strict=False):
             assert step.successor is not None
+            self._time = time
             if system.rules[step.rule].kind not in UNOBSERVED_KINDS:
                 self._record(actor, state, step, step.successor)
             state = step.successor
@@ -157,7 +171,7 @@ class _Recorder:
         nodes += [NETWORK] if any(event.node == NETWORK for event in self._events) else []
         settings["settings"] = dict(system.settings)
         header = TraceHeader("total", nodes=tuple(nodes), spec=system.source.path, initial=initial, other=settings)
-        return Trace(self._name, "simulation", "it was simulated", header, tuple(self._events))
+        return Trace(self._name, "simulation", "it was simulated", replace(header, unit=unit), tuple(self._events))
 
     def _record(self, actor: Actor, before: State, step: Transition, after: State) -> None:
         rule = self._system.rules[step.rule]
@@ -233,7 +247,7 @@ class _Recorder:
         if event.kind == "send" and msg is not None:
             self._stamps[msg] = clock
         place = Place(self._name, len(self._events) + _FIRST_LINE)
-        self._events.append(replace(event, seq=clock[node], vector=dict(clock.counts), place=place))
+        self._events.append(replace(event, seq=clock[node], vector=dict(clock.counts), time=self._time, place=place))
 
     # Observable variables and arguments
 
@@ -284,4 +298,7 @@ class _Recorder:
             if binding.name == "place" and observed.note.kind in {"lost", "duplicated"}:
                 return int(binding.value)
         ends = ends_of(observed)
-        return [content for content, _ in self._in_flight[ends]].index(self._channels[ends].content(observed.message))
+        wanted = self._channels[ends].content(observed.message)
+        # With a delay, equal messages differ in their age, and a fault chooses one of them.
+        copy = next((binding.value for binding in step.bindings if binding.name.startswith("copy ")), 0)
+        return [at for at, (content, _) in enumerate(self._in_flight[ends]) if content == wanted][int(copy)]

@@ -16,6 +16,7 @@ from functools import partial
 from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.host.interpreter import gc_paused
+from dscheck.language.rules.templates import Template
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, System
 from dscheck.semantics.step import initial_states
@@ -44,7 +45,7 @@ from dscheck.traces.conformance.explanation import NAME, rejected
 from dscheck.traces.conformance.free_clocks import FreeClockSteps, recorded_timestamps
 from dscheck.traces.conformance.grouping import GroupedSteps, group_steps
 from dscheck.traces.conformance.independence import shared_variables
-from dscheck.traces.conformance.moves import NO_HABITS, Habits, Moves
+from dscheck.traces.conformance.moves import NO_HABITS, Habits, Moves, UnseenSteps
 from dscheck.traces.conformance.name_matching import (
     UnknownName,
     argument_names,
@@ -58,6 +59,7 @@ from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
 from dscheck.traces.conformance.step_matcher import NO_MULTICASTS, StepMatcher
 from dscheck.traces.conformance.steps import Steps, channels_of, messages_between
+from dscheck.traces.conformance.timed.settings import TimeSettings
 from dscheck.traces.conformance.validation import Validation
 from dscheck.traces.event_descriptions import listed_values
 from dscheck.traces.events.arrays import np
@@ -65,6 +67,7 @@ from dscheck.traces.events.event import ENTRY, EVERYWHERE, NETWORK, Event, Fact,
 from dscheck.traces.events.packed_events import sequence_numbers
 from dscheck.traces.events.recorded_values import text_of
 from dscheck.traces.finding import (
+    DURATIONS,
     STUCK,
     UNPRINTED,
     TraceFinding,
@@ -110,6 +113,7 @@ class _Problem:
     habits: Habits
     ignored: Collection[str]
     ending: Ending | None
+    time: TimeSettings | None
 
     @property
     def is_finished(self) -> bool:
@@ -133,6 +137,7 @@ def conforms(
     unapplied: Sequence[str] = (),
     habits: Habits = NO_HABITS,
     ending: Ending | None = None,
+    time: TimeSettings | None = None,
 ) -> TraceFinding:
     """Validate a trace against a spec.
 
@@ -150,6 +155,7 @@ def conforms(
         unapplied: descriptions of the settings that the trace asks for and `system` lacks, for the note.
         habits: the ways in which a program's log may depart from the steps of the spec.
         ending: how to examine the end of the run; None to skip that.
+        time: how to compare the timestamps with the durations, for a system that notes them; None to ignore time.
     """
     classes = EventClasses(trace.events, _names_of_values(system))
     distinct = {
@@ -169,7 +175,7 @@ def conforms(
         steps = FreeClockSteps(steps.system)
     problem = _Problem(
         trace, steps, nodes or {}, words or {}, hidden, sends_only, invariants,
-        effort, classes, chosen, list(distinct.values()), habits, ignored, ending,
+        effort, classes, chosen, list(distinct.values()), habits, ignored, ending, time,
     )  # fmt: skip
     unread = [*unapplied, *unread_fields(classes, system, ignored, is_declared=Fact.DECLARED in trace.edges.facts)]
     try:
@@ -287,7 +293,7 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
     hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
     if problem.sends_only:
         hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
-    if problem.habits.interleaves_sends:
+    if problem.habits.interleaves_sends and problem.time is None:
         hidden -= _needless_discards(system)
     if isinstance(problem.steps, FreeClockSteps):
         problem.steps.use_numbers(recorded_timestamps(system, problem.distinct), matcher.names.actors)
@@ -385,9 +391,13 @@ def _validate_steps(
         reason = f"no run of {system.protocol} starts with the header's initial values: {shown}"
         return replace(rejected("initial", reason), counts=counts)
     properties = Properties(system if problem.invariants else replace(system, properties=()))
-    moves = Moves(problem.steps, matcher, hidden, grouped, sends_only=problem.sends_only, habits=problem.habits)
+    if unseen := _forced_by_time(problem, matcher, grouped, hidden):
+        hidden |= unseen.rules
+    moves = Moves(
+        problem.steps, matcher, hidden, grouped, sends_only=problem.sends_only, habits=problem.habits, unseen=unseen
+    )
     end_check = _end_check(problem, grouped, moves, properties, initial)
-    finding = Validation(trace, grouped, moves, properties, initial, problem.effort, end_check).run()
+    finding = Validation(trace, grouped, moves, properties, initial, problem.effort, end_check).run(problem.time)
     finding = replace(finding, counts={**counts, **finding.counts})
     if finding.outcome is TraceOutcome.REJECTED and grouped.detached:
         place = grouped.events[grouped.detached[0]].place
@@ -404,16 +414,40 @@ def _validate_steps(
         remedy = "Record `action`, `kind` or `vars`, or supply them with --mapping."
         return doubted(finding, "nothing checked", Doubt(Cause.VACUOUS, cause, remedy))
     compared += [counted(properties.count, "property", "properties")] if properties.count else []
+    compared += [f"the durations within {finding.data[DURATIONS]['slack']}"] if problem.time else []
     compared += ["the end"] if finding.data.get(FINAL) else []
     data = {**finding.data, "compared": coverage}
     if others := other_fields(problem.classes):
         data["other_fields"] = others
+    if unseen:  # A timeout that is recorded by its send is not listed.
+        hidden -= unseen.rules & {at for step in grouped.steps.values() for at in step.rules if step.is_lone_send}
     gaps = uncovered(system, grouped, hidden, moves.deliveries.assumed, coverage["blank"])
     assumptions = [Assumption(AssumptionKind.COMPLETENESS, text) for text in gaps]
     assumptions += limitations(*_unchecked(system))
     tested = f"{counted(len(grouped.steps), 'step')} of {system.protocol}: {', '.join(compared)}"
     of_search = (one for one in finding.assumptions if isinstance(one, Assumption))
     return accepted(NAME, tested, *of_search, *assumptions, counts=finding.counts, data=data)
+
+
+def _recordable(
+    problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, declarations: Sequence[Template]
+) -> Recordable:
+    recordable = Recordable(matcher, grouped.steps.values(), declarations, problem.words, problem.ignored)
+    if problem.sends_only:
+        recordable.skip_deliveries()
+    return recordable
+
+
+def _forced_by_time(
+    problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, hidden: frozenset[int]
+) -> UnseenSteps | None:
+    """Return the timeouts and handlers that no declaration can record. Time forces them, so they must be hidden."""
+    if problem.time is None:
+        return None
+    recordable = _recordable(problem, matcher, grouped, problem.time.declarations)
+    rules = matcher.system.rules
+    forced = (at for at in recordable.unrecorded_rules() if rules[at].kind != "action" and not rules[at].is_fault)
+    return UnseenSteps(frozenset(forced) - hidden, recordable.leaves_event)
 
 
 def _end_check(
@@ -425,9 +459,7 @@ def _end_check(
         return None
     if not ending.is_finished and len(grouped.steps) > MAX_NOTE_STEPS:
         return None
-    recordable = Recordable(moves.matcher, grouped.steps.values(), ending.declarations, problem.words, problem.ignored)
-    if problem.sends_only:
-        recordable.skip_deliveries()
+    recordable = _recordable(problem, moves.matcher, grouped, ending.declarations)
     settling = partial(Settling, moves, final, recordable, properties)
     return EndCheck(grouped, initial, settling, is_finished=ending.is_finished)
 

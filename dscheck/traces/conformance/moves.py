@@ -6,7 +6,7 @@ compared with the spec only the first time.
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
-from functools import lru_cache
+from functools import lru_cache, partial
 
 from dscheck.base.record import record
 from dscheck.model.layout import State
@@ -56,6 +56,14 @@ class Habits:
 NO_HABITS = Habits()
 
 
+@record
+class UnseenSteps:
+    """Rules that no event can name. They are hidden unless a transition from a state `leaves_event` by its effects."""
+
+    rules: frozenset[int]
+    leaves_event: Callable[[Actor, State, Transition], bool]
+
+
 class Configuration:
     """A state of the spec with the sent messages that no event has matched yet. Equal ones are the same object.
 
@@ -82,6 +90,7 @@ class Moves:
     Args:
         hidden: the indices of the rules that may fire without an event.
         sends_only: whether a send event may come any time after the step that sent the message.
+        unseen: those of the hidden rules that need an event for some of their transitions.
     """
 
     def __init__(
@@ -93,6 +102,7 @@ class Moves:
         *,
         sends_only: bool,
         habits: Habits = NO_HABITS,
+        unseen: UnseenSteps | None = None,
     ) -> None:
         self.habits = habits
         self.pending = PendingSends(steps.system, grouped.steps) if habits.interleaves_sends else None
@@ -105,6 +115,7 @@ class Moves:
         self.steps = steps
         self.matcher = matcher
         self.hidden = hidden
+        self._unseen = unseen
         self.tags = MessageTags(steps.system, flags_ids=grouped.links.has_unsent)
         rules = steps.system.rules
         self._hides_recoveries = any(rules[at].kind == "recover" and not rules[at].torn for at in hidden)
@@ -113,7 +124,7 @@ class Moves:
         self.deliveries = RecordedDeliveries(steps, grouped.steps.values(), hidden)
         self._configurations: dict[Hashable, Configuration] = {}
         self._matches: dict[Hashable, tuple[Move, ...]] = {}
-        self._hidden_in = lru_cache(_MAX_CACHED_STATES)(self._hidden_transitions)
+        self._hidden_in = lru_cache(_MAX_CACHED_STATES)(partial(self.hidden_transitions, rules=hidden))
         self._parameters: dict[tuple[int, int], Choices] = {}  # by step and rule
 
     def configuration(
@@ -464,12 +475,13 @@ class Moves:
                 yield from self.hidden_moves(source, actor, step)
 
     def crashed_successors(
-        self, source: Configuration, upcoming: Mapping[Actor, RecordedStep], allows: StepFilter | None = None
+        self, source: Configuration, upcoming: Mapping[Actor, RecordedStep | None], allows: StepFilter | None = None
     ) -> Iterator[Move]:
         """Yield the moves that crash a process whose `upcoming` step is a recovery, or missing."""
         for actor in self.steps.actors:
             if actor in upcoming:
-                may_crash = fault_of(self.steps.system, upcoming[actor]) == "recover"
+                following = upcoming[actor]
+                may_crash = following is not None and fault_of(self.steps.system, following) == "recover"
             else:
                 may_crash = self.ends_are_crashes
             if not may_crash:
@@ -504,8 +516,16 @@ class Moves:
         for after in self.tags.after_step(tags, source.state, step, None, marks=False):
             yield self.configuration(step.successor, unrecorded, after, source.votes)
 
-    def _hidden_transitions(self, state: State) -> list[tuple[Actor, Transition]]:
-        return [(actor, step) for actor in self.steps.actors for step in self.steps.of(actor, state, self.hidden)]
+    def hidden_transitions(self, state: State, rules: frozenset[int]) -> list[tuple[Actor, Transition]]:
+        """Return the enabled transitions of some hidden rules that need no event."""
+        enabled = ((actor, step) for actor in self.steps.actors for step in self.steps.of(actor, state, rules))
+        return [(actor, step) for actor, step in enabled if self.is_hidden(actor, state, step)]
+
+    def is_hidden(self, actor: Actor, state: State, step: Transition) -> bool:
+        """Return whether a transition may happen without an event."""
+        if self._unseen is not None and step.rule in self._unseen.rules:
+            return not self._unseen.leaves_event(actor, state, step)
+        return step.rule in self.hidden
 
 
 def delivery_of(item: RecordedStep) -> Link | None:

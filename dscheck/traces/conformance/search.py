@@ -27,6 +27,7 @@ from dscheck.traces.conformance.step_order import Cut, StepOrder
 from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.long_runs import report_progress
 
+TOO_MANY = "too many"  # a kind of unknown finding
 _STATES_BETWEEN_REPORTS = 10_000
 _STATES_BETWEEN_COLLECTIONS = 100_000
 

@@ -5,6 +5,7 @@ must hold for all interleavings, and is confirmed by a search with partial-order
 """
 
 from dataclasses import replace
+from functools import partial
 
 from dscheck.base.wording import counted
 from dscheck.model.domains import Bool, Domain, Enum, Id, Int, Set, Stamp
@@ -38,22 +39,30 @@ from dscheck.traces.conformance.independence import Independence, detects_crashe
 from dscheck.traces.conformance.moves import Moves
 from dscheck.traces.conformance.pending_sends import announced_steps, overtaken_actions
 from dscheck.traces.conformance.properties import Properties
-from dscheck.traces.conformance.search import ConformanceSearch, Explanation, SearchLimitExceeded, SearchResult
+from dscheck.traces.conformance.search import (
+    TOO_MANY,
+    ConformanceSearch,
+    Explanation,
+    SearchLimitExceeded,
+    SearchResult,
+)
 from dscheck.traces.conformance.step_order import StepOrder, all_interleavings, one_interleaving
+from dscheck.traces.conformance.timed.settings import TimeSettings
 from dscheck.traces.event_descriptions import witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.finding import (
+    DURATIONS,
     PRESUMED_DOWN,
     UNPRINTED,
     TraceFinding,
     TraceOutcome,
     accepted,
+    doubted,
     unconfirmed,
     unknown,
 )
 
-TOO_MANY = "too many"
 _RECORD_MORE = "Record more variables, events or message ids."
 
 
@@ -99,9 +108,9 @@ class Validation:
             return False
         return not are_faults_dated(self._trace, system, steps, self._independence.accessing(up_flags))
 
-    def run(self) -> TraceFinding:
+    def run(self, time: TimeSettings | None = None) -> TraceFinding:
         """Return the verdict. If it depends on whether clocks without a declared skew agree, it is unknown."""
-        finding = self._by_searches()
+        finding = self._by_searches() if time is None else self._with_time(time)
         if finding.outcome is not TraceOutcome.ACCEPTED:
             return finding
         if self._moves.tags.is_fifo and (overtaking := self._overtaking()):
@@ -109,6 +118,32 @@ class Validation:
         if self._end_check is None or self._matched is None:
             return finding
         return self._end_check.reviewed(finding, self._matched, self._by_searches)
+
+    def _with_time(self, time: TimeSettings) -> TraceFinding:
+        """Search all interleavings for a timed execution. Time relates all steps, so there is no reduction."""
+        from dscheck.traces.conformance.timed.check import validate_with_time
+        from dscheck.traces.conformance.timed.search import TimedSearch
+        from dscheck.traces.conformance.timed.timestamps import doubt_about_timestamps
+
+        if doubt := doubt_about_timestamps(self._trace, self._grouped, time):
+            untimed = self._by_searches()
+            return doubted(untimed, DURATIONS, doubt) if untimed.outcome is TraceOutcome.ACCEPTED else untimed
+        order = known_order(self._trace)
+        if isinstance(order, NoOrder) or self._contradiction(order):
+            return self._in_order(order)
+        try:
+            search = self._search_in(all_interleavings(self._grouped, with_early_sends(self._trace, order)))
+        except TableTooLarge as error:
+            return unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, f"{error}.", "Verify a part of the trace."))
+        finding = validate_with_time(
+            TimedSearch(self._trace, self._grouped, search, time),
+            self._initial,
+            self._limit,
+            self._end_check.required if self._end_check else None,
+            of_match=partial(self._finding_of, search),
+            without_time=self._by_searches,
+        )
+        return finding if "by_timestamps" in finding.data else _with_basis(finding, by_timestamps=True)
 
     def _overtaking(self) -> TraceFinding | None:
         """Return a rejection if a validated message overtakes another.
@@ -230,19 +265,27 @@ class Validation:
     def _of_end(self) -> frozenset[str]:
         return self._end_check.watched if self._end_check else frozenset()
 
-    def _search(self, order: StepOrder) -> TraceFinding:
+    def _search_in(self, order: StepOrder) -> ConformanceSearch:
         search = ConformanceSearch(self._moves, order, self._properties, self._overtaken, self._crash_sensitive)
+        if self._end_check is None:
+            return search
+        return self._end_check.with_goal(search, are_crashes_dated=self._are_crashes_settled)
+
+    def _search(self, order: StepOrder) -> TraceFinding:
+        search = self._search_in(order)
         end_check = self._end_check
-        if end_check is not None:
-            search = end_check.with_goal(search, are_crashes_dated=self._are_crashes_settled)
         try:
             found = search.run(self._initial, self._limit)
         except SearchLimitExceeded as limit:
             problem = f"The search explored more than {limit} candidate executions without a result."
             undecided = unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, problem, _RECORD_MORE))
             return end_check.after_stop(undecided) if end_check else undecided
+        return self._finding_of(search, found)
+
+    def _finding_of(self, search: ConformanceSearch, found: SearchResult) -> TraceFinding:
+        end_check = self._end_check
         self._matched = found.furthest[0]
-        if found.steps < order.length:
+        if found.steps < search.length:
             finding = explain_rejection(self._trace, search, found)
         elif end_check and found.misses_goal:
             finding = violation_finding(self._trace, search, found) or end_check.rejection()

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from dscheck.traces.declared.node_names import nodes_by_number
 from dscheck.traces.declared.translation import ORIGIN
 from dscheck.traces.durations import NANOSECONDS
-from dscheck.traces.events.event import Event, Fact, Place, TimeBase, Trace
+from dscheck.traces.events.event import Event, Fact, LastLines, Place, TimeBase, Trace
 from dscheck.traces.formats.timestamps import SECOND, TimeDefaults
 from dscheck.traces.input_files import group_rotations, restart_number
 from dscheck.traces.reading.node_logs import time_of_line
@@ -71,6 +71,12 @@ class NodeOutput:
     def names(self) -> list[str]:
         """Return the nodes with lines, and the names in or of the lines that belong to no node with events."""
         return list(self._by_node)
+
+    def last_lines(self) -> LastLines:
+        """Return the last line with a timestamp of each node."""
+        unit = NANOSECONDS[self._trace.header.unit]
+        lines = ((node, line) for node in self.names() for line in self.lines_of(node))
+        return {node: (line.time * unit, line.place) for node, line in lines if line.time is not None}
 
     def lines_of(self, node: str) -> list[Line]:
         """Return the lines of a node, oldest first."""

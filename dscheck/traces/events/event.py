@@ -248,6 +248,9 @@ class Naming:
     begins_unnamed: bool
 
 
+LastLines = Mapping[str, tuple[int, Place]]  # by node, the time in nanoseconds and the place of its last line
+
+
 @record
 class NodeLog:
     """What the service log of one node shows besides its events.

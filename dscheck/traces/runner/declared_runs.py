@@ -30,7 +30,7 @@ from dscheck.traces.declared.silences import unless_leader_was_killed, unless_no
 from dscheck.traces.declared.survivors import unless_node_survives
 from dscheck.traces.declared.translation import ORIGIN, Translator
 from dscheck.traces.declared.views import DeclaredRun
-from dscheck.traces.events.event import Event, Place, Trace, TraceHeader
+from dscheck.traces.events.event import Event, LastLines, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
@@ -47,7 +47,7 @@ class Declarations:
     """The declared events of one verification.
 
     Args:
-        verify_checks: runs the built-in checks and conformance on a trace, given its file.
+        verify_checks: runs the built-in checks and conformance on a trace, given its file and last lines.
         verify_rules: likewise checks the rules.
         limited: enforces the limits on time and memory.
     """
@@ -56,7 +56,7 @@ class Declarations:
         self,
         run: RuleRun,
         options: VerifyOptions,
-        verify_checks: Verifier,
+        verify_checks: Callable[[Trace, str, LastLines], TraceResult],
         verify_rules: Verifier,
         limited: Callable[[], AbstractContextManager[None]],
     ) -> None:
@@ -82,11 +82,13 @@ class Declarations:
             of_rules = with_timely_sends(run.for_rules()) if self._rules.rules else None
             remarks = [*self._remarks(run, trace, file), *order_between_files(checked)]
         doubts = [remark for remark in remarks if isinstance(remark, Doubt)]
-        result = self._verify_checks(checked, file)
         times = with_mapped_settings(self._options.reading).times
         output = NodeOutput(
             run.translated, trace.files or (file,), partial(self._reader.printed_lines, trace.name), times
         )
+        with self._limited():
+            last_lines = output.last_lines() if self._options.check_durations else {}
+        result = self._verify_checks(checked, file, last_lines)
         findings = [self._reviewed(finding, run, checked, result, output) for finding in result.findings]
         notes = [*(remark for remark in remarks if not isinstance(remark, Doubt)), *result.notes]
         if of_rules is not None:

@@ -20,10 +20,10 @@ from dscheck.traces.conformance.endings.ending import FINAL
 from dscheck.traces.conformance.event_classes import EventClasses
 from dscheck.traces.conformance.free_clocks import lamport_clocks, recorded_timestamps, timestamp_names
 from dscheck.traces.conformance.moves import NO_HABITS, Habits
-from dscheck.traces.conformance.validation import TOO_MANY
+from dscheck.traces.conformance.search import TOO_MANY
 from dscheck.traces.events.event import EVERYWHERE, Fact, Trace
 from dscheck.traces.events.packed_events import nodes_in
-from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, assuming
+from dscheck.traces.finding import DURATIONS, STUCK, TraceFinding, TraceOutcome, assuming
 
 PROGRAM_CHECK = "real_programs"
 _BRIEF_EFFORT = 2_000  # enough for a trace that matches with little backtracking
@@ -85,6 +85,7 @@ def validate_with_habits(
     if exact.outcome is TraceOutcome.ACCEPTED:
         return exact
     refuses_send = "event" in exact.data and trace.events[exact.data["event"]].kind == "send"
+    refuses_send |= exact.kind == DURATIONS  # A late send may have been taken for another timeout.
     if not (as_program or (refuses_send and is_sequential) or _records_timestamps(trace, system)):
         return exact
     lenient = _with_any_clocks(trace, system, attempt, habits, as_program=as_program)

@@ -22,6 +22,7 @@ from dscheck.language.rules.event_fields import INVALID_FIELD
 from dscheck.language.rules.templates import Template
 from dscheck.model.plans import plans_of
 from dscheck.model.run_settings import instance_notes, overridden_settings, plan_or_declared, search_notes, time_notes
+from dscheck.model.settings import Configuration
 from dscheck.model.system import System
 from dscheck.model.untimed import lower_without_time
 from dscheck.search.stepper import StepperFactory
@@ -33,7 +34,8 @@ from dscheck.traces.conformance.endings.verdicts import validate_finished
 from dscheck.traces.conformance.moves import Habits
 from dscheck.traces.conformance.name_matching import rules_named
 from dscheck.traces.conformance.steps import Steps
-from dscheck.traces.events.event import Trace
+from dscheck.traces.conformance.timed.settings import require_durations, time_settings
+from dscheck.traces.events.event import LastLines, Trace
 from dscheck.traces.events.history import FAULT_INJECTOR
 from dscheck.traces.events.packed_events import column_of, kinds_of, packed
 from dscheck.traces.finding import STUCK, TraceFinding, TraceOutcome, doubted
@@ -71,23 +73,27 @@ class TraceSpecs:
         self._declarations = declarations
         self._specs: dict[str, CheckedSpec] = {}
         self._steps: dict[tuple[Any, ...], Steps] = {}
+        self._origins: dict[Steps, tuple[CheckedSpec, Configuration]] = {}
         self._objects: dict[tuple[Any, ...], SpecObjects] = {}
         if options.spec is not None:
             self._lowered(self._read(options.spec), options.spec_check, options.constants)
         if options.model is not None and names_a_spec(options.model):
             self._objects_of(options.model, self._read(options.model), options.spec_check, options.constants)
 
-    def check_conformance(self, trace: Trace, file: str, *, notes_end: bool = True) -> TraceFinding:
+    def check_conformance(
+        self, trace: Trace, file: str, *, notes_end: bool = True, last_lines: LastLines | None = None
+    ) -> TraceFinding:
         """Check that a trace is a behaviour of its spec. A path in its header is resolved relative to `file`.
 
         Args:
             notes_end: say so if `--finished` would reject an accepted trace.
+            last_lines: for `--durations`, the last line of each node, if the log has more than its events.
 
         Raises:
             SpecError: the spec or a setting is invalid.
             OSError: the spec cannot be read.
         """
-        validate = partial(self._conformance, trace, file)
+        validate = partial(self._conformance, trace, file, last_lines or {})
         if self._options.finished:
             return validate_finished(
                 trace,
@@ -102,7 +108,7 @@ class TraceSpecs:
     def _path_of(self, trace: Trace, file: str) -> str:
         return self._options.spec or resolve_spec_path(file, trace.header.spec or "")
 
-    def _conformance(self, trace: Trace, file: str, ending: Ending | None) -> TraceFinding:
+    def _conformance(self, trace: Trace, file: str, last_lines: LastLines, ending: Ending | None) -> TraceFinding:
         options = self._options
         path = self._path_of(trace, file)
         steps = self._steps_of(path, trace, file)
@@ -135,7 +141,10 @@ class TraceSpecs:
 
         def attempt(raised: Mapping[str, int], habits: Habits, effort: int, *, as_program: bool) -> TraceFinding:
             own = self._steps_of(path, trace, file, keeps_pauses=keeps_pauses, raised=raised, as_program=as_program)
-            finding = validate(own.system, steps=own, habits=habits, effort=effort)
+            time = None
+            if options.check_durations:
+                time = time_settings(*self._origins[own], trace, options, self._declarations, last_lines)
+            finding = validate(own.system, steps=own, habits=habits, effort=effort, time=time)
             if not as_program or finding.outcome is not TraceOutcome.ACCEPTED:
                 return finding
             return with_program_note(finding, steps.system, own.system)
@@ -213,7 +222,8 @@ class TraceSpecs:
         try:
             settings = self._settings(path, trace, file, as_model=as_model)
             plan = plan_or_declared(*settings)
-            of_time = time_notes(plan.configuration, keeps_order=False)
+            is_timed = self._options.check_durations and not as_model
+            of_time = () if is_timed else time_notes(plan.configuration, keeps_order=False)
             of_model = self._model_notes(path, trace, file) if as_model else ()
             return (*of_model, *instance_notes(*settings), *of_time, *search_notes(plan))
         except (OSError, SpecError):
@@ -277,6 +287,7 @@ class TraceSpecs:
         key = (path, name, as_program, keeps_pauses, bool(raised), *sorted(constants.items()))
         if key not in self._steps:  # Traces with equal settings share compiled code.
             self._steps[key] = Steps(self._lowered(checked, name, constants, keeps_pauses=keeps_pauses))
+            self._origins[self._steps[key]] = checked, plan_or_declared(checked, name, constants).configuration
         return self._steps[key]
 
     def _overrides_header(self, trace: Trace, file: str) -> bool:
@@ -307,7 +318,7 @@ class TraceSpecs:
         key = (path, name, *sorted(constants.items()))
         if key not in self._objects:
             try:
-                self._objects[key] = SpecObjects(self._lowered(checked, name, constants), STEPPER)
+                self._objects[key] = SpecObjects(self._lowered(checked, name, constants, as_model=True), STEPPER)
             except NotAnObject as error:
                 message = f"this spec cannot be the model of a history: {error}"
                 advice = "a model is a single process with one action for each operation"
@@ -315,12 +326,20 @@ class TraceSpecs:
         return self._objects[key]
 
     def _lowered(
-        self, checked: CheckedSpec, name: str | None, constants: Mapping[str, str], *, keeps_pauses: bool = False
+        self,
+        checked: CheckedSpec,
+        name: str | None,
+        constants: Mapping[str, str],
+        *,
+        keeps_pauses: bool = False,
+        as_model: bool = False,
     ) -> System:
         configuration = plan_or_declared(checked, name, constants).configuration
         if self._options.finished:  # `deadlock = false` would omit `final`.
             configuration = replace(configuration, deadlock=True)
-        return lower_without_time(checked, configuration, keeps_pauses=keeps_pauses)
+        if notes_time := self._options.check_durations and not as_model:
+            require_durations(checked, configuration)
+        return lower_without_time(checked, configuration, keeps_pauses=keeps_pauses, notes_time=notes_time)
 
 
 def _records_pauses(trace: Trace, system: System, words: Mapping[str, str], ignored: Collection[str]) -> bool:

@@ -34,7 +34,7 @@ from dscheck.traces.checks.option_usage import checks_implied_by_options, unused
 from dscheck.traces.checks.windows.histories import check_collected
 from dscheck.traces.declared.crashes import with_crash_effects
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Fact, Place, Trace
+from dscheck.traces.events.event import Fact, LastLines, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_value, header_with_field, resolve_spec_path
@@ -55,7 +55,7 @@ from dscheck.traces.runner.preparation import with_clock_options, with_promoted_
 from dscheck.traces.runner.python_models import with_python_model
 from dscheck.traces.runner.stacks import result_of_stack
 from dscheck.traces.runner.two_times import confirmed_by_logger, may_have_logical_times
-from dscheck.traces.runner.unexamined_ends import unless_end_is_unexamined
+from dscheck.traces.runner.unexamined_options import unless_end_is_unexamined, unless_time_is_unexamined
 from dscheck.traces.runner.validation import misspelled_key_findings, require_valid_header, require_valid_options
 from dscheck.traces.runs import Part
 from dscheck.traces.runs.grouping import (
@@ -121,6 +121,8 @@ def verify(sources: Iterable[str | Trace], options: VerifyOptions, *, observer: 
         report = _Verification(options, observer).run(expanded)
     if options.finished:
         report = replace(report, traces=tuple(map(unless_end_is_unexamined, report.traces)))
+    if options.check_durations:
+        report = replace(report, traces=tuple(map(unless_time_is_unexamined, report.traces)))
     if not expanded:
         report = replace(
             report,
@@ -460,7 +462,7 @@ class _Verification:
             trace = replace(trace, header=replace(trace.header, gaps=True))
         return replace(self._verify_run(trace, file), seconds=perf_counter() - start_time)
 
-    def _verify_checks(self, trace: Trace, file: str) -> TraceResult:
+    def _verify_checks(self, trace: Trace, file: str, last_lines: LastLines | None = None) -> TraceResult:
         options = self._options
         spec = self._spec_of(trace, file)
         if replicated_log.CHECK in options.checks:
@@ -496,7 +498,7 @@ class _Verification:
         required = (*options.checks, *checks_implied_by_options(trace, options))
         if self._checks_conformance and spec not in (None, model):
             required = (*required, CONFORMANCE)
-        findings = require_evidence(trace, tuple(self._findings(trace, lines, file, spec, model)), required)
+        findings = require_evidence(trace, tuple(self._findings(trace, lines, file, spec, model, last_lines)), required)
         findings += misspelled_key_findings(trace, file)
         notes += untested_notes(trace, findings)
         result = replace(_result(trace, file, findings), asked=required, notes=(*trace.notes, *notes))
@@ -524,7 +526,7 @@ class _Verification:
         return resolve_spec_path(file, declared) if declared is not None and names_a_spec(declared) else None
 
     def _findings(
-        self, trace: Trace, lines: Trace, file: str, spec: str | None, model: str | None
+        self, trace: Trace, lines: Trace, file: str, spec: str | None, model: str | None, last_lines: LastLines | None
     ) -> Iterator[TraceFinding]:
         options, is_own = self._options, model is not None or self._options.object is not None
         for check in checks_for(trace, options, has_spec=model is not None or spec is not None):
@@ -545,7 +547,8 @@ class _Verification:
             reason = "the spec is the sequential specification of this history, and linearizability checks it"
             yield TraceFinding(CONFORMANCE, TraceOutcome.NOT_ASKED, reason)
         else:
-            run = partial(unless_logged_late, lines, partial(self._loaded_specs().check_conformance, file=file))
+            validate = partial(self._loaded_specs().check_conformance, file=file, last_lines=last_lines)
+            run = partial(unless_logged_late, lines, validate)
             yield self._supervised(trace, CONFORMANCE, partial(self._using_spec, CONFORMANCE, spec, run))
 
     def _run_and_blame(self, check: TraceCheck, trace: Trace, file: str, model: str | None) -> TraceFinding:

@@ -51,6 +51,11 @@ class EndCheck:
         self._is_proved: bool | None = None
 
     @property
+    def required(self) -> Settling | None:
+        """What decides the end, if the verdict depends on it."""
+        return self._settling if self._is_finished else None
+
+    @property
     def watched(self) -> frozenset[str]:
         """The variables whose accesses the searches must try in all orders."""
         return self._settling.ghosts if self._has_goal else frozenset()

@@ -9,9 +9,12 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from dscheck.language.rules.event_fields import DeclaredField
 from dscheck.language.rules.templates import Template
+from dscheck.model.layout import State
 from dscheck.model.system import Rule
+from dscheck.model.values import as_json
+from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.candidates import kinds_sent
-from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep, SentMessage
+from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep, SentMessage, ends_of
 from dscheck.traces.conformance.name_matching import messages_named, rules_named
 from dscheck.traces.conformance.step_matcher import StepMatcher
 from dscheck.traces.conformance.steps import Actor
@@ -51,6 +54,8 @@ class Recordable:
         self.declared: _Traffic = {"send": set(), "recv": set()}
         self.recorded: _Traffic = {"send": set(), "recv": set()}
         self.observed: defaultdict[Actor, set[int]] = defaultdict(set)
+        self._announced: defaultdict[Actor, list[tuple[int, DeclaredField]]] = defaultdict(list)
+        self._logging: set[str] = set()  # the process sets that have events
         declared = [{field.key: field for field in template.fields} for template in declarations]
         for fields in declared:
             self._declare(fields)
@@ -85,7 +90,23 @@ class Recordable:
         at_receiver = (sent.receiver[0], kind) in self.declared["recv"]
         return sent.sender != sent.receiver and (at_sender or at_receiver)
 
+    def leaves_event(self, actor: Actor, before: State, step: Transition) -> bool:
+        """Return whether the process of a transition would print one of its sends, or a value that it assigns."""
+        if actor is None or actor[0] not in self._logging or (after := step.successor) is None:
+            return False
+        sends = (note for note in step.notes if note.note.kind == "sent" and ends_of(note)[1] != actor)
+        if any((actor[0], note.message[0]) in self.declared["send"] for note in sends):
+            return True
+        changed = ((slot, field) for slot, field in self._announced[actor] if before[slot] != after[slot])
+        return any(field.holes or field.parts[0].lower() == self._text(slot, after) for slot, field in changed)
+
+    def _text(self, slot: int, state: State) -> str:
+        domain = self._matcher.layout.slots[slot][0].domain
+        return str(as_json(state[slot], domain, self._system.singletons)).lower()
+
     def _record(self, step: RecordedStep) -> None:
+        if step.actor:
+            self._logging.add(step.actor[0])
         for event in (step.first, *step.sends):
             if event.message and step.actor:
                 self.recorded[event.event.kind].update((step.actor[0], kind) for kind in self._kinds_of(event))
@@ -103,7 +124,7 @@ class Recordable:
         if action := fields.get("action"):
             self._named_rules.update(at for at in self._rules(action) if self._system.rules[at].process in processes)
         if "observes" in fields or not (action or directions):
-            self._observe([key.removeprefix("vars.") for key in fields], processes)
+            self._observe({key.removeprefix("vars."): field for key, field in fields.items()}, processes)
 
     def _processes(self, node: DeclaredField | None) -> Collection[str]:
         """Return the process sets whose lines a declaration reads, given a field such as `node=client{n}`."""
@@ -136,12 +157,14 @@ class Recordable:
             return set(range(len(self._system.rules))) - skipped
         return set(named(action.parts[0]) - skipped)
 
-    def _observe(self, names: Sequence[str], processes: Collection[str]) -> None:
+    def _observe(self, names: _Fields, processes: Collection[str]) -> None:
         """Note the variables with these names. A plain field such as `role` counts too, and `vars` stands for all."""
         for slot, (variable, indices) in enumerate(self._matcher.layout.slots):
             process, _, name = variable.name.partition(".")
             if variable.role == "variable" and process in processes and (name in names or "vars" in names):
                 self.observed[process, indices[0]].add(slot)
+                if "observes" not in names:  # The line is that of the step which assigns the value.
+                    self._announced[process, indices[0]].append((slot, names.get(name) or names["vars"]))
 
 
 def _has_unnamed_sections(declared: Iterable[_Fields]) -> bool:

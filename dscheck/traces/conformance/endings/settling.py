@@ -22,7 +22,7 @@ from dscheck.traces.conformance.constraints import SentMessage, ends_of
 from dscheck.traces.conformance.endings.conjuncts import Conjunct, false_conjuncts
 from dscheck.traces.conformance.endings.recordable import Recordable
 from dscheck.traces.conformance.independence import shared_variables
-from dscheck.traces.conformance.moves import Configuration, Moves
+from dscheck.traces.conformance.moves import Configuration, Move, Moves
 from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.search import SearchLimitExceeded
 from dscheck.traces.conformance.step_matcher import RECEIVED_KINDS
@@ -64,6 +64,19 @@ class Settling:
         for process in crashed:
             end = next(self._moves.unrecorded_successors(end, process, self._crashes), end)
         return not self.owed(end) and self._reaches_final(end)
+
+    def is_settled(self, end: Configuration) -> bool:
+        """Return whether a run may end in a configuration."""
+        return not false_conjuncts(self.final.condition, self.scope(end.state)) and not self.owed(end)
+
+    def moves_from(self, source: Configuration, actors: Sequence[Actor] | None = None) -> Iterator[Move]:
+        """Yield the unrecorded steps of some actors, or of all, that keep the properties."""
+        steps = self._moves.steps
+        for actor in steps.actors if actors is None else actors:
+            for step in filter(partial(self._is_unrecorded, source, actor), steps.of(actor, source.state, self.rules)):
+                for move in self._moves.hidden_moves(source, actor, step):
+                    if self._properties.violation(source.state, move[0].state) is None:
+                        yield move
 
     def owed(self, end: Configuration) -> list[SentMessage]:
         """Return the messages that the spec has sent to a live process, and whose send events the trace lacks."""
@@ -132,11 +145,8 @@ class Settling:
         return False
 
     def _successors(self, source: Configuration, conjuncts: Sequence[Conjunct]) -> Iterator[Configuration]:
-        allows = partial(self._is_unrecorded, source)
-        for actor in min(map(self._able_to_change, conjuncts), key=len, default=()):
-            for successor in self._moves.unrecorded_successors(source, actor, self.rules, allows):
-                if self._properties.violation(source.state, successor.state) is None:
-                    yield successor
+        actors = min(map(self._able_to_change, conjuncts), key=len, default=())
+        return (successor for successor, _ in self.moves_from(source, actors))
 
     def _is_unrecorded(self, source: Configuration, actor: Actor, step: Transition) -> bool:
         """Return whether a transition may have happened after the last event, and have left none."""

@@ -1,4 +1,4 @@
-"""Reviews the results of `--finished`: it passes only if some check has examined the end of the run."""
+"""Reviews the results of `--finished` and `--durations`: each passes only if some check has examined what it asks."""
 
 from dataclasses import replace
 
@@ -18,4 +18,15 @@ def unless_end_is_unexamined(result: TraceResult) -> TraceResult:
     problem = "--finished asks how the run ends, but none of these checks examines that."
     remedy = "Pass --spec with a spec that has `final`, or replace --finished by --complete."
     finding = unknown(INPUT, "end not checked", Doubt(Cause.VACUOUS, problem, remedy))
+    return replace(result, findings=(*result.findings, finding))
+
+
+def unless_time_is_unexamined(result: TraceResult) -> TraceResult:
+    """Make an accepted trace unknown if its steps were not compared with a spec."""
+    if result.outcome is not TraceOutcome.ACCEPTED or any(one.check == CONFORMANCE for one in result.answered):
+        return result
+    problem = "--durations compares timestamps with a spec, but the steps of this trace were compared with none."
+    finding = unknown(
+        INPUT, "durations not checked", Doubt(Cause.VACUOUS, problem, "Pass --spec, or omit --durations.")
+    )
     return replace(result, findings=(*result.findings, finding))

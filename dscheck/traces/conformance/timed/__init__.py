@@ -1,0 +1,16 @@
+"""Conformance with `--durations`: some timed execution of the spec must explain the timestamps of a trace.
+
+All times are in nanoseconds. Each module imports only those after it:
+
+    check        runs the search
+    ending       the steps after the last line of a finished run
+    findings     the text of the verdict
+    diagram      the execution around an interval that does not fit
+    blame        finds that interval, by relaxing one bound at a time
+    drift        confirms that one clock per process explains all its timers
+    execution    chooses a time for each step of an execution
+    search       the states and moves of the search, which add a zone to those of the untimed one
+    timestamps   when each recorded step may have happened, and until when each process has deadlines
+    intervals    the timers, delays, pauses and deadlines that a transition starts and ends
+    settings     what the spec and the user say about time
+"""

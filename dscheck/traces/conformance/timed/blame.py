@@ -1,0 +1,130 @@
+"""Finds the interval that keeps a trace from fitting, by relaxing one bound at a time.
+
+Each attempt resumes from the states shortly before the refusal, assumes no further pause, and has a small budget.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from math import inf
+from typing import NamedTuple, get_args
+
+from dscheck.base.time_units import UNITS
+from dscheck.traces.conformance.search import SearchLimitExceeded, best_first
+from dscheck.traces.conformance.timed.execution import Execution, Span
+from dscheck.traces.conformance.timed.intervals import NOW, Interval, Kind, Side
+from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearch, VisitedZones
+from dscheck.traces.conformance.timed.timestamps import ORIGIN
+
+_MAX_SOURCES = 3_000  # states before the refusal in which a bound may be relaxed
+_MAX_STATES = 1_500  # of one attempt
+_LINES_BEYOND = 30  # The relaxation that explains more of these is the likelier cause.
+
+_Bound = tuple[Kind, str, Side]
+
+
+class Culprit(NamedTuple):
+    """An interval without one of whose bounds an execution gets past the refusal, in the move `passing`."""
+
+    execution: Execution
+    span: Span
+    passing: int
+
+
+def culprits(search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation]]) -> list[Culprit]:
+    """Return the culprits of a failed search, the likeliest first, from its states by their progress."""
+    reached = max(states)
+    roots: dict[_Bound, list[TimedExplanation]] = {}
+    for source in _shortly_before(search, states):
+        for interval, relaxed in _relaxations(search, source):
+            roots.setdefault((interval.subject.kind, interval.subject.name, interval.relaxed), []).append(relaxed)
+    bounds = sorted(roots, key=lambda bound: get_args(Kind).index(bound[0]))
+    ends = [end for bound in bounds if (end := _Attempt(search, reached, repeats=False).run(roots[bound]))]
+    if bounds and not ends:  # All copies of a broadcast may be late, for example.
+        all_roots = [root for bound in bounds for root in roots[bound]]
+        ends = list(filter(None, [_Attempt(search, reached, repeats=True).run(all_roots)]))
+    return [_culprit(Execution(search, end), reached) for end in sorted(ends, key=_rank)]
+
+
+def _rank(end: TimedExplanation) -> tuple[int, int]:
+    return end.cost, -end.progress
+
+
+def _culprit(execution: Execution, reached: int) -> Culprit:
+    span = next(span for span in execution.spans if span.interval.relaxed)
+    return Culprit(execution, span, execution.recorded[reached])
+
+
+def _shortly_before(
+    search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation]]
+) -> Iterator[TimedExplanation]:
+    """Yield the latest states, as far back as a pause and then the longest timer can have put off the refusal."""
+    durations = search.settings.durations
+    lengths = (*durations.timers.values(), *durations.pauses.values(), *filter(None, [durations.delay]))
+    reach = sum(one.high or one.low or inf for one in lengths) * UNITS[durations.unit]
+    refusal = _earliest(states[max(states)][0])
+    count = 0
+    for progress in sorted(states, reverse=True):
+        yield from states[progress][: _MAX_SOURCES - count]
+        count += len(states[progress])
+        if count >= _MAX_SOURCES or _earliest(states[progress][0]) < refusal - reach:
+            return
+
+
+def _earliest(state: TimedExplanation) -> float:
+    return -state.zone[ORIGIN][NOW]
+
+
+def _relaxations(search: TimedSearch, source: TimedExplanation) -> Iterator[tuple[Interval, TimedExplanation]]:
+    """Yield each interval that may hold the next move back, without that bound, and the state that has it so."""
+    zone = search.unhurried(source)
+    if zone is None:
+        return
+    for at, (interval, start) in enumerate(source.running):
+        variants = []
+        if -zone[start][NOW] < interval.low:
+            variants.append(interval._replace(low=0, relaxed="low"))
+        is_binding = interval.subject.kind == "send" or search.is_enforced(source, interval)
+        if is_binding and zone[NOW][start] > search.deadline(interval):
+            variants.append(interval._replace(high=inf, relaxed="high"))
+        for variant in variants:
+            intervals = (*source.intervals[:at], variant, *source.intervals[at + 1 :])
+            yield variant, replace(source, intervals=intervals, cost=source.cost + 1)
+
+
+class _Attempt:
+    """A search for the lines just beyond a refusal. It ignores the properties.
+
+    Args:
+        repeats: further bounds may be relaxed, until the refusal is passed.
+    """
+
+    has_unrecorded_steps = True
+
+    def __init__(self, search: TimedSearch, reached: int, *, repeats: bool) -> None:
+        self._search = search
+        self._reached = reached
+        self._repeats = repeats
+        self.length = min(search.length, reached + _LINES_BEYOND)
+
+    def run(self, roots: Iterable[TimedExplanation]) -> TimedExplanation | None:
+        """Return the best state beyond the refusal, if there is one."""
+        visited = VisitedZones(self._search.system)
+        with suppress(SearchLimitExceeded):
+            best_first(self, roots, visited, _MAX_STATES)
+        beyond = (states[0] for progress, states in visited.by_progress.items() if progress > self._reached)
+        return min(beyond, key=_rank, default=None)
+
+    def is_success(self, _end: TimedExplanation) -> bool:
+        return True
+
+    def violation(self, _end: TimedExplanation) -> None:
+        return None
+
+    def recorded_successors(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
+        return self._search.recorded_successors(source)
+
+    def unrecorded_successors(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
+        yield from (one for one in self._search.unrecorded_successors(source) if one.cost == source.cost)
+        if self._repeats and source.progress <= self._reached:
+            yield from (replace(one, cost=source.cost) for _, one in _relaxations(self._search, source))

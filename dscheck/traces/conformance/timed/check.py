@@ -1,0 +1,64 @@
+"""The part of a validation that concerns time."""
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import cast
+
+from dscheck.model.layout import State
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.conformance.endings.settling import Settling
+from dscheck.traces.conformance.explanation import NAME
+from dscheck.traces.conformance.search import TOO_MANY, SearchLimitExceeded, SearchResult, best_first
+from dscheck.traces.conformance.timed.ending import TimedSettling
+from dscheck.traces.conformance.timed.execution import Execution
+from dscheck.traces.conformance.timed.findings import timed_acceptance, timed_rejection
+from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearch, VisitedZones
+from dscheck.traces.finding import UNPRINTED, TraceFinding, TraceOutcome, unknown
+
+
+def validate_with_time(
+    search: TimedSearch,
+    initial: list[State],
+    limit: int,
+    settling: Settling | None,
+    *,
+    of_match: Callable[[SearchResult], TraceFinding],
+    without_time: Callable[[], TraceFinding],
+) -> TraceFinding:
+    """Search for a timed execution. If there is none, a step that is wrong at any time takes precedence.
+
+    Args:
+        settling: decides the end of a finished run.
+        of_match: returns the finding for a search that has matched the whole trace.
+        without_time: runs the untimed searches.
+    """
+    ending = TimedSettling(search, settling) if settling else None
+    search.ends_in_time = ending.settles if ending else None
+    visited = VisitedZones(search.system)
+    try:
+        found = best_first(search, search.roots(initial), visited, limit)
+    except SearchLimitExceeded as exceeded:
+        return _refusal(without_time()) or _too_many(exceeded)
+    steps = sum(found.furthest[0].read)
+    if found.steps < search.length:
+        counts = {"explained": steps, "explanations": found.widest}
+        return _refusal(without_time()) or replace(timed_rejection(search, visited.by_progress), counts=counts)
+    finding = of_match(replace(found, steps=steps))
+    if finding.outcome is TraceOutcome.ACCEPTED:
+        return timed_acceptance(finding, Execution(search, cast("TimedExplanation", found.furthest[0])))
+    if found.misses_goal and ending and ending.has_refused:
+        remark = "unrecorded steps could make `final` true, but only in an order that the durations exclude"
+        return replace(finding, reason=f"{finding.reason}\n  {remark}")
+    return _refusal(without_time()) or finding
+
+
+def _refusal(untimed: TraceFinding) -> TraceFinding | None:
+    """Return the finding of the untimed searches if it refuses a step or the end, even with a doubt."""
+    is_refusal = untimed.outcome is TraceOutcome.REJECTED or "refused" in untimed.data or UNPRINTED in untimed.data
+    return untimed if is_refusal or untimed.cause is Cause.ORDER else None
+
+
+def _too_many(exceeded: SearchLimitExceeded) -> TraceFinding:
+    problem = f"The search explored more than {exceeded} timed executions without a result."
+    remedy = "Declare more of the steps, lower --skew or --slack, or verify a part of the trace."
+    return unknown(NAME, TOO_MANY, Doubt(Cause.UNFINISHED, problem, remedy))

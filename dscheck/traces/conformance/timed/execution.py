@@ -1,0 +1,175 @@
+"""One timed execution: the intervals along a path of the search, and a time for each of its moves."""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from fractions import Fraction
+from functools import cached_property
+from math import inf
+from typing import NamedTuple, cast
+
+from dscheck.base.time_units import time_text
+from dscheck.model.system import Rule
+from dscheck.semantics.zones import Rows
+from dscheck.traces.conformance.steps import Actor
+from dscheck.traces.conformance.timed.intervals import NO_LINE, NOW, Interval, actor_of
+from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearch
+from dscheck.traces.conformance.timed.timestamps import ORIGIN
+from dscheck.traces.event_descriptions import witness
+from dscheck.traces.finding import Witness
+
+
+class Span(NamedTuple):
+    """An interval between two moves of an execution. `end` is None if it outlasts them all."""
+
+    interval: Interval
+    start: int
+    end: int | None = None
+
+
+class LoggedLine(NamedTuple):
+    """The line that a move has read."""
+
+    actor: Actor
+    time: int
+    witness: Witness
+
+
+def length_text(nanoseconds: float) -> str:
+    """Format a length of time, to the millisecond if it is long enough for that."""
+    digits = next((-power for power in (6, 3) if nanoseconds >= 100 * 10**power), 0)
+    return time_text(Fraction(round(int(nanoseconds), digits)), "ns")
+
+
+class Execution:
+    """The path to a state of the timed search. A move is identified by its position, and 0 is the initial state."""
+
+    def __init__(self, search: TimedSearch, end: TimedExplanation) -> None:
+        self.search = search
+        self.path = cast("list[TimedExplanation]", end.path())
+        actors = search.untimed.moves.matcher.names.actors
+        self._nodes = {actor: node for node, actor in reversed(list(actors.items()))}
+
+    def name(self, actor: Actor) -> str:
+        """Return the name of a process in the trace, or else in the spec."""
+        return "network" if actor is None else self._nodes.get(actor) or self.search.system.process_name(*actor)
+
+    def rule(self, move: int) -> Rule | None:
+        """Return the rule of a move, if it takes a transition."""
+        passed = self.path[move].passed
+        return self.search.system.rules[passed[-1].rule] if passed else None
+
+    def actor(self, move: int) -> Actor:
+        """Return the process of a move."""
+        if passed := self.path[move].passed:
+            return actor_of(self.search.system, passed[-1])
+        line = self.line(move)
+        return line.actor if line else None
+
+    def line(self, move: int) -> LoggedLine | None:
+        """Return the line that a move has read, unless it is hidden."""
+        search = self.search
+        state = self.path[move]
+        if state.line != NO_LINE:
+            event = search.trace.events[state.line]
+            actor = search.untimed.moves.matcher.names.actors[event.node]
+            return LoggedLine(actor, search.timestamps.windows[state.line].logged, witness(event))
+        if move and (read := self.path[move - 1].unread - state.unread):
+            last = search.timestamps.last_lines[min(read)]
+            return LoggedLine(last.actor, last.window.logged, last.witness)
+        return None
+
+    def witness(self, move: int, role: str = "") -> Witness:
+        """Return the line of a recorded move."""
+        line = self.line(move)
+        assert line is not None
+        return replace(line.witness, role=role)
+
+    def line_from(self, move: int, actor: Actor = None) -> int:
+        """Return the first recorded move from a move on, preferably one of an actor, or else the last of all."""
+        later = self.recorded[bisect_left(self.recorded, move) :] or self.recorded[-1:]
+        return next((one for one in later if actor is None or self.actor(one) == actor), later[0])
+
+    def line_until(self, move: int) -> int:
+        """Return the last recorded move up to a move, or else the first of all."""
+        return self.recorded[max(0, bisect_right(self.recorded, move) - 1)]
+
+    def has_elapsed(self, span: Span) -> bool:
+        """Return whether an interval ends in its own timeout, delivery or resumption."""
+        passed = self.path[span.end].passed if span.end else ()
+        return span.interval.subject in map(self.search.intervals.ended_by, passed)
+
+    @cached_property
+    def recorded(self) -> list[int]:
+        """The moves that read a line."""
+        path = self.path
+        return [move for move in range(1, len(path)) if path[move].progress > path[move - 1].progress]
+
+    @cached_property
+    def moves_of_variables(self) -> list[list[int | None]]:
+        """For each state, the move whose time each variable of its zone is; None for the origin of a clock."""
+        first = self.path[0]
+        origins = len(first.zone) - len(first.intervals) - NOW - 1
+        result: list[list[int | None]] = [[None, 0, *[None] * origins, *[0] * len(first.intervals)]]
+        for move, state in enumerate(self.path[1:], start=1):
+            result.append([move if source == NOW else result[-1][source] for source in state.sources])
+        return result
+
+    @cached_property
+    def spans(self) -> list[Span]:
+        """All intervals, in the order of their ends. One whose bounds change has its last ones."""
+        spans = []
+        for move, state in enumerate(self.path):
+            is_last = move + 1 == len(self.path)
+            for interval, variable in state.running:
+                if is_last or variable not in self.path[move + 1].sources:
+                    start = self.moves_of_variables[move][variable]
+                    assert start is not None
+                    spans.append(Span(interval, start, None if is_last else move + 1))
+        return spans
+
+    def times(self, late: Collection[int] = ()) -> list[float]:
+        """Return the timestamp of each recorded move, and for a hidden one a time that the zones allow.
+
+        A hidden move is as early as possible, unless it is or follows one of the `late` ones without a line between.
+        """
+        logged = {move: line.time for move in self.recorded if (line := self.line(move))}
+        earliest: list[float] = []
+        latest: list[float] = []
+        for move in range(len(self.path)):
+            earliest.append(logged.get(move, earliest[-1] if earliest else 0))
+        for move in reversed(range(len(self.path))):
+            latest.append(logged.get(move, latest[-1] if latest else earliest[-1]))
+        latest.reverse()
+        preferred = []
+        is_late = False
+        for move in range(len(self.path)):
+            is_late = move not in logged and (is_late or move in late)
+            preferred.append(latest[move] if is_late else earliest[move])
+        earliest[: self.recorded[0]] = [-inf] * self.recorded[0]
+        return [min(max(time, earliest[move]), latest[move]) for move, time in enumerate(self._nearest(preferred))]
+
+    def _nearest(self, preferred: list[float]) -> list[float]:
+        """Choose the times from the last move backwards. Each zone has only times that its past allows."""
+        times = preferred.copy()
+        known: dict[int, float] = {ORIGIN: 0}
+        following = inf
+        for move in reversed(range(1, len(self.path))):
+            state = self.path[move]
+            preferred[move] = min(preferred[move], following)
+            values = self._completed(state.zone, known, move, preferred)
+            times[move] = following = values[NOW]
+            continued = {source: values[variable] for variable, source in enumerate(state.sources)}
+            known = self._completed(state.during, continued, move - 1, preferred)
+            del known[NOW]
+        return times
+
+    def _completed(self, zone: Rows, known: Mapping[int, float], move: int, preferred: list[float]) -> dict[int, float]:
+        """Give values to the other variables of a zone. It is canonical, so no choice has to be undone."""
+        values = dict(known)
+        for variable, own in enumerate(self.moves_of_variables[move]):
+            if variable not in values:
+                low = max(value - zone[other][variable] for other, value in values.items())
+                high = min(value + zone[variable][other] for other, value in values.items())
+                values[variable] = min(max(0 if own is None else preferred[own], low), high)
+        return values

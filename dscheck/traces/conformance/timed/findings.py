@@ -1,0 +1,215 @@
+"""The verdict of a timed search: what an acceptance assumes, and which interval a rejection is about."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from math import inf
+
+from dscheck.base.wording import counted, listed
+from dscheck.model.durations import Duration
+from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.conformance.explanation import rejected
+from dscheck.traces.conformance.timed.blame import Culprit, culprits
+from dscheck.traces.conformance.timed.diagram import diagram_of
+from dscheck.traces.conformance.timed.execution import Execution, Span, length_text
+from dscheck.traces.conformance.timed.intervals import Interval
+from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearch
+from dscheck.traces.event_descriptions import witness
+from dscheck.traces.finding import DURATIONS, TraceFinding, Witness, assuming, doubted, limitations
+
+_HEAD = "this event does not fit the durations of the spec"
+_CLOCKS_AGREE = "this assumes that the clocks of the nodes agree; if they may not, pass --skew"
+_MAX_LISTED = 6
+
+
+def timed_acceptance(accepted: TraceFinding, execution: Execution) -> TraceFinding:
+    """Add to an acceptance what it assumes about time, or make it unknown if that was not all checked."""
+    if doubt := _unchecked(execution):
+        return doubted(accepted, DURATIONS, doubt)
+    pauses = list(_pauses(execution))
+    assumptions = [Assumption(AssumptionKind.COMPLETENESS, f"It is assumed that {text}.") for text in pauses]
+    assumptions += limitations(*_untested(execution))
+    data = {"slack": length_text(execution.search.settings.slack), "pauses": pauses}
+    return assuming(replace(accepted, data={**accepted.data, DURATIONS: data}), *assumptions)
+
+
+def _unchecked(execution: Execution) -> Doubt | None:
+    settings = execution.search.settings
+    if settings.unsupported:
+        problem = f"--durations does not support {settings.unsupported}. The other durations fit."
+        return Doubt(Cause.SETUP, problem, "Pass --set network.delay=0..inf to check only those.")
+    if not settings.durations.drift:
+        return None
+    from dscheck.traces.conformance.timed.drift import inconsistent_clocks
+
+    if not (processes := inconsistent_clocks(execution)):
+        return None
+    nodes = listed(map(execution.name, processes), _MAX_LISTED)
+    problem = f"Each timer fits, but in the execution that was found, no one `clock drift` fits all timers of {nodes}."
+    return Doubt(Cause.UNFINISHED, problem, "Pass --set clock.drift=0, with a --slack that covers the drift.")
+
+
+def _pauses(execution: Execution) -> Iterator[str]:
+    """Describe the pauses that no event records."""
+    spans = [one for one in execution.spans if one.interval.subject.kind == "pause" and not execution.line(one.start)]
+    if not spans:
+        return
+    times = execution.times({span.end for span in spans if span.end})
+    for span in spans:
+        owner = span.interval.subject.owner
+        end = span.end or execution.recorded[-1]
+        place = execution.witness(execution.line_from(end, owner)).place
+        length = length_text(max(times[end] - times[span.start], span.interval.low))
+        yield f"{execution.name(owner)} paused for about {length} before {place}"
+
+
+def _untested(execution: Execution) -> Iterator[str]:
+    search = execution.search
+    tolerance = search.settings.slack + search.timestamps.resolution
+    short = {}
+    for interval in dict.fromkeys(span.interval for span in execution.spans if span.interval.subject.kind != "send"):
+        if interval.high <= tolerance:
+            short[interval.subject.name] = f"`{interval.subject.name}` ({_allowed(search, interval)})"
+        elif 0 < interval.low <= tolerance:
+            short.setdefault(interval.subject.name, f"the lower bound of `{interval.subject.name}`")
+    if short:
+        cause = f"--slack {length_text(search.settings.slack)}"
+        if search.timestamps.resolution > search.settings.slack:
+            cause = f"timestamps in steps of {length_text(search.timestamps.resolution)}"
+        yield f"Too short to test with {cause}: {', '.join(short.values())}."
+    slots = zip(search.untimed.moves.matcher.layout.slots, execution.path[0].state, strict=True)
+    running = {variable.name for (variable, _), value in slots if value}
+    if undated := [f"`{name}`" for name in map(".".join, search.settings.durations.timers) if name in running]:
+        yield f"A timer of `on start` is checked only once it is restarted: {listed(undated, _MAX_LISTED)}."
+
+
+def timed_rejection(search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation]]) -> TraceFinding:
+    """Explain why the states of a search, which are given by their progress, lead no further."""
+    found = culprits(search, states)
+    if not found:
+        return _unexplained(search, states[max(states)][0])
+    execution, span, _ = found[0]
+    interval = span.interval
+    is_short = interval.relaxed == "low"
+    refused = _refused_move(found[0])
+    end = span.end or refused
+    times = execution.times([end] if is_short else [])
+    length = length_text(max(0, times[end] - times[span.start]))
+    is_logged = execution.line(span.start) and execution.line(end)
+    verb = "lasts" if span.end else "is still open after"
+    measured = f"{verb} {length}" if is_logged else f"{verb} about {length}"
+    allowed = _allowed(search, interval)
+    lines = [f"{_described(execution, interval)} {measured}; the spec says {allowed}"]
+    lines.append(f"it starts {_when(execution, span.start)}")
+    if span.end:
+        lines.append(f"it ends {_when(execution, span.end, is_late=True)}")
+    lines += _circumstances(found, end)
+    notes = {refused: "does not fit", span.start: f"starts {interval.subject.name}", end: f"{measured}, not {allowed}"}
+    core = {refused: "refused"}
+    first = execution.line_until(span.start)
+    core.setdefault(first, "starts it" if first == span.start else "the line next to its start")
+    if span.end and execution.line(span.end):
+        core.setdefault(span.end, "ends it")
+    data = {"name": interval.subject.name, "logged": length, "allowed": allowed, "too": "short" if is_short else "long"}
+    finding = _rejection(lines, [execution.witness(move, role) for move, role in core.items()])
+    return replace(finding, data={DURATIONS: data}, diagram=diagram_of(execution, span, times, notes))
+
+
+def _rejection(lines: Sequence[str], core: Sequence[Witness]) -> TraceFinding:
+    return rejected(DURATIONS, "\n  ".join((f"{core[0].place}: {core[0].text}: {_HEAD}", *lines)), core)
+
+
+def _refused_move(culprit: Culprit) -> int:
+    """Return the line to report. Time stops for all nodes at a deadline, but only one of them is late."""
+    execution, span, passing = culprit
+    if span.end and span.end <= passing:
+        return span.end if execution.line(span.end) else passing
+    own = execution.line_from(passing, span.interval.subject.owner)
+    return own if own <= (span.end or inf) else passing
+
+
+def _described(execution: Execution, interval: Interval) -> str:
+    subject = interval.subject
+    label = execution.search.intervals.label(subject)
+    node = execution.name(subject.owner)
+    match subject.kind:
+        case "timer":
+            return f"the timer `{label}`" if label.startswith(f"{node}.") else f"the timer `{label}` of {node}"
+        case "within":
+            return f"the wait for `{label}`"
+        case "pause":
+            return f"the pause of {node}"
+    sender, receiver = map(execution.name, subject.detail[0])
+    what = "delay of" if subject.kind == "delay" else "delay before sending"
+    return f"the {what} {interval.message} from {sender} to {receiver}"
+
+
+def _allowed(search: TimedSearch, interval: Interval) -> str:
+    durations = search.settings.durations
+    subject = interval.subject
+    low, high = interval.written
+    if subject.kind == "within" and high is not None:
+        return f"within {Duration(high, high, durations.unit)}"
+    text = str(Duration(low, high, durations.unit))
+    if subject.kind == "timer" and subject.owner and (drift := durations.drift.get(subject.owner[0])):
+        return f"{text} with a drift of {float(drift):g}"
+    return text
+
+
+def _when(execution: Execution, move: int, *, is_late: bool = False) -> str:
+    """Name the line of a move. For a hidden one, name the line before it, or the one after it if it `is_late`."""
+    near = execution.line_from(move) if is_late else execution.line_until(move)
+    line = execution.witness(near)
+    if near == move:
+        return f"at {line.place}: {line.text}"
+    rule = execution.rule(move)
+    step = f"the unlogged `{rule.name}` of {execution.name(execution.actor(move))}" if rule else "the run"
+    return f"with {step}, {'after' if near < move else 'before'} {line.place}"
+
+
+def _circumstances(found: Sequence[Culprit], end: int) -> Iterator[str]:
+    """Yield the other explanations of a rejection, and what it rests on."""
+    execution, span, _ = found[0]
+    search = execution.search
+    best = execution.path[-1]
+    for other in found[1:]:
+        last = other.execution.path[-1]
+        if (last.cost, last.progress) == (best.cost, best.progress):
+            word = "shorter" if other.span.interval.relaxed == "low" else "longer"
+            yield f"or else {_described(other.execution, other.span.interval)} is {word} than the spec allows"
+    if others := sum(bool(one.interval.relaxed) for one in execution.spans) - 1:
+        yield f"up to {counted(others, 'other interval')} around it may not fit either"
+    yield from (f"it is already assumed that {text}" for text in _pauses(execution))
+    if _may_rest_on_clocks(search) and not _is_on_one_clock(execution, span, end):
+        yield _CLOCKS_AGREE
+
+
+def _may_rest_on_clocks(search: TimedSearch) -> bool:
+    return search.trace.header.skew is None and len(search.untimed.step_order.lanes) > 1
+
+
+def _is_on_one_clock(execution: Execution, span: Span, end: int) -> bool:
+    first = execution.line(span.start)
+    last = execution.line(end)
+    return first is not None and last is not None and first.actor == last.actor
+
+
+def _unexplained(search: TimedSearch, furthest: TimedExplanation) -> TraceFinding:
+    """Reject the next line, where relaxing bounds has not got past it."""
+    timestamps = search.timestamps
+    heads = [index for _, index, _ in search.untimed.step_order.following(furthest.read)]
+    ahead = [(timestamps.windows[index], witness(search.trace.events[index], "refused")) for index in heads]
+    ahead += [(line.window, line.witness) for line in map(timestamps.last_lines.__getitem__, furthest.unread)]
+    window, refused = min(ahead, key=lambda pair: pair[0].logged)
+    if window.earliest > window.latest:
+        lines = ["a send of its step is logged later than the `delay` of the spec allows"]
+    elif _is_dated_backwards(search, furthest):
+        lines = ["the timestamps contradict the order of the events by more than --slack"]
+    else:
+        lines = ["no change of a single duration was found that would explain it"]
+    return _rejection([*lines, _CLOCKS_AGREE] if _may_rest_on_clocks(search) else lines, [refused])
+
+
+def _is_dated_backwards(search: TimedSearch, state: TimedExplanation) -> bool:
+    zone = search.unhurried(state)
+    heads = (index for _, index, _ in search.untimed.step_order.following(state.read))
+    return zone is None or not any(search.timestamps.windows[index].reached(zone) for index in heads)

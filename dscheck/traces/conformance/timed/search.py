@@ -1,0 +1,392 @@
+"""The search for a timed execution. Its states add a zone to those of the untimed search.
+
+The zone bounds the differences between the origins of the clocks, the latest step, and the start of each interval.
+Hidden steps have no timestamp, so only a zone can date them.
+
+- A recorded step happens within the window of its timestamp.
+- A timeout, a delivery or the end of a pause needs the least length of its interval.
+- Between two steps either no time passes, or none beyond the greatest length, plus the slack, of an interval whose
+  step is enabled. Each bound has its own slack, so a periodic timer accumulates no error.
+
+K. G. Larsen, M. Mikucionis, B. Nielsen: Online testing of real-time systems using UPPAAL. FATES 2004.
+"""
+
+from collections import defaultdict
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
+from dataclasses import field, replace
+from functools import cache, lru_cache
+from itertools import chain
+from math import inf
+from operator import ge
+
+from dscheck.base.record import mutable
+from dscheck.model.layout import State, layout_of
+from dscheck.model.system import System
+from dscheck.semantics.step import Transition
+from dscheck.semantics.zones import Rows, limited
+from dscheck.traces.causality.happens_before import matching_of
+from dscheck.traces.conformance.constraints import RecordedStep
+from dscheck.traces.conformance.grouping import GroupedSteps
+from dscheck.traces.conformance.moves import Configuration, Move
+from dscheck.traces.conformance.properties import PropertyViolation
+from dscheck.traces.conformance.search import ConformanceSearch, Explanation
+from dscheck.traces.conformance.step_order import Cut
+from dscheck.traces.conformance.steps import Actor
+from dscheck.traces.conformance.timed.intervals import (
+    MAX_CACHED_STATES,
+    NO_LINE,
+    NOW,
+    Change,
+    Dated,
+    Interval,
+    Intervals,
+    Recording,
+    Subject,
+)
+from dscheck.traces.conformance.timed.settings import TimeSettings
+from dscheck.traces.conformance.timed.timestamps import Timestamps
+from dscheck.traces.events.event import Trace
+
+_FORCED_KINDS = ("timeout", "expiry", "arrival", "discard", "resume")
+
+
+@mutable
+class TimedExplanation(Explanation):
+    """A state of the timed search. Its `cost` counts the hidden pauses, and the crashes that only time calls for.
+
+    Attributes:
+        intervals: those that are running. Their starts are the last variables of the zone.
+        zone: the times just after the last move.
+        unread: the positions in `Timestamps.last_lines` of the lines that are still ahead.
+        during: the times at the last move, in the variables of the previous state.
+        sources: for each variable of `zone`, the one of `during` that it continues.
+        line: the index of the recorded step that the last move has matched.
+        lines_read: the value of `progress`.
+    """
+
+    intervals: tuple[Interval, ...] = ()
+    zone: Rows = field(default_factory=list)
+    unread: frozenset[int] = frozenset()
+    during: Rows = field(default_factory=list)
+    sources: tuple[int, ...] = ()
+    line: int = NO_LINE
+    lines_read: int = 0
+
+    @property
+    def progress(self) -> int:
+        """The number of matched steps and last lines."""
+        return self.lines_read
+
+    @property
+    def running(self) -> list[Dated]:
+        """The intervals with their variables."""
+        size = len(self.zone)
+        return list(zip(self.intervals, range(size - len(self.intervals), size), strict=True))
+
+
+class VisitedZones:
+    """The expanded states. One covers another if its zone includes the other's, and it has as many pauses left.
+
+    Attributes:
+        by_progress: the states, in the order of their expansion.
+    """
+
+    def __init__(self, system: System) -> None:
+        self._budgets = [
+            slot
+            for slot, (variable, _) in enumerate(layout_of(system).slots)
+            if variable.role == "budget" and variable.name.startswith(("pause ", "faults in total"))
+        ]
+        self._numbers: dict[Hashable, int] = {}
+        self._split = cache(self._without_budgets)
+        self._zones: defaultdict[Hashable, list[tuple[list[int], Rows]]] = defaultdict(list)
+        self.by_progress: defaultdict[int, list[TimedExplanation]] = defaultdict(list)
+
+    def covers(self, explanation: TimedExplanation) -> bool:
+        """Return whether an expanded state has all the futures of a state."""
+        key, budgets = self._key(explanation)
+        others = self._zones.get(key, ())
+        return any(_includes(zone, explanation.zone) and all(map(ge, left, budgets)) for left, zone in others)
+
+    def add(self, explanation: TimedExplanation) -> None:
+        """Add a state."""
+        key, budgets = self._key(explanation)
+        self._zones[key].append((budgets, explanation.zone))
+        self.by_progress[explanation.progress].append(explanation)
+
+    def _key(self, explanation: TimedExplanation) -> tuple[Hashable, list[int]]:
+        number, budgets = self._split(explanation.configuration)
+        return (explanation.read, explanation.unread, number, explanation.intervals), budgets
+
+    def _without_budgets(self, one: Configuration) -> tuple[int, list[int]]:
+        state = list(one.state)
+        for slot in self._budgets:
+            state[slot] = None
+        rest = (tuple(state), one.unrecorded, one.tags, one.votes, one.ledger)
+        return self._numbers.setdefault(rest, len(self._numbers)), [one.state[slot] for slot in self._budgets]
+
+
+class TimedSearch:
+    """Adds time to the moves of an untimed search, which must have a lane for each node and no reduction.
+
+    Attributes:
+        ends_in_time: a further test of an explanation that meets the goal of the untimed search.
+    """
+
+    has_unrecorded_steps = True
+
+    def __init__(self, trace: Trace, grouped: GroupedSteps, untimed: ConformanceSearch, settings: TimeSettings) -> None:
+        self.trace = trace
+        self.untimed = untimed
+        self.settings = settings
+        self.ends_in_time: Callable[[TimedExplanation], bool] | None = None
+        self.system = untimed.moves.steps.system
+        self.timestamps = Timestamps(trace, grouped, untimed.step_order, untimed.moves, settings)
+        self.length = untimed.length + len(self.timestamps.last_lines)
+        self._moves = moves = untimed.moves
+        patterns = filter(None, (step.first.message for step in grouped.steps.values() if step.is_lone_send))
+        separate_sends = {kind for pattern in patterns for kind in pattern.kinds or moves.matcher.kinds}
+        self.intervals = Intervals(self.system, settings.durations, separate_sends)
+        self._ids = _MessageIds(trace, grouped) if grouped.links.constrain and not moves.tags.is_fifo else None
+        rules = self.system.rules
+        self._pauses = frozenset(at for at in moves.hidden if rules[at].kind == "pause")
+        self._pausable = [
+            one for one in moves.steps.actors if one and one[0] in {rules[at].process for at in self._pauses}
+        ]
+        self._hidden = moves.hidden - self._pauses
+        self._forced = frozenset(
+            at for at, rule in enumerate(rules) if rule.kind in _FORCED_KINDS and not rule.is_fault
+        )
+        self._enabled = lru_cache(MAX_CACHED_STATES)(self._enabled_subjects)
+        self._hidden_in = lru_cache(MAX_CACHED_STATES)(self._hidden_moves)
+        self._following = cache(untimed.step_order.following)
+
+    def roots(self, initial: list[State]) -> Iterator[TimedExplanation]:
+        """Yield the states before the first line."""
+        clocks = self.timestamps.initial_zone()
+        unread = frozenset(range(len(self.timestamps.last_lines)))
+        for root in self.untimed.roots(initial):
+            intervals = tuple(interval for interval, _ in self.intervals.initial(root.state))
+            zone = _renamed(clocks, (*range(len(clocks)), *[NOW] * len(intervals)))
+            yield TimedExplanation(self.untimed.step_order.start, root, intervals=intervals, zone=zone, unread=unread)
+
+    def is_success(self, end: TimedExplanation) -> bool:
+        """Return whether an explanation of the whole trace meets the goal."""
+        return self.untimed.is_success(end) and (self.ends_in_time is None or self.ends_in_time(end))
+
+    def violation(self, end: TimedExplanation) -> PropertyViolation | None:
+        """Return the first violation in the last move of an explanation."""
+        return self.untimed.violation(end)
+
+    def recorded_successors(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
+        """Yield the states after one of the next recorded steps, or after the last line of a node."""
+        for waited in self.waited(source):
+            for item, index, beyond in self._following(source.read):
+                if (zone := self.timestamps.windows[index].reached(waited)) is not None:
+                    yield from self._after_recorded(source, zone, item, index, beyond)
+            for at in source.unread:
+                line = self.timestamps.last_lines[at]
+                zone = line.window.reached(waited)
+                if zone is None or line.actor in self.untimed.step_order.upcoming(source.read):
+                    continue
+                if not self._is_presumed_paused(line.actor, source):
+                    for after in self.after(source, zone, (source.configuration, ())):
+                        yield replace(after, unread=source.unread - {at}, lines_read=source.lines_read + 1)
+
+    def unrecorded_successors(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
+        """Yield the states after a hidden step, a silent crash, the action of a later send, or the start of a pause."""
+        untimed = self.untimed
+        allows = untimed.goal.step_filter(source) if untimed.goal else None
+        hidden = [
+            move for actor, move in self._hidden_in(source.configuration) if not allows or allows(actor, move[1][0])
+        ]
+        crashes: list[Move] = []
+        if self._moves.silent_crashes:
+            crashes += self._moves.crashed_successors(source.configuration, self._upcoming(source), allows)
+        for zone in self.waited(source):
+            for move in hidden:
+                yield from self.after(source, zone, move)
+            for move in crashes:
+                yield from self.after(source, zone, move, cost=not untimed.may_need_crash(source))
+            for send in untimed.early_sends(source):
+                yield from self._anticipating(source, zone, send)
+            for actor in self._pausable:
+                yield from self._pausing(source, zone, actor)
+
+    def waited(self, source: TimedExplanation) -> list[Rows]:
+        """Return the zones of the times at which the next move may happen."""
+        now = self._before_next_lines(source, source.zone)
+        if now is None:
+            return []
+        later = self.unhurried(source)
+        is_overdue = False
+        for interval, start in source.running:
+            limit = self.deadline(interval)
+            if later is not None and later[NOW][start] > limit and self.is_enforced(source, interval):
+                is_overdue |= now[NOW][start] > limit
+                later = None if limit < 0 else limited(later, NOW, start, limit)
+        if later is None:
+            return [now]
+        return [later, now] if is_overdue else [later]
+
+    def deadline(self, interval: Interval) -> float:
+        """Return the age up to which time may pass while an interval is enforced."""
+        is_urgent = interval.has_expired and interval.relaxed != "high"
+        return -inf if is_urgent else interval.high + self.settings.slack
+
+    def unhurried(self, source: TimedExplanation) -> Rows | None:
+        """Return the times of the next move if there were no deadlines."""
+        zone = source.zone.copy()
+        zone[NOW] = [inf] * len(zone)
+        zone[NOW][NOW] = 0
+        return self._before_next_lines(source, zone)
+
+    def is_enforced(self, source: TimedExplanation, interval: Interval) -> bool:
+        """Return whether time may not pass the end of an interval."""
+        subject = interval.subject
+        if subject.kind == "within":
+            return source.progress < self.length
+        is_hidden = self._enabled(source.configuration, subject.owner).get(subject)
+        if is_hidden is None:
+            return False
+        return self.timestamps.has_deadline(subject.owner, source.read, source.unread, is_hidden=is_hidden)
+
+    def after(
+        self, source: TimedExplanation, zone: Rows, move: Move, *, line: int = NO_LINE, cost: int = 0
+    ) -> Iterator[TimedExplanation]:
+        """Yield the states after a move at the times of a zone, with the cut of `source`."""
+        target, passed = move
+        running = source.running
+        recording = Recording(line, self._ids.test_of(line) if self._ids else None)
+        for change in self.intervals.after(running, source.state, passed, target, recording):
+            during = self._long_enough(zone, change) if passed else self._sent_in_time(zone, running, change)
+            if during is None:
+                continue
+            sources = (*range(len(zone) - len(running)), *[start for _, start in change.running])
+            yield TimedExplanation(
+                source.read,
+                target,
+                source,
+                passed,
+                cost=source.cost + cost,
+                intervals=tuple([interval for interval, _ in change.running]),
+                zone=_renamed(during, sources),
+                unread=source.unread,
+                during=during,
+                sources=sources,
+                line=line,
+                lines_read=source.lines_read,
+            )
+
+    def _before_next_lines(self, source: TimedExplanation, zone: Rows) -> Rows | None:
+        horizon = self.timestamps.horizon(source.read, source.unread)
+        return _all_limited(zone, [(NOW, origin, latest) for origin, latest in horizon.items()])
+
+    def _long_enough(self, zone: Rows, change: Change) -> Rows | None:
+        return _all_limited(zone, [(start, NOW, -interval.low) for interval, start in change.elapsed])
+
+    def _sent_in_time(self, zone: Rows, running: list[Dated], change: Change) -> Rows | None:
+        """Bound the intervals that a move without a transition ends. It records the sends of an earlier step."""
+        ended = (one for one in running if one not in change.running)
+        return _all_limited(zone, [(NOW, start, interval.high + self.settings.slack) for interval, start in ended])
+
+    def _after_recorded(
+        self, source: TimedExplanation, zone: Rows, item: RecordedStep, index: int, beyond: Cut
+    ) -> Iterator[TimedExplanation]:
+        for move in self.untimed.recorded_moves(source, item, index):
+            if move[1] or not self._is_presumed_paused(item.actor, source):  # A paused process prints nothing.
+                for after in self.after(source, zone, move, line=index):
+                    after.read = beyond
+                    after.lines_read += 1
+                    yield after
+
+    def _is_presumed_paused(self, actor: Actor, source: TimedExplanation) -> bool:
+        return bool(self._pauses) and self.intervals.is_paused(actor, source.state)
+
+    def _upcoming(self, source: TimedExplanation) -> Mapping[Actor, RecordedStep | None]:
+        """Return the next step of each process, or None for one that only has lines without events ahead."""
+        printing = dict.fromkeys(self.timestamps.last_lines[at].actor for at in source.unread)
+        return {**printing, **self.untimed.step_order.upcoming(source.read)}
+
+    def _anticipating(self, source: TimedExplanation, zone: Rows, send: RecordedStep) -> Iterator[TimedExplanation]:
+        """Take the action of a later send, at the time of the line that has overtaken it."""
+        heads = self.untimed.step_order.heads(source.read)
+        head = next(index for index in heads if self.untimed.overtaken.get(index) is send)
+        if (dated := self.timestamps.windows[head].reached(zone)) is not None:
+            for move in self._moves.anticipating(source.configuration, send):
+                yield from (replace(after, anticipated=send) for after in self.after(source, dated, move))
+
+    def _pausing(self, source: TimedExplanation, zone: Rows, actor: Actor) -> Iterator[TimedExplanation]:
+        for dated in self._times_to_pause(source, zone, actor):
+            for step in self._moves.steps.of(actor, source.state, self._pauses):
+                for move in self._moves.hidden_moves(source.configuration, actor, step):
+                    yield from self.after(source, dated, move, cost=1)
+
+    def _times_to_pause(self, source: TimedExplanation, zone: Rows, actor: Actor) -> Iterator[Rows]:
+        """Yield when a pause may begin. One without a least length need not, until a timer or a message is due."""
+        assert actor is not None
+        length = self.settings.durations.pauses.get(actor[0])
+        if self.settings.observes_pauses or (length and length.low):
+            yield zone
+            return
+        for interval, start in source.running:
+            if interval.subject.owner != actor:
+                continue
+            due = interval.low if interval.subject.kind == "timer" else interval.high + self.settings.slack
+            if due < inf and zone[NOW][start] >= due:
+                enabled = self._enabled(source.configuration, actor)
+                if interval.subject in enabled and (dated := limited(zone, start, NOW, -due)):
+                    yield dated
+
+    def _enabled_subjects(self, configuration: Configuration, actor: Actor) -> Mapping[Subject | None, bool]:
+        """Return the intervals that a process can end, and whether it can do so without an event."""
+        enabled: dict[Subject | None, bool] = {}
+        for step in self._moves.steps.of(actor, configuration.state, self._forced):
+            if step.successor is not None:
+                subject = self.intervals.ended_by(step)
+                enabled[subject] = enabled.get(subject, False) or self._moves.is_hidden(
+                    actor, configuration.state, step
+                )
+        return enabled
+
+    def _hidden_moves(self, source: Configuration) -> list[tuple[Actor, Move]]:
+        """Unlike the untimed search, this keeps a step that leaves the state as it is. It may restart a timer."""
+        moves = self._moves
+        steps: Iterable[tuple[Actor, Transition]] = moves.hidden_transitions(source.state, self._hidden)
+        return [(actor, move) for actor, step in steps for move in moves.hidden_moves(source, actor, step)]
+
+
+class _MessageIds:
+    """Tells which of several equal messages a delivery with an id consumes."""
+
+    def __init__(self, trace: Trace, grouped: GroupedSteps) -> None:
+        self._steps = grouped.steps
+        self._send_of = matching_of(trace).send_of
+        self._step_of = {index: first for first, group in grouped.groups.items() for index in group}
+        self._positions = {NO_LINE: -1} | {index: position for position, index in enumerate(grouped.steps)}
+
+    def test_of(self, delivery: int) -> Callable[[int], bool]:
+        """Return a test of whether a recorded step, or a hidden one for `NO_LINE`, may have sent what is delivered."""
+        sender = None if delivery == NO_LINE else self._step_of.get(self._send_of.get(delivery, NO_LINE))
+        if sender is None:
+            return lambda _: True
+        if self._steps[sender].is_lone_send:  # Its line may belong to any earlier step.
+            return lambda line: self._positions[line] <= self._positions[sender]
+        return lambda line: line == sender
+
+
+def _all_limited(zone: Rows, limits: Iterable[tuple[int, int, float]]) -> Rows | None:
+    for limit in limits:
+        if (smaller := limited(zone, *limit)) is None:
+            return None
+        zone = smaller
+    return zone
+
+
+def _renamed(zone: Rows, sources: tuple[int, ...]) -> Rows:
+    """Return the zone whose variables equal the given ones. The others are projected away."""
+    return [[row[column] for column in sources] for row in map(zone.__getitem__, sources)]
+
+
+def _includes(zone: Rows, other: Rows) -> bool:
+    return all(map(ge, chain.from_iterable(zone), chain.from_iterable(other)))

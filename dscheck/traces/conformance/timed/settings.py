@@ -1,0 +1,91 @@
+"""What the spec and the user say about time."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from dscheck.base.diagnostics import Diagnostic, SpecError
+from dscheck.base.record import record
+from dscheck.language.certificates import builtins_called
+from dscheck.language.checked import CheckedSpec
+from dscheck.language.rules.templates import Template
+from dscheck.model.durations import Durations
+from dscheck.model.lowering.context import Lowering
+from dscheck.model.settings import Configuration
+from dscheck.traces.durations import NANOSECONDS, in_unit
+from dscheck.traces.events.event import LastLines, Trace
+from dscheck.traces.options import VerifyOptions
+
+DEFAULT_SLACK = "100ms"  # On an overloaded machine, a timer of 2s is logged as 1.93s to 2.17s.
+
+
+@record
+class TimeSettings:
+    """The settings of `--durations`.
+
+    Attributes:
+        durations: those of the spec that are checked.
+        slack: in nanoseconds.
+        declarations: the templates that have an `as`.
+        last_lines: the time in nanoseconds and the place of the last line of some nodes, which need not be an event.
+        is_finished: every process has deadlines until the run ends.
+        has_stated_unit: an option gives the unit of the timestamps.
+        observes_pauses: the spec calls `paused`, so a pause can matter even if nothing is late.
+        unsupported: the name of what is left unconstrained, if anything.
+    """
+
+    durations: Durations
+    slack: int
+    declarations: Sequence[Template]
+    last_lines: LastLines
+    is_finished: bool
+    has_stated_unit: bool
+    observes_pauses: bool
+    unsupported: str
+
+
+def require_durations(checked: CheckedSpec, configuration: Configuration) -> None:
+    """Raise a `SpecError` unless a spec has durations that timestamps can be compared with."""
+    durations = configuration.durations
+    selected = durations.within.keys() & (checked.properties if configuration.only is None else configuration.only)
+    if durations.ignored:
+        problem = "`timed = false` ignores them"
+        advice = "remove that setting, or select another check with --check"
+    elif not (durations.restricts_runs or selected):
+        problem = f"{checked.protocol} has none"
+        advice = "give a timer one, as in `timer lease = 3s`, or the network a `delay`"
+    elif not durations.unit:
+        problem = "they have no units"
+        advice = "write each with a unit, as in `3s` or `150ms..300ms`"
+    else:
+        return
+    message = f"--durations compares timestamps with the durations of the spec, but {problem}"
+    raise SpecError(checked.source, (Diagnostic("", message, help=advice),))
+
+
+def time_settings(
+    checked: CheckedSpec,
+    configuration: Configuration,
+    trace: Trace,
+    options: VerifyOptions,
+    declarations: Sequence[Template],
+    last_lines: LastLines,
+) -> TimeSettings:
+    """Collect the settings for one trace."""
+    durations = configuration.durations
+    unsupported = ""
+    persistent = next(filter(Lowering(checked, configuration).is_persistent, checked.messages), None)
+    if durations.delay and persistent:
+        unsupported = f"`delay` together with the persistent message `{persistent}`"
+        durations = replace(durations, delay=None)
+    unit = trace.header.unit
+    slack = int(in_unit(DEFAULT_SLACK if options.slack is None else options.slack, unit) * NANOSECONDS[unit])
+    return TimeSettings(
+        durations,
+        slack,
+        declarations,
+        last_lines,
+        is_finished=options.finished,
+        has_stated_unit=options.reading.times.unit == unit,
+        observes_pauses=any(call.name == "paused" for call in builtins_called(checked.spec, checked.tables)),
+        unsupported=unsupported,
+    )

@@ -1,0 +1,338 @@
+"""`--durations`: each kind of bound with a log that keeps it and a twin that breaks it."""
+
+import json
+
+import pytest
+
+import dscheck
+from dscheck.traces.runner import program_logs
+from tests.support.fixtures.native import ROOT
+from tests.support.generators.lease_logs import log_line, write_lease_logs
+
+CASES = ROOT / "tests" / "cases" / "durations"
+LEASES = ROOT / "traces" / "leases"
+SILENT_SERVER = {"spec": CASES / "silent_server.dsc", "rules": CASES / "events.dsc"}
+
+
+def conformance(source, **options):
+    report = dscheck.verify(source, **{"durations": True, **options})
+    assert not report.errors, str(report)
+    return next(one for one in report.traces[0].findings if one.check == "conformance")
+
+
+def verdict(finding):
+    """Return the outcome, or for a rejection the setting that is blamed or else its kind."""
+    if finding.outcome != "rejected":
+        return finding.outcome
+    blamed = finding.data.get("durations")
+    return f"{blamed['name']} {blamed['too']}" if blamed else finding.kind
+
+
+def of_redis_lock(folder, workers):
+    constants = {"N": workers, "TOKENS": 1000}
+    return conformance(
+        folder, spec=LEASES / "lease.dsc", rules=LEASES / "steps.dsc", check="fencing", constants=constants
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("early_expiry", "Server.lease short"),
+        ("expiry", "accepted"),
+        ("late_renewal", "Worker.renew long"),
+        ("stopped", "accepted"),
+    ],
+)
+def test_lease_of_a_server_without_a_log(name, expected):
+    assert verdict(conformance(CASES / f"{name}.log", **SILENT_SERVER)) == expected
+
+
+@pytest.mark.second_tier
+@pytest.mark.parametrize(
+    ("folder", "workers", "expected"),
+    [
+        (LEASES / "late_renewal", 1, "Worker.renew long"),
+        (LEASES / "short_lease", 2, "Redis.lease short"),
+        (LEASES / "stopped_worker", 2, "accepted"),
+        (CASES / "early_renewal", 2, "Worker.renew short"),
+        (CASES / "no_renewal", 2, "Worker.renew long"),
+        (CASES / "killed_worker", 2, "accepted"),
+        (CASES / "killed_of_three", 3, "accepted"),
+        (CASES / "three_workers", 3, "accepted"),
+        (CASES / "stopped_again", 2, "accepted"),
+    ],
+)
+def test_recordings_of_a_redis_lock(folder, workers, expected):
+    assert verdict(of_redis_lock(folder, workers)) == expected
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("last_renews", "expected"), [(True, "accepted"), (False, "Worker.renew long")])
+def test_long_log(last_renews, expected, tmp_path):
+    assert verdict(of_redis_lock(write_lease_logs(tmp_path / "run", 100, last_renews=last_renews), 3)) == expected
+
+
+def test_rejection_has_the_interval_its_lines_and_a_bar():
+    finding = conformance(CASES / "late_renewal.log", **SILENT_SERVER)
+    assert (finding.data["durations"]["logged"], finding.data["durations"]["allowed"]) == ("4.988s", "2s")
+    assert [one.place.line for one in finding.core] == [6, 2, 8]
+    assert [(bar.timer, bar.ending) for bar in finding.diagram.timers] == [("worker-1.renew", "expires")]
+    assert "--skew" not in finding.reason
+
+
+def test_rejection_across_nodes_names_the_skew():
+    assert "--skew" in conformance(CASES / "early_expiry.log", **SILENT_SERVER).reason
+
+
+def test_acceptance_lists_pauses_and_short_durations():
+    finding = conformance(CASES / "stopped.log", slack="200ms", **SILENT_SERVER)
+    assert [text.split()[0] for text in finding.data["durations"]["pauses"]] == ["worker-1"]
+    assert any("network.delay" in text for text in finding.assumptions)
+
+
+def test_without_the_option_a_note_names_it():
+    report = dscheck.verify(CASES / "early_expiry.log", **SILENT_SERVER)
+    assert report.ok
+    assert "--durations" in str(report)
+
+
+PING = """
+protocol Ping
+message Ping
+process A:
+    var state: idle | armed | rung = idle
+    timer t = 2s
+    timer u = 2s
+    action arm:
+        state = armed
+        start t
+    action other:
+        start u
+    action brief:
+        start t for 500ms
+    action work:
+        pass
+    action ping:
+        send Ping to B
+    on timeout t:
+        state = rung
+    on timeout u:
+        pass
+process B:
+    action rest:
+        pass
+    on Ping:
+        pass
+network:
+    order unordered
+    delay 1s..2s
+"""
+EVENTS = """
+optional event got = "{node} got" as "kind=recv message=Ping"
+optional event sent = "{node} sent" as "kind=send message=Ping peer=B"
+optional event step = "{node} did {step}" as "action={step}"
+"""
+PAUSE = "faults:\n    pause up to 1 of A for 1s..3s\n"
+CRASH = "faults:\n    crash up to 1 of A\n"
+WITHIN = "progress rings: A.state == armed ~> A.state == rung within 1s\n"
+FINAL = "final: A.state != armed\n"
+DRIFT = {"constants": {"clock.drift.A": "0.2"}}
+
+
+def of_log(folder, spec, lines, events=EVENTS, **options):
+    """Check lines such as `0 A did arm, 2000 A did t`, whose times are in milliseconds."""
+    (folder / "spec.dsc").write_text(spec)
+    (folder / "events.dsc").write_text(events)
+    parts = (line.split(" ", 1) for line in lines.split(", "))
+    (folder / "run.log").write_text("".join(log_line(int(time), text) for time, text in parts))
+    return conformance(folder / "run.log", spec=folder / "spec.dsc", rules=folder / "events.dsc", **options)
+
+
+@pytest.mark.parametrize(
+    ("more", "lines", "options", "expected"),
+    [
+        ("", "0 A did arm, 1900 A did t", {}, "accepted"),
+        ("", "0 A did arm, 1890 A did t", {}, "A.t short"),
+        ("", "0 A did arm, 2200 A did t", {}, "accepted"),
+        ("", "0 A did arm, 2210 A did t", {}, "A.t long"),
+        ("", "0 A did arm, 2010 A did t", {"slack": 0}, "A.t long"),
+        ("", "0 A did arm, 1000 A did arm, 2000 A did t", {}, "A.t short"),
+        ("", "0 A did brief, 500 A did t", {}, "accepted"),
+        ("", "0 A did brief, 2000 A did t", {}, "A.t long"),
+        # A node has deadlines until its last line.
+        ("", "0 A did arm, 9000 B did rest", {}, "accepted"),
+        ("", "0 A did arm, 9000 A is alive", {}, "A.t long"),
+        (CRASH, "0 A did arm, 5000 B did rest, 9000 A is alive", {}, "A.t long"),
+        (CRASH, "0 A did arm, 9000 A did crash", {}, "accepted"),
+        (FINAL, "0 A did other, 9000 B did rest", {"finished": True}, "A.u long"),
+        (FINAL, "0 A did other, 1000 B did rest", {"finished": True}, "accepted"),
+        (FINAL, "0 A did arm, 1000 B did rest", {"finished": True}, "stuck"),
+        # Each clock has one offset.
+        ("", "0 A did ping, 500 B got", {}, "network.delay short"),
+        ("", "0 A did ping, 3000 B got", {"skew": "500ms"}, "accepted"),
+        ("", "0 A did ping, 3000 B got, 5000 A did ping, 5500 B got", {"skew": "500ms"}, "network.delay long"),
+        ("", "0 A did arm, 2500 A did t", {"skew": "500ms"}, "A.t long"),
+        (PAUSE, "0 A did arm, 4500 A did t", {}, "accepted"),
+        (PAUSE, "0 A did arm, 6000 A did t", {}, "A.t long"),
+        (PAUSE, "0 A did arm, 1900 A did work, 2500 A did t", {}, "A.t long"),
+        (PAUSE, "0 A did arm, 4000 A did t, 4000 A did arm, 8000 A did t", {}, "A.t long"),
+        (PAUSE, "0 A did ping, 0 A did brief, 1500 A sent, 3000 A did t", {}, "A.t long"),
+        (PAUSE, "0 A did pause, 2000 A did resume", {}, "accepted"),
+        (PAUSE, "0 A did pause, 4000 A did resume", {}, "faults.pause_for.A long"),
+        (WITHIN, "0 A did arm, 900 A did work", {}, "accepted"),
+        (WITHIN, "0 A did arm, 900 A did arm, 1500 A did work", {}, "rings long"),
+        ("", "0 A did arm, 2500 A did t", DRIFT, "accepted"),
+        ("", "0 A did arm, 2800 A did t", DRIFT, "A.t long"),
+        ("", "0 A did arm, 0 A did other, 2500 A did t, 2500 A did u", DRIFT, "accepted"),
+        ("", "0 A did arm, 0 A did other, 1700 A did t, 2500 A did u", DRIFT, "unknown"),
+        ("invariant quiet_bell: A.state != rung\n", "0 A did arm, 2000 A did t", {}, "invariant"),
+    ],
+)
+def test_bounds(more, lines, options, expected, tmp_path):
+    finding = of_log(tmp_path, PING + more, lines, **options)
+    assert verdict(finding) == expected, finding.reason
+
+
+ACTIONS = "".join(f'optional event {name} = "{{node}} did {name}" as "action={name}"\n' for name in ("arm", "work"))
+
+
+@pytest.mark.parametrize(
+    ("more", "declared", "expected"),
+    [
+        ("", "", "accepted"),
+        ("", "action=t", "A.t long"),
+        ("", "vars.state=rung", "A.t long"),
+        ("", "vars.state=idle", "accepted"),
+        ("invariant quiet_bell: A.state != rung\n", "", "invariant"),
+    ],
+)
+def test_only_an_undeclared_timeout_is_hidden(more, declared, expected, tmp_path):
+    events = ACTIONS + (f'optional event rings = "{{node}} rings" as "{declared}"\n' if declared else "")
+    assert verdict(of_log(tmp_path, PING + more, "0 A did arm, 5000 A did work", events)) == expected
+
+
+RACE = """
+protocol Race
+process A:
+    var winner: nobody | fast | slow = nobody
+    timer t = 1s
+    timer u = 5s
+    action arm:
+        start t
+        start u
+    on timeout t when winner == nobody:
+        winner = fast
+    on timeout u when winner == nobody:
+        winner = slow
+"""
+
+
+@pytest.mark.parametrize(("winner", "expected"), [("fast", "accepted"), ("slow", "stuck")])
+def test_steps_after_a_finished_log_keep_their_durations(winner, expected, tmp_path):
+    finding = of_log(tmp_path, f"{RACE}final: A.winner == {winner}\n", "0 A did arm", ACTIONS, finished=True)
+    assert verdict(finding) == expected
+
+
+def of_trace(folder, spec, events, unit="ms", **options):
+    (folder / "spec.dsc").write_text(spec)
+    header = {"format": "dscheck-trace/1", "clock": {"unit": unit}}
+    (folder / "run.jsonl").write_text("".join(json.dumps(one) + "\n" for one in (header, *events)))
+    return conformance(folder / "run.jsonl", spec=folder / "spec.dsc", **options)
+
+
+def step(time, action, node="A", **fields):
+    return {"node": node, "ts": time, "action": action, **fields}
+
+
+def send(time, msg, **fields):
+    return {"node": "A", "ts": time, "kind": "send", "msg": msg, "peer": "B", "message": "Ping", **fields}
+
+
+def delivery(time, msg):
+    return {"node": "B", "ts": time, "kind": "recv", "msg": msg}
+
+
+OUTAGE = [send(0, "a"), step(10, "cut", "network"), step(9000, "heal", "network")]
+LINKS = "    cut up to 1\n    heal\n"
+
+
+@pytest.mark.parametrize(
+    ("more", "events", "options", "outcome"),
+    [
+        ("", [step(0, "arm"), step(5000, "work")], {}, "rejected"),
+        ("", [step(0, "arm"), step(5000, "work")], {"hidden": ["t"]}, "accepted"),
+        ("", [step(0, "arm"), step(2000_000, "t")], {"unit": "us"}, "accepted"),
+        ("", [step(0, "arm"), step(2500, "t", ts_err=500)], {}, "accepted"),
+        ("", [step(0, "arm"), step(1, "t")], {"unit": "s"}, "accepted"),
+        ("", [step(0, "arm"), {"node": "A", "action": "work"}], {}, "unknown"),
+        ("", [step(0, "arm"), step(2000, "t")], {"drift_ppm": 100}, "unknown"),
+        ("", [send(0, "a"), send(900, "b"), delivery(1950, "a"), delivery(2800, "b")], {}, "accepted"),
+        ("", [send(0, "a"), send(900, "b"), delivery(1950, "b"), delivery(2800, "a")], {}, "rejected"),
+        ("", [step(0, "ping", step=1), send(1000, "a", step=1)], {}, "accepted"),
+        ("", [step(0, "ping", step=1), send(3000, "a", step=1)], {}, "rejected"),
+        (LINKS, [*OUTAGE, delivery(10_500, "a")], {}, "accepted"),
+        (LINKS, [*OUTAGE, delivery(9000, "a")], {}, "rejected"),
+    ],
+)
+def test_native_traces(more, events, options, outcome, tmp_path):
+    finding = of_trace(tmp_path, PING + more, events, **options)
+    assert finding.outcome == outcome, finding.reason
+
+
+@pytest.mark.parametrize(("time", "outcome"), [(1000, "accepted"), (3000, "rejected")])
+@pytest.mark.parametrize("sends_only", [False, True])
+def test_late_line_of_a_send_counts_towards_the_delay(time, outcome, sends_only, tmp_path):
+    spec = PING.replace("action ping:", "action ping when state == idle:\n        state = rung")
+    assert of_trace(tmp_path, spec, [step(0, "ping"), send(time, "a")], sends_only=sends_only).outcome == outcome
+
+
+@pytest.mark.parametrize(("time", "outcome"), [(1500, "accepted"), (3000, "rejected")])
+def test_timer_that_was_seen_to_expire_is_handled_without_delay(time, outcome, tmp_path):
+    spec = PING.replace("t = 2s", "t = 1s..4s").replace("timeout t:", "timeout t when state == idle:")
+    spec = spec.replace("action work:", "action work when not running(t):\n        state = idle")
+    assert of_trace(tmp_path, spec, [step(0, "arm"), step(1500, "work"), step(time, "t")]).outcome == outcome
+
+
+def test_timestamps_without_a_unit_are_unknown(tmp_path):
+    (tmp_path / "spec.dsc").write_text(PING)
+    (tmp_path / "run.jsonl").write_text(f"{json.dumps(step(0, 'arm'))}\n{json.dumps(step(9000, 'work'))}\n")
+    assert conformance(tmp_path / "run.jsonl", spec=tmp_path / "spec.dsc").outcome == "unknown"
+
+
+def test_delay_of_a_persistent_message_is_unknown(tmp_path):
+    spec = PING.replace("message Ping", "persistent message Ping")
+    assert of_trace(tmp_path, spec, [step(0, "arm")]).outcome == "unknown"
+
+
+@pytest.mark.parametrize(("action", "outcome"), [("work", "accepted"), ("t", "rejected")])
+def test_recording(action, outcome, tmp_path):
+    (tmp_path / "spec.dsc").write_text(PING.replace("t = 2s", "t = 1h"))
+    recorder = dscheck.TraceRecorder()
+    recorder.event("A", "arm")
+    recorder.event("A", action)
+    assert conformance(recorder, spec=tmp_path / "spec.dsc").outcome == outcome
+
+
+def test_limit_gives_unknown(monkeypatch):
+    monkeypatch.setattr(program_logs, "EFFORT", 3)
+    assert conformance(CASES / "late_renewal.log", **SILENT_SERVER).outcome == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("spec", "settings", "text"),
+    [
+        (RACE, {"timed": False}, "timed = false"),
+        (RACE.replace("1s", "1").replace("5s", "5"), {}, "no units"),
+        (RACE.replace(" = 1s", "").replace(" = 5s", ""), {}, "has none"),
+    ],
+)
+def test_spec_without_usable_durations_is_an_error(spec, settings, text, tmp_path):
+    (tmp_path / "spec.dsc").write_text(spec)
+    (tmp_path / "run.jsonl").write_text(json.dumps(step(0, "arm")))
+    report = dscheck.verify(tmp_path / "run.jsonl", spec=tmp_path / "spec.dsc", durations=True, constants=settings)
+    assert text in report.errors[0].message
+
+
+def test_option_without_a_spec_is_unknown():
+    assert dscheck.verify(ROOT / "traces" / "clocks.jsonl", durations=True).traces[0].outcome == "unknown"

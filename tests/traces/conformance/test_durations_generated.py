@@ -1,0 +1,113 @@
+"""`--durations` on generated protocols: the runs of the explorer fit, and shifted ones get the verdict of an oracle."""
+
+import re
+from random import Random
+
+import pytest
+
+import dscheck
+from dscheck.base.diagnostics import SpecError
+from dscheck.base.source import SourceFile
+from dscheck.base.time_units import UNITS
+from dscheck.language.analysis import read_spec
+from dscheck.model.run_settings import system_as_declared
+from dscheck.traces.simulation import simulate
+from tests.support.generators.lease_logs import log_line
+from tests.support.generators.protocols.timed import random_timed_spec, with_indexed_timers
+from tests.support.generators.timed_tables import PEER, random_table
+from tests.support.oracles.timed_logs import OTHER_LINE, fits
+
+SEEDS = [
+    *range(2),
+    *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in range(2, 12)),
+    *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(12, 500)),
+]
+
+
+def conformance(*sources, **options):
+    report = dscheck.verify(*sources, checks=["conformance"], durations=True, **options)
+    assert not report.errors, str(report)
+    return [next(one for one in trace.findings if one.check == "conformance") for trace in report.traces]
+
+
+def simulated(spec, runs, steps):
+    system = system_as_declared(read_spec(SourceFile.read(spec)), {})
+    return [trace for trace in simulate(system, runs, steps, seed=1) if trace.events]
+
+
+def with_units(text, unit):
+    def bound(number):
+        if number == "inf":
+            return number
+        return f"{number}{unit}" if number.isdecimal() else f"({number}) * 1{unit}"
+
+    def duration(found):
+        return found[1] + "..".join(map(bound, found[2].split("..")))
+
+    return re.sub(r"(?m)^( +(?:timer \S+ = |delay |(?:start|pause) .* for ))(.*)$", duration, text)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_runs_of_the_explorer_fit_without_slack(seed, tmp_path):
+    text = random_timed_spec(seed, liveness=True).partition("progress p0")[0]
+    if seed % 3 == 0:
+        text = with_indexed_timers(text, "0..2") or text
+    spec = tmp_path / "timed.dsc"
+    spec.write_text(with_units(text, Random(seed).choice(["s", "ms", "us", "ns"])))
+    try:
+        traces = simulated(spec, 4, 14)
+    except SpecError as error:
+        pytest.skip(f"the generated spec is invalid: {error}")
+    if not traces or traces[0].events[0].time is None:
+        pytest.skip("the generated spec has no steps or no durations")
+    for finding in conformance(traces, spec=spec, slack=0):
+        assert finding.outcome == "accepted", finding.reason
+
+
+def logged(trace, declared):
+    kinds = {"act": "act", "timeout": "timeout", "on": "receive"}
+    start = trace.events[0].time
+    steps = [
+        ((event.time - start) * UNITS[trace.header.unit] // UNITS["ms"], event.node, kinds[event.action.split()[0]])
+        for event in trace.events
+        if event.kind != "send" and event.node in PEER
+    ]
+    return [step for step in steps if step[1:] in declared]
+
+
+def shifted(lines, random):
+    """Move one line, or all from there on, without changing their order. Sometimes add a last line."""
+    at = random.randrange(len(lines))
+    end = random.choice([at + 1, len(lines)])
+    shift = random.choice([-1000, -300, -150, -100, 100, 200, 250, 400, 700, 1500, 3000])
+    times = sorted(5_000 + time + shift * (at <= number < end) for number, (time, *_) in enumerate(lines))
+    lines = [(time, *line[1:]) for time, line in zip(times, lines, strict=True)]
+    if random.random() < 0.3:
+        lines.append((times[-1] + random.choice([200, 1000, 4000]), random.choice(lines)[1], OTHER_LINE))
+    return lines
+
+
+def declaration(process, kind):
+    fields = {"act": "action=act", "timeout": f"action=t{process}", "receive": f"kind=recv message=To{process}"}
+    return f'optional event {kind}{process} = "{{node}} {kind}{process}" as "{fields[kind]}"\n'
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_shifted_runs_get_the_verdict_of_the_oracle(seed, tmp_path, record_property):
+    random = Random(f"log {seed}")
+    table = random_table(seed)
+    spec = tmp_path / "table.dsc"
+    spec.write_text(table.spec())
+    declared = [step for step in table.rows if step[1] == "act" or random.random() < 0.6]
+    rules = tmp_path / "events.dsc"
+    rules.write_text("".join(declaration(*step) for step in declared))
+    log = tmp_path / "run.log"
+    for run in filter(None, (logged(trace, declared) for trace in simulated(spec, 3, 9))):
+        lines = shifted(run, random)
+        log.write_text("".join(log_line(time, f"{process} {kind}{process}") for time, process, kind in lines))
+        slack = random.choice([0, 100])
+        skew = random.choice([0, 0, 150])
+        (finding,) = conformance(log, rules=rules, spec=spec, slack=f"{slack}ms", skew=f"{skew}ms")
+        expected = "accepted" if fits(table, lines, declared, slack, skew) else "rejected"
+        record_property("verdict", expected)
+        assert finding.outcome == expected, f"{slack=} {skew=}\n{finding.reason}"
