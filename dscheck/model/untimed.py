@@ -84,6 +84,12 @@ def _with_expiry(system: System, expiry: Rule, flag: Variable, unordered: frozen
         changed = entry_set_by(effect)
         return effect, stopping_all(flag, entry[0]) if changed is None else setting(flag, changed, running=False)
 
+    def cleared(effect: Effect) -> Effects | None:
+        """The flag of an indexed timer is a set, so it starts empty and not false."""
+        if isinstance(effect, Write) and effect.variable == flag.name:
+            return (stopping_all(flag, effect.indices[0]),)
+        return None
+
     def changed(rule: Rule) -> Rule:
         guard = also_when_expired(rule, timer, is_running(flag, entry_of(rule))) if is_handler(rule) else rule.guard
         return replace(rule, guard=guard, body=map_effects(rule.body, cancelling))
@@ -96,6 +102,7 @@ def _with_expiry(system: System, expiry: Rule, flag: Variable, unordered: frozen
     pauses = (f"{expiry.process} may pause any number of times",) if may_pause else ()
     return replace(
         system,
+        initial=map_effects(system.initial, cleared),
         assumptions=tuple(dict.fromkeys((*system.assumptions, *pauses))),
         rules=(*map(changed, system.rules), expires),
     )

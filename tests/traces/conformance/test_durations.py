@@ -301,7 +301,7 @@ def test_timestamps_without_a_unit_are_unknown(tmp_path):
 
 
 def test_delay_of_a_persistent_message_is_unknown(tmp_path):
-    spec = PING.replace("message Ping", "persistent message Ping")
+    spec = PING.replace("message Ping", "message Ping kept")
     assert of_trace(tmp_path, spec, [step(0, "arm")]).outcome == "unknown"
 
 
