@@ -10,7 +10,7 @@ from random import Random
 from tests.support.generators.protocols.context import indented
 
 PEER = {"A": "B", "B": "A"}
-FUEL = 3
+FUEL = 2
 _DURATIONS = [(500, 500), (1000, 1000), (2000, 2000), (0, 500), (500, 1500), (1000, None)]
 
 

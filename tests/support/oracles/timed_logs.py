@@ -1,7 +1,8 @@
 """Decides with z3 whether a timed execution of a `Table` explains a log. It uses nothing of dscheck but a z3 context.
 
-The untimed executions that match the log form an acyclic graph. Each node has a Boolean, the time of its step, and
-the start of whatever runs in it. A true node that has lines left needs a true successor whose times fit.
+The untimed executions that match the log form an acyclic graph. Each node has a Boolean, and each depth has
+the time of its step and the starts of whatever runs then.
+A true node that has lines left needs a true successor whose times fit.
 """
 
 from fractions import Fraction
@@ -53,6 +54,7 @@ class _Encoding:
         self.slack = slack
         self.skew = skew
         self.commands = []
+        self.reals = {}
         self.node = cache(self._node)
 
     def text(self):
@@ -61,27 +63,28 @@ class _Encoding:
                 f"(declare-const offset{name} Real) (assert (<= (- {self.skew}) offset{name} {self.skew}))"
             )
         undated = tuple(("timeout", name, 0, 0, None) for name in sorted(self.table.started))
-        root = self.node(_State(running=undated))
-        return "\n".join([*self.commands, f"(assert {root})"])
+        root = self.node(_State(running=undated), 0)
+        return "\n".join([*(f"(declare-const {one} Real)" for one in self.reals), *self.commands, f"(assert {root})"])
 
-    def _node(self, state):
+    def _node(self, state, depth):
         name = f"n{len(self.commands)}"
-        reals = [f"{name}t", *(f"{name}s{at}" for at in range(len(state.running)))]
-        self.commands.append(f"(declare-const {name} Bool)" + "".join(f"(declare-const {one} Real)" for one in reals))
+        self.reals |= dict.fromkeys([f"d{depth}t", *(f"d{depth}s{at}" for at in range(len(state.running)))])
+        self.commands.append(f"(declare-const {name} Bool)")
         if any(self._next_line(state, process) for process in PEER):
-            edges = [self._edge(name, state, *move) for move in self._moves(state)]
+            edges = [self._edge(depth, state, *move) for move in self._moves(state)]
             self.commands.append(f"(assert (=> {name} (or false {' '.join(edges)})))")
         return name
 
-    def _edge(self, name, state, after, running, elapsed, reader):
+    def _edge(self, depth, state, after, running, elapsed, reader):
         """`running` pairs each item with its position in the old state, or with None if it starts now."""
         running = sorted(running, key=lambda pair: pair[0][:3])
         if reader:
             after = after._replace(read=_with(state.read, reader, _of(state.read, reader) + 1))
-        target = self.node(after._replace(running=tuple(item for item, _ in running)))
-        now = f"{target}t"
+        target = self.node(after._replace(running=tuple(item for item, _ in running)), depth + 1)
+        name = f"d{depth}"
+        now = f"d{depth + 1}t"
         parts = [target, f"(<= {name}t {now})"]
-        parts += [f"(= {target}s{at} {now if old is None else f'{name}s{old}'})" for at, (_, old) in enumerate(running)]
+        parts += [f"(= d{depth + 1}s{at} {now if old is None else f'{name}s{old}'})" for at, (_, old) in enumerate(running)]
         in_time = [
             f"(<= (- {now} {name}s{at}) {_number(item[4] + self.slack)})"
             for at, item in enumerate(state.running)
