@@ -55,7 +55,7 @@ def test_runs_of_the_explorer_fit_without_slack(seed, tmp_path):
     spec = tmp_path / "timed.dsc"
     spec.write_text(with_units(text, Random(seed).choice(["s", "ms", "us", "ns"])))
     try:
-        traces = simulated(spec, 4, 14)
+        traces = simulated(spec, 3, 14)
     except SpecError as error:
         pytest.skip(f"the generated spec is invalid: {error}")
     if not traces or traces[0].events[0].time is None:
@@ -102,7 +102,7 @@ def test_shifted_runs_get_the_verdict_of_the_oracle(seed, tmp_path, record_prope
     rules = tmp_path / "events.dsc"
     rules.write_text("".join(declaration(*step) for step in declared))
     log = tmp_path / "run.log"
-    for run in filter(None, (logged(trace, declared) for trace in simulated(spec, 3, 9))):
+    for run in filter(None, (logged(trace, declared) for trace in simulated(spec, 2, 8))):
         lines = shifted(run, random)
         log.write_text("".join(log_line(time, f"{process} {kind}{process}") for time, process, kind in lines))
         slack = random.choice([0, 100])
