@@ -419,7 +419,8 @@ def _validate_steps(
     data = {**finding.data, "compared": coverage}
     if others := other_fields(problem.classes):
         data["other_fields"] = others
-    if unseen:  # A timeout that is recorded by its send is not listed.
+    if unseen:  # Assumed pauses are listed one by one, and a timeout may be recorded by its send.
+        hidden = frozenset(at for at in hidden if system.rules[at].kind not in UNOBSERVED_KINDS)
         hidden -= unseen.rules & {at for step in grouped.steps.values() for at in step.rules if step.is_lone_send}
     gaps = uncovered(system, grouped, hidden, moves.deliveries.assumed, coverage["blank"])
     assumptions = [Assumption(AssumptionKind.COMPLETENESS, text) for text in gaps]
@@ -447,7 +448,9 @@ def _forced_by_time(
     recordable = _recordable(problem, matcher, grouped, problem.time.declarations)
     rules = matcher.system.rules
     forced = (at for at in recordable.unrecorded_rules() if rules[at].kind != "action" and not rules[at].is_fault)
-    return UnseenSteps(frozenset(forced) - hidden, recordable.leaves_event)
+    are_pauses_visible = problem.time.observes_pauses or problem.time.observes_expiries
+    only_timed = frozenset(at for at in hidden if rules[at].kind == "pause" and not are_pauses_visible)
+    return UnseenSteps(frozenset(forced) - hidden, recordable.leaves_event, only_timed)
 
 
 def _end_check(

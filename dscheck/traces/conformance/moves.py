@@ -58,10 +58,17 @@ NO_HABITS = Habits()
 
 @record
 class UnseenSteps:
-    """Rules that no event can name. They are hidden unless a transition from a state `leaves_event` by its effects."""
+    """The hidden steps that a search with time adds.
+
+    Attributes:
+        rules: those that no event can name.
+        leaves_event: whether one of their transitions from a state needs an event all the same, for its effects.
+        only_timed: the hidden rules that explain nothing without time, where any step may be late.
+    """
 
     rules: frozenset[int]
     leaves_event: Callable[[Actor, State, Transition], bool]
+    only_timed: frozenset[int]
 
 
 class Configuration:
@@ -124,7 +131,8 @@ class Moves:
         self.deliveries = RecordedDeliveries(steps, grouped.steps.values(), hidden)
         self._configurations: dict[Hashable, Configuration] = {}
         self._matches: dict[Hashable, tuple[Move, ...]] = {}
-        self._hidden_in = lru_cache(_MAX_CACHED_STATES)(partial(self.hidden_transitions, rules=hidden))
+        untimed = hidden - unseen.only_timed if unseen else hidden
+        self._hidden_in = lru_cache(_MAX_CACHED_STATES)(partial(self.hidden_transitions, rules=untimed))
         self._parameters: dict[tuple[int, int], Choices] = {}  # by step and rule
 
     def configuration(

@@ -84,7 +84,9 @@ class _Encoding:
         name = f"d{depth}"
         now = f"d{depth + 1}t"
         parts = [target, f"(<= {name}t {now})"]
-        parts += [f"(= d{depth + 1}s{at} {now if old is None else f'{name}s{old}'})" for at, (_, old) in enumerate(running)]
+        parts += [
+            f"(= d{depth + 1}s{at} {now if old is None else f'{name}s{old}'})" for at, (_, old) in enumerate(running)
+        ]
         in_time = [
             f"(<= (- {now} {name}s{at}) {_number(item[4] + self.slack)})"
             for at, item in enumerate(state.running)

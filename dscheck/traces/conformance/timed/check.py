@@ -9,9 +9,10 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.explanation import NAME
 from dscheck.traces.conformance.search import TOO_MANY, SearchLimitExceeded, SearchResult, best_first
+from dscheck.traces.conformance.timed.blame import culprits
 from dscheck.traces.conformance.timed.ending import TimedSettling
 from dscheck.traces.conformance.timed.execution import Execution
-from dscheck.traces.conformance.timed.findings import timed_acceptance, timed_rejection
+from dscheck.traces.conformance.timed.findings import timed_acceptance, timed_rejection, unexplained_rejection
 from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearch, VisitedZones
 from dscheck.traces.finding import UNPRINTED, TraceFinding, TraceOutcome, unknown
 
@@ -25,7 +26,7 @@ def validate_with_time(
     of_match: Callable[[SearchResult], TraceFinding],
     without_time: Callable[[], TraceFinding],
 ) -> TraceFinding:
-    """Search for a timed execution. If there is none, a step that is wrong at any time takes precedence.
+    """Search for a timed execution. If there is none and no duration is to blame, the untimed searches explain why.
 
     Args:
         settling: decides the end of a finished run.
@@ -39,13 +40,16 @@ def validate_with_time(
         found = best_first(search, search.roots(initial), visited, limit)
     except SearchLimitExceeded as exceeded:
         return _refusal(without_time()) or _too_many(exceeded)
-    steps = sum(found.furthest[0].read)
+    furthest = cast("TimedExplanation", found.furthest[0])
+    steps = sum(furthest.read)
     if found.steps < search.length:
         counts = {"explained": steps, "explanations": found.widest}
-        return _refusal(without_time()) or replace(timed_rejection(search, visited.by_progress), counts=counts)
+        if blamed := culprits(search, visited.by_progress):
+            return replace(timed_rejection(blamed), counts=counts)
+        return _refusal(without_time()) or replace(unexplained_rejection(search, furthest), counts=counts)
     finding = of_match(replace(found, steps=steps))
     if finding.outcome is TraceOutcome.ACCEPTED:
-        return timed_acceptance(finding, Execution(search, cast("TimedExplanation", found.furthest[0])))
+        return timed_acceptance(finding, Execution(search, furthest))
     if found.misses_goal and ending and ending.has_refused:
         remark = "unrecorded steps could make `final` true, but only in an order that the durations exclude"
         return replace(finding, reason=f"{finding.reason}\n  {remark}")

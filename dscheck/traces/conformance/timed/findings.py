@@ -1,6 +1,6 @@
 """The verdict of a timed search: what an acceptance assumes, and which interval a rejection is about."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
 
@@ -8,7 +8,8 @@ from dscheck.base.wording import counted, listed
 from dscheck.model.durations import Duration
 from dscheck.traces.account import Assumption, AssumptionKind, Cause, Doubt
 from dscheck.traces.conformance.explanation import rejected
-from dscheck.traces.conformance.timed.blame import Culprit, culprits
+from dscheck.traces.conformance.name_matching import rules_named
+from dscheck.traces.conformance.timed.blame import Culprit
 from dscheck.traces.conformance.timed.diagram import diagram_of
 from dscheck.traces.conformance.timed.execution import Execution, Span, length_text
 from dscheck.traces.conformance.timed.intervals import Interval
@@ -82,11 +83,8 @@ def _untested(execution: Execution) -> Iterator[str]:
         yield f"A timer of `on start` is checked only once it is restarted: {listed(undated, _MAX_LISTED)}."
 
 
-def timed_rejection(search: TimedSearch, states: Mapping[int, Sequence[TimedExplanation]]) -> TraceFinding:
-    """Explain why the states of a search, which are given by their progress, lead no further."""
-    found = culprits(search, states)
-    if not found:
-        return _unexplained(search, states[max(states)][0])
+def timed_rejection(found: Sequence[Culprit]) -> TraceFinding:
+    """Reject a trace for the first of some culprits."""
     execution, span, _ = found[0]
     interval = span.interval
     is_short = interval.relaxed == "low"
@@ -97,7 +95,7 @@ def timed_rejection(search: TimedSearch, states: Mapping[int, Sequence[TimedExpl
     is_logged = execution.line(span.start) and execution.line(end)
     verb = "lasts" if span.end else "is still open after"
     measured = f"{verb} {length}" if is_logged else f"{verb} about {length}"
-    allowed = _allowed(search, interval)
+    allowed = _allowed(execution.search, interval)
     lines = [f"{_described(execution, interval)} {measured}; the spec says {allowed}"]
     lines.append(f"it starts {_when(execution, span.start)}")
     if span.end:
@@ -106,7 +104,7 @@ def timed_rejection(search: TimedSearch, states: Mapping[int, Sequence[TimedExpl
     notes = {refused: "does not fit", span.start: f"starts {interval.subject.name}", end: f"{measured}, not {allowed}"}
     core = {refused: "refused"}
     first = execution.line_until(span.start)
-    core.setdefault(first, "starts it" if first == span.start else "the line next to its start")
+    core.setdefault(first, "starts it" if first == span.start else "near its start")
     if span.end and execution.line(span.end):
         core.setdefault(span.end, "ends it")
     data = {"name": interval.subject.name, "logged": length, "allowed": allowed, "too": "short" if is_short else "long"}
@@ -115,7 +113,7 @@ def timed_rejection(search: TimedSearch, states: Mapping[int, Sequence[TimedExpl
 
 
 def _rejection(lines: Sequence[str], core: Sequence[Witness]) -> TraceFinding:
-    return rejected(DURATIONS, "\n  ".join((f"{core[0].place}: {core[0].text}: {_HEAD}", *lines)), core)
+    return rejected(DURATIONS, "\n  ".join((_HEAD, *lines)), core)
 
 
 def _refused_move(culprit: Culprit) -> int:
@@ -179,8 +177,24 @@ def _circumstances(found: Sequence[Culprit], end: int) -> Iterator[str]:
     if others := sum(bool(one.interval.relaxed) for one in execution.spans) - 1:
         yield f"up to {counted(others, 'other interval')} around it may not fit either"
     yield from (f"it is already assumed that {text}" for text in _pauses(execution))
+    if actions := _undeclared_actions(search):
+        yield f"if the program takes {listed(actions, _MAX_LISTED)} without a line, name that with --hidden"
     if _may_rest_on_clocks(search) and not _is_on_one_clock(execution, span, end):
         yield _CLOCKS_AGREE
+
+
+def _undeclared_actions(search: TimedSearch) -> list[str]:
+    """Name the actions that would leave no event. An unlogged `release` looks like a lease that is too short."""
+    declarations = search.settings.declarations
+    named = [field for template in declarations for field in template.fields if field.key == "action"]
+    if not declarations or any(field.holes for field in named):
+        return []
+    known = search.untimed.moves.hidden.union(
+        *(rules_named(search.system, field.parts[0]) for field in named),
+        *{step.rules for lane in search.untimed.step_order.lanes for step in lane.steps},
+    )
+    others = (rule for at, rule in enumerate(search.system.rules) if at not in known and not rule.is_fault)
+    return sorted({f"`{rule.name}`" for rule in others if rule.kind == "action"})
 
 
 def _may_rest_on_clocks(search: TimedSearch) -> bool:
@@ -193,7 +207,7 @@ def _is_on_one_clock(execution: Execution, span: Span, end: int) -> bool:
     return first is not None and last is not None and first.actor == last.actor
 
 
-def _unexplained(search: TimedSearch, furthest: TimedExplanation) -> TraceFinding:
+def unexplained_rejection(search: TimedSearch, furthest: TimedExplanation) -> TraceFinding:
     """Reject the next line, where relaxing bounds has not got past it."""
     timestamps = search.timestamps
     heads = [index for _, index, _ in search.untimed.step_order.following(furthest.read)]

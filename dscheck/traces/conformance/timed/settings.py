@@ -30,6 +30,7 @@ class TimeSettings:
         is_finished: every process has deadlines until the run ends.
         has_stated_unit: an option gives the unit of the timestamps.
         observes_pauses: the spec calls `paused`, so a pause can matter even if nothing is late.
+        observes_expiries: it may call `running` on a timer that expires during a pause.
         unsupported: the name of what is left unconstrained, if anything.
     """
 
@@ -40,6 +41,7 @@ class TimeSettings:
     is_finished: bool
     has_stated_unit: bool
     observes_pauses: bool
+    observes_expiries: bool
     unsupported: str
 
 
@@ -77,6 +79,8 @@ def time_settings(
     if durations.delay and persistent:
         unsupported = f"`delay` together with the persistent message `{persistent}`"
         durations = replace(durations, delay=None)
+    pausable = (info.declaration for name, info in checked.processes.items() if configuration.may_pause(name))
+    observers = (*pausable, *checked.properties.values())
     unit = trace.header.unit
     slack = int(in_unit(DEFAULT_SLACK if options.slack is None else options.slack, unit) * NANOSECONDS[unit])
     return TimeSettings(
@@ -87,5 +91,6 @@ def time_settings(
         is_finished=options.finished,
         has_stated_unit=options.reading.times.unit == unit,
         observes_pauses=any(call.name == "paused" for call in builtins_called(checked.spec, checked.tables)),
+        observes_expiries=any(call.name == "running" for call in builtins_called(observers, checked.tables)),
         unsupported=unsupported,
     )
