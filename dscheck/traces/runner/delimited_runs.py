@@ -7,30 +7,34 @@ from dataclasses import replace
 from itertools import islice
 
 from dscheck.host.terminal import shell_command
-from dscheck.traces.account import Cause
+from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.errors import TraceError
-from dscheck.traces.finding import MISSING_FIELD, TraceFinding, TraceOutcome
+from dscheck.traces.finding import MISSING_FIELD, TraceFinding, TraceOutcome, unconfirmed, unknown
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.verdict import TraceResult
 
 _GO_TEST = "=== RUN"
-_DECIDED = (TraceOutcome.ACCEPTED, TraceOutcome.REJECTED)
+_SEVERAL_FILES = Doubt(
+    Cause.GROUPING,
+    "--delimiter splits each file on its own, so a run that spans several files is not checked as a whole.",
+    "Pass --separate if each file holds whole runs. Otherwise let all nodes write to one file.",
+)
 
 
 def without_idle_checks(results: Sequence[TraceResult], parts: Collection[str]) -> Iterator[TraceResult]:
-    """Skip a check that has nothing to examine in one run, if it decides another run of the same log.
+    """Skip a check that has nothing to examine in one run, if it examines another run of the same log.
 
     A test of elections commits nothing, for example. A run for which no check remains is skipped too.
 
     Args:
         parts: the names of the runs that a delimiter has separated.
     """
-    decided: defaultdict[str, set[str]] = defaultdict(set)
+    examined: defaultdict[str, set[str]] = defaultdict(set)
     for result in results:
-        decided[result.file].update(one.check for one in result.findings if one.outcome in _DECIDED)
+        examined[result.file].update(one.check for one in result.findings if _has_examined(one))
     for result in results:
-        checks = decided[result.file]
+        checks = examined[result.file]
         has_unreadable_lines = result.lines is not None and result.lines.unreadable > 0
         if result.name not in parts or has_unreadable_lines or not checks:
             yield result
@@ -41,11 +45,29 @@ def without_idle_checks(results: Sequence[TraceResult], parts: Collection[str]) 
             yield reviewed
 
 
-def _skipped_if_idle(finding: TraceFinding, decided: Collection[str]) -> TraceFinding:
+def _has_examined(finding: TraceFinding) -> bool:
+    is_idle = finding.outcome is TraceOutcome.NOT_ASKED or finding.cause is Cause.VACUOUS
+    return not is_idle and finding.check != INPUT
+
+
+def _skipped_if_idle(finding: TraceFinding, examined: Collection[str]) -> TraceFinding:
     no_check_applies = (finding.check, finding.kind) == (INPUT, MISSING_FIELD)
-    if finding.cause is Cause.VACUOUS and (finding.check in decided or no_check_applies):
+    if finding.cause is Cause.VACUOUS and (finding.check in examined or no_check_applies):
         return TraceFinding(finding.check, TraceOutcome.NOT_ASKED, "this run gives it nothing to examine")
     return finding
+
+
+def among_several_files(result: TraceResult) -> TraceResult:
+    """Withhold a verdict that the lines of another file may change, as when each node has its own."""
+    if result.outcome is not TraceOutcome.REJECTED:
+        return replace(result, findings=(unknown(INPUT, "several files", _SEVERAL_FILES), *result.findings))
+    if result.nodes > 1:
+        return result
+    findings = [
+        unconfirmed(one, "several files", _SEVERAL_FILES) if one.outcome is TraceOutcome.REJECTED else one
+        for one in result.findings
+    ]
+    return replace(result, findings=tuple(findings))
 
 
 def with_delimiter_advice(result: TraceResult, file: str) -> TraceResult:

@@ -38,8 +38,8 @@ def with_unused_settings(
     """Add a note or a doubt for each setting that did not apply to a trace, which was read with these options."""
     if source and delimiter_of(options) and can_split(source, trace.format):
         options = replace(options, delimiter=None)
-        others = tuple(setting for setting in mapping.settings if setting[0] != "delimiter")
-        mapping = replace(mapping, delimiter=None, settings=others)
+        remaining = tuple(setting for setting in mapping.settings if setting[0] != "delimiter")
+        mapping = replace(mapping, delimiter=None, settings=remaining)
     notes = [f"{subject} has no effect {where}." for subject, where in _unused(trace, options, mapping)]
     doubts = []
     if mapping.sorts and Fact.SORTED not in trace.edges.facts and not trace.spans and has_falling_times(trace):
