@@ -39,6 +39,7 @@ from dscheck.verdicts.expectations import (
 )
 from dscheck.verdicts.ignored_drift import without_ignored_drift
 from dscheck.verdicts.running_check import RunningCheck
+from dscheck.verdicts.vacuity.follow_up_searches import with_restart_assumptions
 from dscheck.verdicts.vacuity.passes import with_follow_up_searches
 
 if TYPE_CHECKING:
@@ -170,7 +171,9 @@ def _in_real_time(
     from dscheck.verdicts.clock_searches import with_confirmed_runs
 
     with check.finding_times():
-        return with_confirmed_runs(check.system, exploration, check.stops_at(), search, lambda: _without_drift(check))
+        result = with_confirmed_runs(check.system, exploration, check.stops_at(), search, lambda: _without_drift(check))
+    # With clocks, a liveness property may only now be known to hold.
+    return with_restart_assumptions(check, result) if check.system.timing.clocks else result
 
 
 def _without_drift(check: RunningCheck) -> System | None:

@@ -1,10 +1,14 @@
 """Liveness, deadlines and polling with clocks."""
 
+from dataclasses import replace
+
 import pytest
 
+from dscheck.base.limits import SearchEnd
 from dscheck.base.options import CheckOptions, Limits
 from dscheck.engines.strategy import explore_system
 from dscheck.explorer.position import is_lasso
+from dscheck.model.clock_variants import more_precise
 from dscheck.pipeline import check_text, generous_deadlines
 from dscheck.results.verdict import Outcome
 from dscheck.semantics.replay import replay
@@ -38,10 +42,49 @@ def test_cycle_that_delivers_in_order_is_found_without_more_precision(monkeypatc
     assert first_check(CASES["stamped_order"]).outcome is Outcome.VIOLATED
 
 
+@pytest.mark.parametrize(
+    ("goal", "is_assumed"), [("Generator.issued", False), ("Generator.issued and Other.done", True)]
+)
+def test_pass_names_a_restarted_timer_that_it_needs(goal, is_assumed):
+    other = """
+process Other:
+    var done: bool = false
+    timer idle
+    fair action touch:
+        start idle
+    on timeout idle:
+        done = true
+"""
+    check = first_check(CASES["spin"].replace("eventually issues: Generator.issued", f"{other}eventually p: {goal}"))
+    assert check.met
+    assert any("Other.idle" in assumption for assumption in check.assumptions) == is_assumed
+
+
+def test_safety_violation_is_found_beyond_an_unconfirmed_cycle():
+    system = system_of(CASES["strong"].replace("\ncheck ", "\ninvariant idle: Worker.served == none\ncheck "))
+
+    def search(variant):
+        found = explore_system(variant)
+        lassos = {name: one for name, one in found.violations.items() if one.loop}
+        return replace(found, end=SearchEnd.FOUND, violations=lassos) if lassos else found
+
+    result = clock_searches.with_confirmed_runs(system, search(system), lambda _: True, search)
+    assert list(result.violations) == ["idle"]
+
+
+@pytest.mark.parametrize(
+    ("case", "shown"), [("two_clocks", "apart"), ("early_restart", "ends_early"), ("paused_poll", "assertion")]
+)
+def test_anchored_timers_keep_the_real_runs(case, shown):
+    found = explore_system(more_precise(system_of(CASES[case])))
+    assert shown in {*found.violations, *found.witnesses}
+
+
 def test_liveness_is_unknown_if_the_search_for_diverging_time_is_cut_short():
     assert first_check(CASES["retry_until"], limits=Limits(max_states=12), reduce="none").outcome is Outcome.UNKNOWN
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     "claim",
     [
@@ -93,6 +136,7 @@ process Node:
 """
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize("budget", [5, 5_000])
 @pytest.mark.parametrize(
     ("claims", "outcome"),

@@ -219,6 +219,10 @@ def with_restart_assumptions(check: RunningCheck, exploration: Exploration) -> E
         """Return the outcomes of the properties that do not hold if `start` postpones these timers."""
         variant = replace(system, rules=tuple(with_starts_discharging(system.rules, postponed)), properties=properties)
         result = check.inquire(variant)
+        if result.violations and system.timing is not None and system.timing.clocks:  # Its cycles may stop time.
+            from dscheck.verdicts.clock_searches import with_confirmed_runs
+
+            result = with_confirmed_runs(variant, result, lambda _: False, check.inquire)
         outcomes = {prop.name: result.outcomes[prop.name] for prop in properties}
         return {name: outcome for name, outcome in outcomes.items() if outcome is not Outcome.HOLDS}
 
@@ -231,7 +235,7 @@ def with_restart_assumptions(check: RunningCheck, exploration: Exploration) -> E
         needed = [timer for timer in timers if name in alone[timer]]
         subjects = [f"timer {timer}" for timer in needed] or [f"one of the timers {', '.join(timers)}"]
         texts += [_restart_text(subject, name, outcome) for subject in subjects]
-    return replace(exploration, assumptions=(*exploration.assumptions, *texts))
+    return replace(exploration, assumptions=tuple(dict.fromkeys((*exploration.assumptions, *texts))))
 
 
 def _restart_text(subject: str, name: str, outcome: Outcome) -> str:

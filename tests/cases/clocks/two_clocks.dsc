@@ -1,4 +1,4 @@
-protocol TwoClocks "a timer is not anchored at the time of another clock, nor at one that is still to come"
+protocol TwoClocks "a timer is not anchored at the time of another clock"
 message Tick
 process Fast:
     clock monotonic drift 0.1
@@ -17,20 +17,15 @@ process Fast:
 process Slow:
     clock monotonic drift 0.1
     var since: time? = none
-    var restarted: bool = false
     var done: bool = false
     timer t = 10
     on Tick:
         since = now
         start t
-    action restart when running(t) and not restarted and now - since < 1:
-        restarted = true
-        start t
     on timeout t:
         done = true
 network:
     delay 0
-reachable apart: Fast.ticks == 2 and not Slow.restarted and Slow.now - Slow.since < 9
-reachable restarts: Slow.restarted and Slow.done
+reachable apart: Fast.ticks == 2 and Slow.now - Slow.since < 9
 final: true
 check plain: expect holds
