@@ -73,7 +73,7 @@ def test_safety_violation_is_found_beyond_an_unconfirmed_cycle():
 
 
 @pytest.mark.parametrize(
-    ("case", "shown"), [("two_clocks", "apart"), ("early_restart", "ends_early"), ("paused_poll", "assertion")]
+    ("case", "shown"), [("two_clocks", "apart"), ("restart", "ends_early"), ("restart", "ends_late")]
 )
 def test_anchored_timers_keep_the_real_runs(case, shown):
     found = explore_system(more_precise(system_of(CASES[case])))
