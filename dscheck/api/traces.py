@@ -109,7 +109,7 @@ def _read(paths: list[str], form: str | None, options: ReadOptions) -> tuple[tup
     """Return the executions, and the reason why the files were not merged, if they were not."""
     skipped: list[str] = []
     names = trace_files(paths, skipped)
-    runs = Runs(options, len(names), raised)
+    runs = Runs(replace(options, separates_systems=True), len(names), raised)
     parts = list(runs.of(names, lambda name: read_files([name], form, runs.reading)))
     executions = Counter(part.file for part in parts)
     for log in group_rotations(names) if options.merge is not False else ():

@@ -19,7 +19,7 @@ from dscheck.traces.causality.history_order import why_files_overlap
 from dscheck.traces.causality.vector_clocks import with_vector_clocks
 from dscheck.traces.checks.histories import guesses_types, may_start_with_data
 from dscheck.traces.errors import TraceError
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import Fact, Trace
 from dscheck.traces.events.packed_events import kinds_of
 from dscheck.traces.formats.header_fields import (
     ANY_INITIAL,
@@ -31,12 +31,15 @@ from dscheck.traces.formats.header_fields import (
     with_specs,
 )
 from dscheck.traces.formats.readers import read_traces
+from dscheck.traces.formats.sources import keeping_pipes
 from dscheck.traces.formats.time_bases import header_with_time_bases
 from dscheck.traces.formats.writers import WRITERS, itf, json_lines, shiviz
 from dscheck.traces.input_files import skipped_files_notes, trace_files
+from dscheck.traces.options import VerifyOptions
 from dscheck.traces.reading.node_logs import header_with_node_logs
 from dscheck.traces.reading.summary import node_notes
-from dscheck.traces.runner.verification import unreadable
+from dscheck.traces.runner.two_times import TWO_TIMES
+from dscheck.traces.runner.verification import unreadable, verify
 from dscheck.traces.runs.grouping import Runs, raised, with_repeat_doubts
 
 _SUFFIXES = {".jsonl": json_lines.NAME, ".itf.json": itf.NAME}
@@ -64,16 +67,19 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
     form = form or next((name for suffix, name in _SUFFIXES.items() if (output or "").lower().endswith(suffix)), None)
     if form is None:
         raise click.UsageError(f"no format was given; pass --to with one of {', '.join(WRITERS)}")
-    with open_output(output, (*traces, given["mapping"])) as target:
+    with open_output(output, (*traces, given["mapping"])) as target, keeping_pipes():
         try:
             folder = Path(output).parent if output is not None else Path()
             skipped: list[str] = []
             files = trace_files(traces, skipped)
             if target is not None:
                 target.protect(files)
-            runs = Runs(reading_from(given), len(files), raised)
+            runs = Runs(replace(reading_from(given), separates_systems=True), len(files), raised)
             parts = runs.of(files, lambda file: read_traces([file], given["source_format"], runs.reading))
             read = [_moved(with_repeat_doubts(run.trace), run.file, folder) for run in parts]
+            _refuse_stacks(read)
+            if any(Fact.BY_COUNTER in trace.edges.facts for trace in read):
+                _refuse_two_times(files, VerifyOptions(format=given["source_format"], reading=reading_from(given)))
             doubts = (text for trace in read for text in (*trace.unparsed, trace.unit_doubt, why_files_overlap(trace)))
             if problems := list(filter(None, doubts)):
                 raise UserError(problems[0])  # the converted trace would look complete
@@ -96,6 +102,23 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             raise UserError(f"{where}: {problem.message}{chosen}", problem.help) from error
         write_output(text, target)
     return EXIT_MET
+
+
+def _refuse_stacks(traces: list[Trace]) -> None:
+    """Raise `UserError` for a run with a known system beside other services. It has a header and clocks of its own."""
+    for trace in traces:
+        if trace.companions:
+            systems = " and ".join([part.system for part in (trace, *trace.companions) if part.system])
+            problem = f"{trace.name} has the log of {systems} beside other services, and one trace cannot hold them all"
+            raise UserError(problem, "verify the log as it is, or convert the lines of each service separately")
+
+
+def _refuse_two_times(files: list[str], options: VerifyOptions) -> None:
+    """Raise `UserError` if only the logger's timestamps show a violation, since a trace keeps only the field `ts`."""
+    for result in verify(files, options).traces:
+        for finding in result.findings:
+            if finding.kind == TWO_TIMES:
+                raise UserError(f"{result.name}: {finding.check} is {finding.reason}")
 
 
 def _moved(trace: Trace, file: str, folder: Path) -> Trace:

@@ -171,7 +171,7 @@ def verify(traces: tuple[str, ...], **flags: Any) -> int:
 
     Check the clocks, messages, locks, leaders, operations and timestamps of recorded traces. If --spec or the trace
     header names a spec, also check that the trace is one of its behaviours. With --rules, check your own
-    properties instead.
+    properties; the other checks then run only if an event has an `as`, or if an option such as --spec asks for them.
 
     TRACE is a file (also compressed), a directory or - for standard input. DURATION is a number with a unit, such as
     50ms, or an integer in the time unit of the trace.

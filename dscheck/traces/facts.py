@@ -51,6 +51,7 @@ _NOTES: dict[Fact, tuple[AssumptionKind, str, frozenset[Subject]]] = {
         frozenset({Subject.TIMES, Subject.OPERATIONS}),
     ),
     Fact.BY_LINE_TIMES: (AssumptionKind.READING, "The logger's time is used, not that in the message.", frozenset()),
+    Fact.COMPLETE: (AssumptionKind.COMPLETENESS, "No log was cut at its start, as stated.", frozenset()),
 }
 
 

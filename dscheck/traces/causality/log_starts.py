@@ -1,14 +1,17 @@
 """Orders events against the first line of each node, before which its log says nothing."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
 from dscheck.traces.causality.columns import once_per_trace
 from dscheck.traces.causality.happens_before import matching_of
 from dscheck.traces.causality.messages import BROADCAST_PEERS
 from dscheck.traces.durations import NANOSECONDS
-from dscheck.traces.events.event import Event, NodeLog, Place, Trace
+from dscheck.traces.events.event import Event, Fact, NodeLog, Place, Trace
 from dscheck.traces.events.packed_events import times_of
+
+IF_COMPLETE = "If no log was cut at its start, pass --complete."
+COLLECT_OR_DECLARE = f"Collect the logs from the start of the run. {IF_COMPLETE}"
 
 
 class Start(NamedTuple):
@@ -23,12 +26,22 @@ class Start(NamedTuple):
     latest: int
 
 
+def is_complete(trace: Trace) -> bool:
+    """Return whether the user has stated that nothing precedes the first line of any node."""
+    return Fact.COMPLETE in trace.edges.facts
+
+
+def cut_logs(trace: Trace) -> Mapping[str, NodeLog]:
+    """Return the logs that may have been cut at their start."""
+    return {} if is_complete(trace) else trace.node_logs
+
+
 def starts_of(trace: Trace) -> dict[str, Start]:
-    """Return the start of each log that has timestamps."""
+    """Return the start of each of the `cut_logs` that has timestamps."""
     resolution = max((base.resolution for base in trace.time_bases.values()), default=1)
     error = 2 * (trace.header.skew or 0) + resolution - 1
     size = NANOSECONDS[trace.header.unit]
-    times = {node: log.start // size for node, log in trace.node_logs.items() if log.start is not None}
+    times = {node: log.start // size for node, log in cut_logs(trace).items() if log.start is not None}
     return {node: Start(time - error, time + error) for node, time in times.items()}
 
 

@@ -42,6 +42,7 @@ from dscheck.traces.causality.known_order import (
     skew_assumptions,
     timestamp_orders,
 )
+from dscheck.traces.causality.log_starts import IF_COMPLETE, is_complete
 from dscheck.traces.causality.messages import Matching, SendOf
 from dscheck.traces.causality.possible_sends import has_partial_vectors, possible_sends
 from dscheck.traces.causality.scalar_clocks import hybrid_fault, hybrid_time_fault, lamport_fault
@@ -182,9 +183,10 @@ def _check_clocks(trace: Trace) -> TraceFinding:
     if fault is not None and fault.kind == TOO_MUCH and not kinds_of(trace.events, ("recv",)).any():
         clause, remedy = "but the trace records sends and no delivery", "Record them, or pass --sends-only."
         return _undecided(_doubtful(fault, TOO_MUCH, Cause.INCOMPLETE, clause, remedy), counts)
-    if fault is not None and fault.kind == GAP and trace.is_guessed and len(fault.core) == 1:
+    may_begin_later = trace.is_guessed and not is_complete(trace)
+    if fault is not None and fault.kind == GAP and may_begin_later and len(fault.core) == 1:
         clause = "unless the log begins later or `seq` counts something else"
-        remedy = "Pass --gaps, or write `seq = null` in a mapping file."
+        remedy = f"Pass --gaps, or write `seq = null` in a mapping file. {IF_COMPLETE}"
         return _undecided(_doubtful(fault, GAP, Cause.INCOMPLETE, clause, remedy), counts)
     if fault is not None:
         return rejected(CHECK, fault, counts, data)

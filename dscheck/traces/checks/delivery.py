@@ -36,7 +36,10 @@ from dscheck.traces.causality.known_order import (
     skew_assumptions,
     timestamp_orders,
 )
-from dscheck.traces.causality.log_starts import sent_before_receiver_begins
+from dscheck.traces.causality.log_starts import (
+    COLLECT_OR_DECLARE,
+    sent_before_receiver_begins,
+)
 from dscheck.traces.causality.messages import Ends, Matching, SendOf, addressed_to_all, incomplete_broadcasts
 from dscheck.traces.causality.possible_sends import has_partial_vectors, possible_sends
 from dscheck.traces.causality.time_intervals import Intervals
@@ -365,7 +368,8 @@ def _unmatched(
         yield _anonymous(messages)
     elif lost:
         reason = f"{placed(events[lost[0]])}, and no recorded event receives it."
-        yield Omission(LOST, reason, "The trace has gaps: verify a complete one.", place=events[lost[0]].place)
+        remedy = "The trace has gaps: verify a complete one." if messages.trace.header.gaps else COLLECT_OR_DECLARE
+        yield Omission(LOST, reason, remedy, place=events[lost[0]].place)
     nodes = columns_of(messages.trace).nodes
     for at in incomplete_broadcasts(packed(events), messages.matching, nodes)[:1].tolist() if lossless else ():
         reason = f"{placed(events[at])}, but not every other node receives it."

@@ -20,6 +20,7 @@ from dscheck.traces.causality.unknown_senders import message_assumptions
 from dscheck.traces.checks.claims import field_value
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING
+from dscheck.traces.checks.windows.gaps import is_service_log
 from dscheck.traces.checks.windows.holds import before_releases, with_cut_holds
 from dscheck.traces.event_descriptions import listed_values, placed, witness
 from dscheck.traces.events.event import NOTHING, Event, Trace
@@ -171,7 +172,7 @@ def _by_order(trace: Trace, lease: int | None) -> TraceFinding:
     for name, use in uses.items():
         checked, excluded = _exclusion_of(trace, use.sections)
         results[name] = _first(trace, _misuse(trace, use), excluded)
-        if trace.node_logs and lease is None:
+        if is_service_log(trace) and lease is None:
             results[name] = _with_remedy(trace, use, results[name])
         sections += checked
     result = worst_of([(f"lock {name}", result) for name, result in results.items()])
@@ -217,7 +218,7 @@ def _with_remedy(trace: Trace, use: LockUse, result: Exclusion) -> Exclusion:
     lacks_release = any(one.place in places for one in result.core[1:])
     if lacks_release:
         lines.append("If the holder was killed and the lock expires, pass --lease.")
-    if result.kind in (ACQUIRED_TWICE, NOT_HELD) or (lacks_release and trace.node_logs):
+    if result.kind in (ACQUIRED_TWICE, NOT_HELD) or lacks_release:
         lines.append(IF_LINES_ARE_MISSING)
     return replace(result, reason="\n".join(lines))
 

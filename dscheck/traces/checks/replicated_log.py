@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from dscheck.base.wording import counted
 from dscheck.traces.account import Cause, Doubt, Subject
-from dscheck.traces.causality.log_starts import starts_before
+from dscheck.traces.causality.log_starts import IF_COMPLETE, cut_logs, starts_before
 from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.event_descriptions import applying, listed_values, shortened
 from dscheck.traces.events.arrays import np
@@ -46,7 +46,7 @@ BEHIND = "replica behind"
 _BEGINS_LATE = Doubt(
     Cause.INCOMPLETE,
     "One replica has missed the first entries, or its log begins later.",
-    "Record the `index` of each.",
+    f"Record the `index` of each. {IF_COMPLETE}",
 )
 _ENDS_WITH_RECOVERY = Doubt(
     Cause.INCOMPLETE,
@@ -248,7 +248,7 @@ def _may_be_cut(trace: Trace, log: _Log, violation: _Violation) -> bool:
         for one, other in permutations((violation.offending, violation.other))
         if any(applied.entry == one.entry for applied in log.replicas[other.node])
     ]
-    if len(later) != 1 or later[0].recoveries or later[0].node not in trace.node_logs:
+    if len(later) != 1 or later[0].recoveries or later[0].node not in cut_logs(trace):
         return False
     return not starts_before(trace.node_logs[later[0].node], trace.events[later[0].event].place)
 

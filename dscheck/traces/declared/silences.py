@@ -67,15 +67,21 @@ def _outlived_crashes(trace: Trace, events: Sequence[Event], output: NodeOutput)
     has_restarted = False
     for crash in (event for event in events if event.action == CRASH):
         while at < len(lines) and (lines[at].place in places or not is_later(trace, lines[at], crash)):
-            # A supervisor may restart a process before the others notice. But a new leader, too, is `starting worker`.
+            # A supervisor may restart a process before the others notice.
             if lines[at].place in claims:
                 previous = lines[at]
                 has_restarted = False
             elif lines[at].place in starts and previous is not None:
-                has_restarted |= lines[at].is_declared or not output.is_soon_after(lines[at], previous)
+                has_restarted |= not _follows_election(lines[at], previous, output)
             at += 1
         if at < len(lines) and not (has_restarted or lines[at].place in starts or crash.seq in confirmed):
             yield crash, lines[at]
+
+
+def _follows_election(start: Line, previous: Line, output: NodeOutput) -> bool:
+    """Return whether an apparent restart may be a new leader or holder that prints `starting worker`."""
+    is_certain = start.is_declared or (start.process, start.place.file) != (previous.process, previous.place.file)
+    return not is_certain and previous.is_declared and output.is_soon_after(start, previous)
 
 
 def _crashes_before_reacquisition(events: Sequence[Event]) -> Iterator[int]:
@@ -97,7 +103,7 @@ def unless_leader_was_killed(
 ) -> TraceFinding:
     """Doubt an overlap of leaders that disappears if each was killed where it falls silent."""
     is_timed = bool(packed(trace.events).marks("time").all())
-    events = [*trace.events, *_silent_crashes(trace, output)]
+    events = [*trace.events, *_silent_crashes(trace, output, overlap)]
     killed = with_inserted(trace, events, range(len(trace.events), len(events)))
     if len(trace.files) <= 1 and (not is_timed or trace.header.order != "per-node"):
         # In a shared log, a leader is not silent if it has a line below that of its successor.
@@ -111,17 +117,22 @@ def unless_leader_was_killed(
     return unconfirmed(overlap, "silent leader", Doubt(Cause.INCOMPLETE, problem, remedy))
 
 
-def _silent_crashes(trace: Trace, output: NodeOutput) -> Iterator[Event]:
+def _silent_crashes(trace: Trace, output: NodeOutput, overlap: TraceFinding) -> Iterator[Event]:
     """Yield a crash after the last line before each restart, and after the very last if the run declares no crash.
 
     Detecting a failure takes time, so a successor that follows within `max_lag` still overlaps.
     """
     rows = packed(trace.events).rows()
+    places = [witness.place for witness in overlap.core[:1]]
+    successor = next((event for event in trace.events if event.place in places), None)
     declares_crashes = any(row.action == CRASH for row in rows)
     for node in dict.fromkeys(row.node for row in rows if row.role is not None):
         lives = output.lives_of(node)
         for life, following in zip(lives, [*lives[1:], None], strict=False):
             if following is None and declares_crashes:
+                continue
+            precedes_successor = following and successor and not is_later(trace, following[0], successor)
+            if following and precedes_successor and _follows_election(following[0], life[-1], output):
                 continue
             times = [line.time for line in life if line.time is not None]
             time = max(times) + max_lag(trace) if times else None

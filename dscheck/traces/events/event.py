@@ -299,6 +299,7 @@ class Fact(Enum):
     DECLARED = auto()  # A rule file declares the meaning of each event with `as`, so nothing about them is guessed.
     BY_COUNTER = auto()  # The time is a small integer in the field `ts`, although the logger has dated the lines.
     BY_LINE_TIMES = auto()  # The time is the logger's, although the lines have a field such as `ts`.
+    COMPLETE = auto()  # The user has stated that no log was cut at its start.
 
 
 @record

@@ -27,7 +27,7 @@ from dscheck.traces.causality.known_order import (
     known_order,
     too_close,
 )
-from dscheck.traces.causality.log_starts import last_cut_send
+from dscheck.traces.causality.log_starts import COLLECT_OR_DECLARE, last_cut_send
 from dscheck.traces.causality.time_intervals import FOREVER, Intervals, has_known_unit, unclear_at_ties
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.event_descriptions import placed
@@ -58,7 +58,7 @@ HAS_GAPS = Doubt(
 _CAUSES_ARE_CUT = Doubt(
     Cause.INCOMPLETE,
     "The messages that order them may precede the first line of a log.",
-    "Collect the logs from the start of the run.",
+    COLLECT_OR_DECLARE,
 )
 _CRASH_IS_UNORDERED = Doubt(Cause.ORDER, "Nothing shows whether the crash came first.", DECLARE_ORDER)
 BY_LINES = Assumption(AssumptionKind.ORDER, "The lines order a release and an acquire with equal timestamps.")

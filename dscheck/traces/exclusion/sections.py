@@ -21,6 +21,7 @@ from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.columns import columns_of, once_per_trace
 from dscheck.traces.causality.happens_before import HappensBefore
+from dscheck.traces.causality.log_starts import is_complete
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import Numbers
 from dscheck.traces.events.event import CRASH, Fact, Trace, is_observation
@@ -164,7 +165,7 @@ class LockUse:
         sections: the critical sections, grouped by node.
         again: pairs of an acquire and a second acquire by the same node without a release between them.
         not_held: releases by a node that does not hold the lock. If a node's first use is a release, it is
-            assumed to have held the lock since before the trace.
+            assumed to have held the lock since before the trace, unless that is stated to be complete.
     """
 
     sections: list[Section]
@@ -227,7 +228,7 @@ def lock_uses(trace: Trace, *, splits_at_renewals: bool = False) -> dict[str, Lo
             continue
         elif trace.header.gaps:
             use.sections.append(Section(node, index, index))
-        elif used:
+        elif used or is_complete(trace):
             use.not_held.append(index)
         else:
             use.sections.append(Section(node, None, index))

@@ -243,6 +243,9 @@ def can_read_again(path: str) -> bool:
 @contextmanager
 def keeping_pipes() -> Iterator[None]:
     """Keep the bytes of each pipe, so that it can be opened again within the block."""
+    if _PIPE_COPIES.get() is not None:
+        yield
+        return
     copies: dict[str, PipeCopy] = {}
     token = _PIPE_COPIES.set(copies)
     try:

@@ -13,6 +13,7 @@ from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.verdict import TraceResult
 
+TWO_TIMES = "two times"
 _REMEDY = "Pass --mapping with a file that says `ts = {key}` if `ts` is a logical clock, or `ts = ts` if it is a time."
 
 
@@ -32,6 +33,6 @@ def confirmed_by_logger(accepted: TraceResult, by_logger: TraceResult, time_key:
         if finding.outcome is not TraceOutcome.REJECTED:
             return finding
         problem = f"violated by the logger's timestamps, but not by the field `ts`: {finding.kind}."
-        return doubted(finding, "two times", Doubt(Cause.AMBIGUOUS, problem, _REMEDY.format(key=time_key)))
+        return doubted(finding, TWO_TIMES, Doubt(Cause.AMBIGUOUS, problem, _REMEDY.format(key=time_key)))
 
     return replace(by_logger, findings=tuple(map(withdrawn, by_logger.findings)))

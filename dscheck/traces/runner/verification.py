@@ -31,11 +31,13 @@ from dscheck.traces.checks.evidence import (
     untested_notes,
 )
 from dscheck.traces.checks.option_usage import checks_implied_by_options, unused_option_notes
+from dscheck.traces.checks.windows.gaps import is_service_log, unless_section_has_gap
 from dscheck.traces.checks.windows.histories import check_collected
 from dscheck.traces.declared.crashes import with_crash_effects
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Fact, LastLines, Place, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.facts import with_facts
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unknown
 from dscheck.traces.formats.header_fields import REPLICATED_LOG, header_value, header_with_field, resolve_spec_path
 from dscheck.traces.formats.readers import read_traces
@@ -444,7 +446,11 @@ class _Verification:
         if single_leader.DEFINITION not in self._checks:
             return result
         options = VerifyOptions(
-            checks=(single_leader.CHECK,), skew=given.skew, drift_ppm=given.drift_ppm, gaps=given.gaps
+            checks=(single_leader.CHECK,),
+            skew=given.skew,
+            drift_ppm=given.drift_ppm,
+            gaps=given.gaps,
+            complete=given.complete,
         )
         elections = _Verification(options, self._observer)
         elections._limits = self._limits
@@ -460,7 +466,23 @@ class _Verification:
         require_valid_header(trace, file, self._options)
         if self._options.gaps:
             trace = replace(trace, header=replace(trace.header, gaps=True))
+        if self._options.complete:
+            trace = self._as_complete(trace, file)
         return replace(self._verify_run(trace, file), seconds=perf_counter() - start_time)
+
+    def _as_complete(self, trace: Trace, file: str) -> Trace:
+        """Apply --complete, except to a run that lacks an unreadable file.
+
+        Raises:
+            TraceError: the trace itself says that events may be missing.
+        """
+        if not trace.header.gaps:
+            return with_facts(trace, Fact.COMPLETE)
+        if trace.files and self._errors:
+            return trace
+        flag = "--finished" if self._options.finished else "--complete"
+        remedy = f"omit {flag}, or remove `gaps` from the header or the mapping if no event is missing"
+        raise TraceError(Place(file, 0), f"the trace has `gaps`, which contradicts {flag}", remedy)
 
     def _verify_checks(self, trace: Trace, file: str, last_lines: LastLines | None = None) -> TraceResult:
         options = self._options
@@ -534,10 +556,10 @@ class _Verification:
             if Fact.DECLARED in checked.edges.facts:
                 checked = with_crash_effects(checked)
             decide = partial(self._run_and_blame, check, file=file, model=model)
-            if check.of_history and trace.node_logs:
+            if check.of_history and is_service_log(trace):
                 decide = partial(check_collected, decide, options=options)
             run = partial(unless_logged_late, checked, decide)
-            finding = self._supervised(trace, check.name, run)
+            finding = unless_section_has_gap(self._supervised(trace, check.name, run), trace)
             yield unless_confused(trace, finding, options, has_own_model=is_own) if check.of_history else finding
         if not self._checks_conformance:
             return
@@ -614,7 +636,8 @@ def _is_uninterpreted(result: TraceResult) -> bool:
 def _to_join(trace: Trace) -> Trace:
     """Return a trace with packed events of its own, because joining changes or empties them."""
     events = packed(trace.events)
-    return replace(trace, events=events.copied() if events is trace.events else events)
+    companions = tuple(map(_to_join, trace.companions))
+    return replace(trace, events=events.copied() if events is trace.events else events, companions=companions)
 
 
 def _problem_of_value(error: Exception) -> tuple[str, str] | None:

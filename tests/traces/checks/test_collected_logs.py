@@ -208,14 +208,100 @@ def test_hold_without_release_names_the_lease(tmp_path):
         ([("a", TAKE), *hold("b")], {}),
         ([*message(1), message(2)[0]], {"delivery": ["lossless"]}),
         ([*message(2), UNSENT], {}),
-        (OVERLAP, {}),
     ],
 )
-def test_rejection_names_gaps_if_they_change_the_result(tmp_path, steps, options):
+def test_rejection_names_gaps_if_one_missing_line_explains_it(tmp_path, steps, options):
     (path := tmp_path / "all.log").write_text(compose(steps))
     report = dscheck.verify(path, **options)
     assert report.outcome == "rejected"
-    assert ("--gaps" in str(report)) == (dscheck.verify(path, gaps=True, **options).outcome != "rejected")
+    assert "--gaps" in str(report)
+    assert dscheck.verify(path, gaps=True, **options).outcome != "rejected"
+
+
+def calls(text):
+    """Return the lines of operations such as `a enqueue 1 -, b dequeue - 1`, each with its argument and result."""
+    steps = []
+    for node, function, *values in map(str.split, text.split(", ")):
+        for kind, value in zip(("invoke", "ok"), values, strict=True):
+            steps.append((node, f"kind={kind} f={function} value={value}".removesuffix(" value=-")))
+    return steps
+
+
+CUT_OR_NOT = {
+    "release is the first line": "rejected",
+    "release after a start-up": "rejected",
+    "first release of a lease": "rejected",
+    "delivery before the sender begins": "rejected",
+    "delivery after the sender begins": "rejected",
+    "loss before the receiver begins": "rejected",
+    "unwritten value, late client": "rejected",
+    "repeated value, late client": "rejected",
+    "first event completes a write": "unknown",
+    "restart": "accepted",
+    "new process id": "accepted",
+    "application and cluster": "accepted",
+}
+
+
+@pytest.mark.parametrize(("case", "outcome"), CUT_OR_NOT.items())
+def test_complete_log_is_excused_only_by_restarts(tmp_path, case, outcome):
+    steps, options, if_cut = CASES[case]
+    test_compose_log(tmp_path, steps, {**options, "complete": True}, outcome)
+    assert ("--complete" in str(dscheck.verify(tmp_path / "all.log", **options))) == (if_cut == "unknown")
+
+
+@pytest.mark.parametrize(
+    ("steps", "options"),
+    [
+        ([("db-1", "entry=x"), ("db-1", "entry=y"), ("db-2", "entry=y")], {"checks": ["replicated-log"]}),
+        ([(node, f"{text} seq=5") for node, text in message(1)], {}),
+        (calls("a enqueue 2 -, b dequeue - 1"), {}),
+    ],
+    ids=["entries", "sequence numbers", "queue"],
+)
+def test_late_start_is_rejected_in_a_complete_log(tmp_path, steps, options):
+    test_compose_log(tmp_path, steps, {**options, "complete": True}, "rejected")
+    report = dscheck.verify(tmp_path / "all.log", **options)
+    assert (report.outcome, "--complete" in str(report)) == ("unknown", True)
+
+
+def test_complete_contradicts_a_header_with_gaps(tmp_path):
+    (path := tmp_path / "run.jsonl").write_text('{"format":"dscheck-trace/1","gaps":true}\n{"node":"a","lc":1}\n')
+    (error,) = dscheck.verify(path, complete=True).errors
+    assert "--complete" in error.message
+
+
+SAMPLED = {
+    "overlap": (OVERLAP, {}, "unknown"),
+    "overlap of leases": (OVERLAP, {"lease": "30s"}, "unknown"),
+    "overlap of leaders": ([(node, f"role={role}") for role in ELECTED for node in "ab"], {}, "unknown"),
+    "leaders of one term": (roles("web", *SPLIT), {}, "rejected"),
+    "unwritten value": ([*write("a", 1), *read("b", 2)], {}, "unknown"),
+    "unwritten value, empty start": ([*write("a", 1), *read("b", 2)], {"initial": None}, "unknown"),
+    "vanished value": ([*write("a", 1), *read("b", "null")], {}, "unknown"),
+    "stale value": ([*write("a", 1), *write("a", 2), *read("b", 1)], {}, "rejected"),
+    "skipped element": (calls("a enqueue 1 -, a enqueue 2 -, b dequeue - 2"), {}, "unknown"),
+    "element taken twice": (calls("a enqueue 1 -, b dequeue - 1, b dequeue - 1"), {}, "rejected"),
+    "count": (calls("b read - 0, a add 1 -, b read - 3"), {"model": "counter"}, "unknown"),
+    "lost member": (calls("a add 1 -, a add 2 -, b read - [2]"), {"model": "set"}, "unknown"),
+    "calls of a lock": (calls("a acquire - -, b acquire - -"), {}, "unknown"),
+}
+
+
+@pytest.mark.parametrize(("steps", "options", "outcome"), SAMPLED.values(), ids=SAMPLED)
+def test_violation_that_gaps_explain_is_unknown(tmp_path, steps, options, outcome):
+    steps = [("a", IDLE), ("b", IDLE), *steps]
+    test_compose_log(tmp_path, steps, options, "rejected")
+    test_compose_log(tmp_path, steps, {**options, "gaps": True}, outcome)
+
+
+@pytest.mark.parametrize("case", ["split cluster", "application and cluster"])
+def test_stack_does_not_lose_its_known_system(tmp_path, capsys, case):
+    steps, _, outcome = CASES[case]
+    (path := tmp_path / "all.log").write_text(compose(steps))
+    assert run(["convert", str(path), "--to", "native"]) == 2
+    assert "etcd" in capsys.readouterr().err
+    assert dscheck.verify(dscheck.read_trace(path)).outcome == outcome
 
 
 @pytest.mark.parametrize(("later", "outcome"), [(TURNS, "accepted"), (OVERLAP, "rejected")])

@@ -54,7 +54,9 @@ class Store:
         unclear = self._repeating_keys | {one.key for one in history.named(COMPARE | DELETE | APPEND)}
         changes: Changes = {}
         for operation in history.operations:
-            if operation.key in unclear or self._shows_unwritten_value(operation):
+            is_empty_read = operation.function.lower() in READ and operation.result in EMPTY
+            may_follow_delete = is_empty_read and history.trace.header.gaps
+            if operation.key in unclear or may_follow_delete or self._shows_unwritten_value(operation):
                 changes |= history.without(operation)
         return changed(history.trace, changes)
 

@@ -5,10 +5,12 @@ from contextlib import suppress
 from dataclasses import replace
 
 from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.causality.log_starts import COLLECT_OR_DECLARE, cut_logs
 from dscheck.traces.checks import isolation, linearizability, workloads
 from dscheck.traces.checks.histories import assumptions_of, built_in_words, model_of
 from dscheck.traces.checks.windows import IF_LINES_ARE_MISSING, certain_parts
 from dscheck.traces.checks.windows.cut_history import CutHistory
+from dscheck.traces.checks.windows.gaps import explained_by_gaps
 from dscheck.traces.events.event import Event, Trace
 from dscheck.traces.events.history import HistoryError, Operation, OperationTable, history_of
 from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
@@ -23,8 +25,6 @@ from dscheck.traces.options import STRICT, VerifyOptions
 Decide = Callable[[Trace], TraceFinding]
 
 _KIND = "begins late"
-_COLLECT = "Collect the logs from the start of the run."
-_COLLECT_OR_DECLARE = f"{_COLLECT} If they are complete, pass --initial (null for empty)."
 
 
 def confirmed(
@@ -35,8 +35,9 @@ def confirmed(
     Args:
         begun: the completions whose invocations were cut off.
     """
+    has_gaps = trace.header.gaps
     has_initial = assumptions_of(trace, options).given  # That says that the logs begin with the run.
-    if has_initial and not begun:
+    if (has_initial or not cut_logs(trace)) and not (begun or has_gaps):
         return rejection
     try:
         table = history_of(trace.events, built_in_words(trace, options))
@@ -47,12 +48,12 @@ def confirmed(
         return rejection  # Nothing excuses a wrong total or a repeated ID.
     is_strict = rejection.check == isolation.CHECK and options.isolation in (None, STRICT)
     history = CutHistory(trace, table, begun, reads_are_fresh=is_strict or rejection.check == linearizability.CHECK)
-    if model is None and not (begun or trace.header.gaps):
+    if model is None and not (begun or has_gaps):
         return _naming_gaps(rejection)  # A user's model defines its own start.
     parts: Iterable[Sequence[Trace]] = ()
     if isinstance(model, Cell):
         parts = _parts_of_store(history, rejection, any_initial=not has_initial and options.isolation is None)
-    elif not has_initial:
+    elif has_gaps or not has_initial:
         with suppress(ValueError):  # A workload allows some results that its model does not.
             parts = list(_parts_of(model, history, rejection))
     for alternatives in parts:
@@ -61,8 +62,9 @@ def confirmed(
                 return _naming_gaps(rejection)
             if violation.events[:1] == rejection.events[:1]:
                 return violation
-            return replace(violation, reason=f"{violation.reason}\nWhat may be older than the logs is left out here.")
-    return unconfirmed(rejection, _KIND, _doubt(history))
+            omitted = "missing lines may explain" if has_gaps else "may be older than the logs"
+            return replace(violation, reason=f"{violation.reason}\nWhat {omitted} is left out here.")
+    return explained_by_gaps(rejection) if has_gaps else unconfirmed(rejection, _KIND, _doubt(history))
 
 
 def _naming_gaps(rejection: TraceFinding) -> TraceFinding:
@@ -93,6 +95,9 @@ def _blamed(history: CutHistory, rejection: TraceFinding) -> Operation | None:
 def _parts_of_store(history: CutHistory, rejection: TraceFinding, *, any_initial: bool) -> Iterator[Sequence[Trace]]:
     """Like `_parts_of`. With `any_initial`, the check itself allows for the writes before all logs."""
     store = certain_parts.Store(history)
+    if history.trace.header.gaps:
+        yield [store.with_unique_values()]
+        return
     may_be_cut = not any_initial or any(map(history.is_early, history.operations))
     if not history.begun and not (may_be_cut and store.may_lack_write(_blamed(history, rejection))):
         yield [history.trace]
@@ -103,6 +108,8 @@ def _parts_of_store(history: CutHistory, rejection: TraceFinding, *, any_initial
 
 def _parts_of(model: ObjectType | None, history: CutHistory, rejection: TraceFinding) -> Iterator[Sequence[Trace]]:
     """Yield lists of histories. If the whole run is valid, so is some history of each list that is not empty."""
+    if history.trace.header.gaps and model in (SET, ELEMENT_SET, LOCK, OWNED_LOCK):
+        return  # Missing additions, removals and releases explain any result.
     if model in (QUEUE, STACK):
         if part := certain_parts.of_buffer(history, has_gaps=history.trace.header.gaps):
             yield [part]
@@ -131,10 +138,10 @@ def _doubt(history: CutHistory) -> Doubt:
     if history.begun:
         first = history.begun[0]
         problem = f"The log of {first.node} begins within an operation, so earlier ones may explain this."
-        return Doubt(Cause.INCOMPLETE, problem, _COLLECT, first.place)
+        return Doubt(Cause.INCOMPLETE, problem, COLLECT_OR_DECLARE, first.place)
     if not any(map(history.is_early, history.operations)):
-        return Doubt(Cause.INCOMPLETE, "Operations before the first line may explain this.", _COLLECT_OR_DECLARE)
+        return Doubt(Cause.INCOMPLETE, "Operations before the first line may explain this.", COLLECT_OR_DECLARE)
     node = history.last_client
     first_line = history.trace.node_logs[node].first_line
     problem = f"The log of {node} begins only at {first_line}, so earlier operations may explain this."
-    return Doubt(Cause.INCOMPLETE, problem, _COLLECT_OR_DECLARE)
+    return Doubt(Cause.INCOMPLETE, problem, COLLECT_OR_DECLARE)

@@ -75,6 +75,8 @@ class CutHistory:
 
     def is_early(self, operation: Operation) -> bool:
         """Whether an operation that is not logged may take effect after this one begins."""
+        if self.trace.header.gaps:
+            return True
         moment = self._moment_of(self.trace.events[operation.call])
         return any(node != operation.process and moment <= start for start, node in self._last_starts)
 

@@ -10,7 +10,11 @@ from dataclasses import field, replace
 from dscheck.base.record import mutable
 from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind
-from dscheck.traces.causality.log_starts import lies_between, starts_before
+from dscheck.traces.causality.log_starts import (
+    is_complete,
+    lies_between,
+    starts_before,
+)
 from dscheck.traces.checks.histories import MALFORMED, built_in_words
 from dscheck.traces.checks.windows.confirmation import Decide, confirmed
 from dscheck.traces.checks.windows.cut_history import Changes, changed, counterpart
@@ -84,8 +88,10 @@ def _halves_in(trace: Trace) -> _Halves:
         elif invocation := own.pop(identity, None):
             if event.kind == "ok":
                 halves.arguments.setdefault(invocation.function, set()).add(_kind_of_argument(invocation, event))
-        elif _may_be_first(identity, seen[event.node]) and not starts_before(log, event.place):
-            halves.begun[at] = event
+        elif _may_be_first(identity, seen[event.node]):
+            may_be_cut = not (is_complete(trace) or starts_before(log, event.place))
+            if may_be_cut:
+                halves.begun[at] = event
         seen[event.node].add(identity)
     return halves if halves.keys else _Halves()  # A log without any invocation was not merely cut.
 

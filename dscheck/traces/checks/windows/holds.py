@@ -4,7 +4,11 @@ from collections.abc import Iterator, Sequence
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.known_order import CLOCKS_AGREE, IF_CLOCKS_AGREE, too_close
-from dscheck.traces.causality.log_starts import starts_before, starts_of
+from dscheck.traces.causality.log_starts import (
+    IF_COMPLETE,
+    starts_before,
+    starts_of,
+)
 from dscheck.traces.event_descriptions import placed, witness
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
@@ -16,7 +20,7 @@ from dscheck.traces.finding import TraceOutcome
 _NOT_ACQUIRED = Doubt(
     Cause.INCOMPLETE,
     "but has not acquired it since its start-up. That is a violation unless its predecessor held it.",
-    "Add the log of the previous process, as from `kubectl logs --previous`.",
+    f"Add the log of the previous process, as from `kubectl logs --previous`. {IF_COMPLETE}",
 )
 
 
@@ -64,4 +68,6 @@ def before_releases(trace: Trace, sections: Sequence[Section]) -> Iterator[Exclu
             reason = f"{seen} meanwhile, {IF_CLOCKS_AGREE}"
             yield Exclusion(TraceOutcome.REJECTED, "overlap seen", reason, core, at, by_timestamps=True)
         else:
-            yield undecided("overlap possible", f"{seen}.", too_close(trace), core)
+            doubt = too_close(trace)
+            doubt = Doubt(doubt.cause, doubt.problem, f"{doubt.remedy} {IF_COMPLETE}")
+            yield undecided("overlap possible", f"{seen}.", doubt, core)

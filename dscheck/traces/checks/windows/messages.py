@@ -8,14 +8,19 @@ from dscheck.base.wording import counted
 from dscheck.traces.account import Assumption, AssumptionKind
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.happens_before import matching_of
-from dscheck.traces.causality.log_starts import other_ends, starts_of
+from dscheck.traces.causality.log_starts import (
+    IF_COMPLETE,
+    cut_logs,
+    other_ends,
+    starts_of,
+)
 from dscheck.traces.event_descriptions import placed
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import Omission
 
-_REMEDY = "Collect the logs from the start of the run, or pass --gaps to check the other messages."
+_REMEDY = f"Collect the logs from the start of the run, or pass --gaps to check the other messages. {IF_COMPLETE}"
 
 
 @mutable
@@ -51,7 +56,7 @@ class UnsentDeliveries:
 
 def unsent_deliveries(trace: Trace, deliveries: Sequence[int]) -> UnsentDeliveries:
     """Classify deliveries that have no send."""
-    if not (deliveries and trace.node_logs):
+    if not (deliveries and cut_logs(trace)):
         return UnsentDeliveries(unexplained=list(deliveries))
     starts = starts_of(trace)
     row = columns_of(trace).row

@@ -1,0 +1,26 @@
+"""What the checks may conclude from a service log that lacks lines anywhere, as a sampled one does."""
+
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.events.event import Fact, Trace
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
+
+_OVERLAPS = ("overlap seen", "overlap possible", "two could hold")
+_MISSING_LINES = Doubt(
+    Cause.INCOMPLETE, "The log has gaps, and missing lines may explain this.", "Verify a log that has all its lines."
+)
+
+
+def is_service_log(trace: Trace) -> bool:
+    """Return whether the events were picked from the output of a program, and not written as a trace."""
+    return bool(trace.node_logs) or Fact.DECLARED in trace.edges.facts
+
+
+def explained_by_gaps(rejection: TraceFinding) -> TraceFinding:
+    """Make a rejection unknown, because missing lines may explain it."""
+    return unconfirmed(rejection, "gaps", _MISSING_LINES)
+
+
+def unless_section_has_gap(finding: TraceFinding, trace: Trace) -> TraceFinding:
+    """Doubt an overlap of holders or leaders. Without a release and the next acquire, two sections look like one."""
+    is_overlap = finding.outcome is TraceOutcome.REJECTED and finding.kind in _OVERLAPS
+    return explained_by_gaps(finding) if is_overlap and trace.header.gaps and is_service_log(trace) else finding

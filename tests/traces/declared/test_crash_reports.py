@@ -1,0 +1,126 @@
+"""Reported crashes, paused nodes and silent leaders."""
+
+import re
+from contextlib import nullcontext
+
+import pytest
+
+import dscheck
+from dscheck.traces.reading.thresholds import AT_ONCE, fast_path
+
+OWN = """
+optional event wins = "wins" as "role=leader"
+optional event yields = "yields" as "role=follower"
+optional event term = "leads term {t}" as "role=leader term={t}"
+optional event enters = "enters" as "lock=L hold=true"
+optional event leaves = "leaves" as "lock=L hold=false"
+"""
+REPORTS = """
+optional event down = "{node} is down" as "action=crash"
+optional event lost = "lost {q}" as "action=crash node={q}"
+optional event back = "{node} is back" as "action=recover"
+"""
+TAKEOVER = "n2.log: @4 n1 is down, @5 wins | n1.log: @1 wins"
+HANDOVER = "n2.log: @4 n1 is down, @5 enters, @6 leaves | n1.log: @1 enters"
+UNREPORTED = "n2.log: @10 wins | n1.log: @1 wins"
+
+# `@7` is a timestamp at second 7.
+FOLDERS = {
+    "silent after the crash": (TAKEOVER, "accepted"),
+    "subject by its number": (TAKEOVER.replace("n1 is", "1 is"), "accepted"),
+    "subject in a field": (TAKEOVER.replace("n1 is down", "lost 1"), "accepted"),
+    "late report by number": ("n1.log: @1 wins | n2.log: @5 wins, @6 1 is down", "rejected"),
+    "report by number before a new term": (TAKEOVER.replace("n1 is", "1 is") + ", @8 n1 is back, @9 wins", "rejected"),
+    "subject without a log": (f"{TAKEOVER} | n3.log: @2 yields, @3 7 is down, @4 8 is down", "accepted"),
+    "two survivors lead": (f"{TAKEOVER} | n3.log: @4 n1 is down, @6 wins", "rejected"),
+    "reporter leads the same term": ("n1.log: @1 leads term 4 | n2.log: @2 n1 is down, @3 leads term 4", "rejected"),
+    "reporter of a recovery": ("n1.log: @1 leads term 4 | n2.log: @2 n1 is back, @3 leads term 4", "rejected"),
+    "reporter without events": (f"{TAKEOVER} | n3.log: @4 n1 is down, @9 idle", "accepted"),
+    "subject is no second node": ("all.log: @1 wins, @2 n1 is down, @3 wins", "unknown"),
+    "line before the report": (f"{TAKEOVER}, @3 commits", "accepted"),
+    "later line": (f"{TAKEOVER}, @8 commits", "unknown"),
+    "later event": (f"{TAKEOVER}, @8 yields", "unknown"),
+    "later line in a rotation": (f"{TAKEOVER.replace('n1.log', 'n1.log.1')} | n1.log: @8 commits", "unknown"),
+    "later line, reported again": (
+        "n1.log: @1 wins, @5 commits | n2.log: @4 n1 is down, @7 n1 is down, @8 wins",
+        "accepted",
+    ),
+    "paused follower": (f"{TAKEOVER} | n3.log: @1 yields, @9 idle | n4.log: @2 n3 is down", "accepted"),
+    "paused with terms": ("n1.log: @1 leads term 1, @9 idle | n2.log: @2 n1 is down, @3 leads term 2", "accepted"),
+    "start-up": (f"{TAKEOVER}, @8 Starting server, @9 yields", "accepted"),
+    "banner": (f"{TAKEOVER}, @8 loading, @9 Starting server", "accepted"),
+    "start-up before the report": (
+        "n1.log: @1 wins, @5 Starting server, @9 idle | n2.log: @6 n1 is down, @7 wins",
+        "accepted",
+    ),
+    "start-up before the election": (
+        "n1.log: @1 yields, @5 Starting server, @6 wins, @9 idle | n2.log: @7 n1 is down, @8 wins",
+        "unknown",
+    ),
+    "start of the leader's work": (f"{TAKEOVER}, @1 Starting worker, @8 commits", "unknown"),
+    "paused, and restarted later": (f"{TAKEOVER}, @8 commits, @20 Starting server", "unknown"),
+    "event just before a start-up": (f"{TAKEOVER}, @8 yields, @9 Starting server", "unknown"),
+    "reported recovery": (f"{TAKEOVER}, @9 yields | n3.log: @8 1 is back", "accepted"),
+    "new pid": (f"{TAKEOVER} pid=7, @8 idle pid=8", "accepted"),
+    "pid of a child": (f"{TAKEOVER} pid=7, @8 idle pid=8, @9 commits pid=7", "unknown"),
+    "new file": (f"{TAKEOVER} node=n1 | again.log: @8 yields node=n1", "accepted"),
+    "paused holder": (f"{HANDOVER}, @8 writes", "unknown"),
+    "holder acquires again": (f"{HANDOVER}, @8 waits, @15 enters, @16 leaves", "accepted"),
+    "silent for good": (UNREPORTED, "unknown"),
+    "silent beside a declared crash": (f"{UNREPORTED} | n3.log: @2 n4 is down", "rejected"),
+    "silent until a start-up": (f"{UNREPORTED}, @20 Starting server, @21 yields | n3.log: @2 n4 is down", "unknown"),
+    "not silent": (f"{UNREPORTED}, @12 commits", "rejected"),
+    "not silent after starting work": (f"{UNREPORTED}, @1 Starting worker, @12 commits, @13 yields", "rejected"),
+    "not silent until a start-up": (f"{UNREPORTED}, @12 commits, @20 Starting server, @21 yields", "rejected"),
+    "silent without timestamps": ("n1.log: wins | n2.log: yields, wins", "unknown"),
+}
+SHARED = "@1 node 1 wins, @4 node 2: node 1 is down, @5 node 2 wins"
+SHARED_LOGS = {
+    "line of the successor": (f"{SHARED}, @8 node 2 commits", "accepted"),
+    "line about the subject": (f"{SHARED}, @8 waiting for node 1, @9 node 2: node 1 is slow", "accepted"),
+    "repeated report": (f"{SHARED}, @8 node 1 is down", "accepted"),
+    "line of the subject": (f"{SHARED}, @8 node 1 commits", "unknown"),
+    "report by the subject": (f"{SHARED}, @8 node 1: node 3 is down", "unknown"),
+    "restart": (f"{SHARED}, @8 node 1 starting up, @9 node 1 yields", "accepted"),
+    "restart of another node": (f"{SHARED}, @8 node 2 starting up, @9 node 1 yields", "unknown"),
+    "silent leader": ("@1 node 1 wins, @5 node 2 wins", "unknown"),
+    "live leader": ("@1 node 1 wins, @5 node 2 wins, @8 node 1 commits", "rejected"),
+}
+
+
+def verified(folder, rules, logs, **options):
+    (rule_file := folder / "events.dsc").write_text(rules + REPORTS)
+    for log in logs.split(" | "):
+        name, _, lines = log.partition(": ")
+        text = re.sub(r"@(\d+)", lambda second: f"2025-04-02T08:00:{int(second[1]):02}.001Z INFO", lines)
+        (path := folder / "logs" / name).parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text.replace(", ", "\n") + "\n")
+    report = dscheck.verify(folder / "logs", rules=rule_file, **options)
+    assert not report.errors, str(report)
+    return report
+
+
+@pytest.mark.parametrize(("logs", "outcome"), FOLDERS.values(), ids=FOLDERS)
+def test_file_for_each_node(tmp_path, logs, outcome):
+    report = verified(tmp_path, OWN, logs)
+    assert report.outcome == outcome, str(report)
+
+
+@pytest.mark.parametrize("form", ["dated", "undated", "long"])
+@pytest.mark.parametrize("start", ["node {node} ", "{node} "])
+@pytest.mark.parametrize(("lines", "outcome"), SHARED_LOGS.values(), ids=SHARED_LOGS)
+def test_shared_log(tmp_path, lines, outcome, start, form):
+    lines += ", @30 idle, @31 idle, @32 idle"
+    options = {}
+    if form == "undated":
+        lines = re.sub(r"@\d+ ", "", lines)
+        options = {"order": "total"}
+    with fast_path(AT_ONCE) if form == "long" else nullcontext():
+        report = verified(tmp_path, OWN.replace(' = "', f' = "{start}'), f"all.log: {lines}", **options)
+    assert report.outcome == outcome, str(report)
+
+
+def test_paused_node_is_shown_with_both_lines_and_the_remedy(tmp_path):
+    logs = f"{TAKEOVER}, @8 commits | n3.log: @1 yields, @9 idle | n4.log: @2 n3 is down"
+    (finding,) = verified(tmp_path, OWN, logs).traces[0].answered
+    assert all(text in finding.reason for text in ("n2.log:1", "n1.log:2", "action=recover"))
