@@ -1,7 +1,9 @@
 """What each node of a declared run has printed, events or not, and where that shows a restart."""
 
+import re
+import sys
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import NamedTuple
 
@@ -13,7 +15,7 @@ from dscheck.traces.formats.timestamps import SECOND, TimeDefaults
 from dscheck.traces.input_files import group_rotations, restart_number
 from dscheck.traces.reading.node_logs import time_of_line
 from dscheck.traces.rules.needs import OTHER_LINE
-from dscheck.traces.rules.printed_lines import PrintedLine, PrintedLines
+from dscheck.traces.rules.printed_lines import PrintedLine, PrintedLines, WantedLines
 from dscheck.traces.rules.reports import RECOVER
 
 _BANNER_TIME = 2 * SECOND  # A process may print `loading config` for this long before its start-up line.
@@ -57,16 +59,32 @@ class NodeOutput:
     Args:
         trace: the translated events.
         printed: returns the lines of one of the `files`.
+        wanted: for each file, the lines that are needed beyond those of its first reading; None for all.
     """
 
     def __init__(
-        self, trace: Trace, files: Sequence[str], printed: Callable[[str], PrintedLines], times: TimeDefaults
+        self,
+        trace: Trace,
+        files: Sequence[str],
+        printed: Callable[[str, Sequence[WantedLines] | None], PrintedLines],
+        times: TimeDefaults,
+        wanted: Mapping[str, Sequence[WantedLines]] | None = None,
     ) -> None:
         self._trace = trace
         self._files = files
-        self._printed = printed
+        self._read = printed
+        self._wanted = wanted
         self._times = times
         self._lines: dict[str, list[Line]] = {}
+
+    def after(self, events: Sequence[Event]) -> "NodeOutput":
+        """Return an output that has all lines which the node of each event prints after it, and may lack others.
+
+        That spares parsing most of a long log.
+        """
+        first = NodeOutput(self._trace, self._files, self._read, self._times, {})
+        wanted = {file: [one for event in events for one in first._wanted_after(event, file)] for file in self._files}
+        return NodeOutput(self._trace, self._files, self._read, self._times, wanted)
 
     def names(self) -> list[str]:
         """Return the nodes with lines, and the names in or of the lines that belong to no node with events."""
@@ -111,6 +129,39 @@ class NodeOutput:
             return False
         return (line.time - earlier.time) * NANOSECONDS[self._trace.header.unit] <= _BANNER_TIME
 
+    def _wanted_after(self, event: Event, file: str) -> Iterator[WantedLines]:
+        """Yield where a file may have further lines that a node prints after one of its events."""
+        lines = (line for line in self.lines_of(event.node) if line.place.file == file)
+        earlier = [line.place.line for line in lines if is_later(self._trace, event, line)]
+        numbers = range(sys.maxsize)
+        if earlier:
+            numbers = numbers[earlier[-1] :] if direction_of(self._trace) > 0 else numbers[: earlier[-1]]
+        printed = self._printed[file]
+        names = {event.node}
+        writers = list(printed.writers)
+        for writer in {line.writer for line in self._by_node.get(event.node, {}).get(file, ())}:
+            source = printed.sources[writer]
+            if not self._is_shared(source):
+                names.add(source if source in dict(writers[writer]).values() else "")  # A file's name is in no line.
+        yield WantedLines(numbers, re.compile("|".join(map(_pattern_of_name, sorted(names)))))
+
+    def _is_shared(self, source: str) -> bool:
+        """Return whether several nodes may write to a file or container."""
+        return len(self._nodes_of_sources[source]) > 1 or len(self._nodes_of_sources) == 1
+
+    @cached_property
+    def _printed(self) -> dict[str, PrintedLines]:
+        wanted = self._wanted
+        return {file: self._read(file, None if wanted is None else wanted.get(file, ())) for file in self._files}
+
+    @cached_property
+    def _nodes_of_sources(self) -> dict[str, set[str]]:
+        """The nodes that write events to each file or container."""
+        nodes: dict[str, set[str]] = {}
+        for _, source, _, events in self._all_lines():
+            nodes.setdefault(source, set()).update(event.node for event in events if not is_report(event))
+        return nodes
+
     def _take_banner(self, life: list[Line], start_up: Line) -> list[Line]:
         """Remove and return the last lines of a life that lead up to a start-up line."""
         banner = []
@@ -146,18 +197,14 @@ class NodeOutput:
         nodes = {event.node for events in self._events.values() for event in events}
         writers = {event.node for events in self._events.values() for event in events if not is_report(event)}
         known = nodes_by_number(writers) | {node: node for node in nodes}
-        of_source: defaultdict[str, set[str]] = defaultdict(set)
-        for _, source, _, events in self._all_lines():
-            of_source[source].update(event.node for event in events if not is_report(event))
         by_node: defaultdict[str, defaultdict[str, list[PrintedLine]]] = defaultdict(lambda: defaultdict(list))
         for file, source, line, events in self._all_lines():
             owners = {event.node for event in events if not is_report(event)}
             if not owners:
-                is_shared = len(of_source[source]) > 1 or len(of_source) == 1
-                if is_shared:
+                if self._is_shared(source):
                     owners = set([known[name] for name in line.names if name in known][:1] or line.names[:1])
                 else:
-                    owners = set(of_source[source] or [known.get(source, source)])
+                    owners = set(self._nodes_of_sources[source] or [known.get(source, source)])
                 owners -= {event.node for event in events}  # `n1 is down` is no line of n1.
             for node in owners | {event.node for event in events if event.action == RECOVER}:
                 by_node[node][file].append(line)
@@ -166,7 +213,7 @@ class NodeOutput:
     def _all_lines(self) -> Iterator[tuple[str, str, PrintedLine, Sequence[Event]]]:
         """Yield the file, the source, the line and its events."""
         for file in self._files:
-            printed = self._printed(file)
+            printed = self._printed[file]
             for line in printed.lines[:: direction_of(self._trace)]:
                 yield file, printed.sources[line.writer], line, self._events.get(Place(file, line.number), ())
 
@@ -196,6 +243,13 @@ class NodeOutput:
 def is_report(event: Event) -> bool:
     """Return whether a translated event may have been written by another node than its own."""
     return bool(event.other[ORIGIN].match.is_report)
+
+
+def _pattern_of_name(name: str) -> str:
+    """Return a pattern that is found in each line that has a name, or only the number in it."""
+    if number := re.search("[0-9]+", name):
+        return f"(?<![0-9]){number[0]}(?![0-9])"
+    return max(re.findall("[A-Za-z]+", name), key=len, default="")
 
 
 def _successions(names: Sequence[str]) -> Iterator[int]:

@@ -38,6 +38,7 @@ def unless_node_was_paused(
     for event in events.events_at(columns_of(trace).index.tolist()):
         if event.node in of_node:
             of_node[event.node].append(event)
+    output = output.after([next(event for event in own if event.action == CRASH) for own in of_node.values()])
     outlived = [pair for own in of_node.values() for pair in _outlived_crashes(trace, own, output)]
 
     def needs_one_of_first(count: int) -> bool:

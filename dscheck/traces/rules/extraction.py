@@ -6,7 +6,6 @@ Templates, or else the `action` or `event` of a record, say which entries are ev
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
-from itertools import chain
 from typing import Any
 
 from dscheck.language.rules.matches import MATCH, declared_captures
@@ -25,7 +24,7 @@ from dscheck.traces.reading.advice import SAMPLE_LINES, SampleLine
 from dscheck.traces.reading.detection.log_fields import has_nested_fields
 from dscheck.traces.reading.detection.node_keys import NODE_KEYS
 from dscheck.traces.reading.detection.writers import GIVEN, Writer
-from dscheck.traces.reading.entries import Layout, LogEntry, layout_of_keys
+from dscheck.traces.reading.entries import Layout, LogEntry, Selection, layout_of_keys
 from dscheck.traces.reading.entry_blocks import EntryBlock, RecordBlock, has_ordinary_records
 from dscheck.traces.reading.inner_lines import HOST_OBJECTS
 from dscheck.traces.reading.log_formats import entry_reader
@@ -115,14 +114,14 @@ class Extraction:
 
     # --- One entry at a time ---
 
-    def read_lines(self, *, filters: bool = True) -> None:
-        """Read a log. With `filters`, the irrelevant lines of a long one are only counted."""
+    def read_lines(self, select: Selection | None = None) -> None:
+        """Read a log. Unless `select` chooses the lines, the irrelevant ones of a long log are only counted."""
         needs = self.needs
         skipped = self.skipped
         matcher = self._matcher
         parses_all = needs.ends or self._has_fields or self._reads_all()
         previous: Sequence[str] = ()
-        for line in self.reader.lines(self._selected if filters else _all_lines):
+        for line in self.reader.lines(select or self._selected):
             number, envelope, text, _, _ = line
             if matcher.unmatched and len(self.examples) < MAX_EXAMPLES:
                 self.examples.setdefault(text.translate(VARYING), text)
@@ -377,10 +376,6 @@ def _is_harmless(key: str, wanted: frozenset[str]) -> bool:
     is_part = layout.messages or layout.levels or layout.times or layout.writer or layout.needs_native
     is_nested = has_nested_fields((key,)) or key in HOST_OBJECTS or key.startswith("@")
     return not (is_part or is_nested or any(name.endswith(key) or name.startswith(f"{key}.") for name in wanted))
-
-
-def _all_lines(blocks: Iterable[LineBlock]) -> Iterator[tuple[int, str]]:
-    return chain.from_iterable(block.lines() for block in blocks)
 
 
 def _states_node(writer: Writer, events: Iterable[tuple[str | None, Mapping[str, Any]]]) -> bool:

@@ -11,7 +11,7 @@ from dscheck.language.rules.matches import Match
 from dscheck.language.rules.templates import Template, problem_of, template_of
 from dscheck.traces.reading.detection.log_fields import message_text
 from dscheck.traces.reading.detection.writers import Writer
-from dscheck.traces.reading.entries import LogEntry
+from dscheck.traces.reading.entries import LogEntry, Selection
 from dscheck.traces.reading.node_logs import process_id
 from dscheck.traces.reading.signals import START_UP
 from dscheck.traces.rules.reports import action_of, node_holes, reported_actions
@@ -38,6 +38,13 @@ class PrintedLine(NamedTuple):
     time: Any
     process: str
     is_start_up: bool
+
+
+class WantedLines(NamedTuple):
+    """The lines within a range of numbers in which a pattern is found."""
+
+    numbers: range
+    pattern: re.Pattern[str]
 
 
 class PrintedLines:
@@ -82,6 +89,17 @@ class PrintedLines:
         part = copy(self)
         part.lines = self.lines[start:stop]
         return part
+
+    def selection(self, wanted: Sequence[WantedLines] | None) -> Selection:
+        """Return what selects these lines and the wanted ones for another reading. None stands for all lines."""
+        known = {line.number for line in self.lines}
+
+        def is_selected(number: int, text: str) -> bool:
+            if wanted is None or number in known:
+                return True
+            return any(number in one.numbers and one.pattern.search(text) for one in wanted)
+
+        return lambda blocks: (line for block in blocks for line in block.lines() if is_selected(*line))
 
     def _learn_lead(self, message: str, match: Match) -> None:
         if len(self._leads) < _MAX_LEADS and (found := match.template.exact.search(message)):

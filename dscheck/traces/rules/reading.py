@@ -43,7 +43,7 @@ from dscheck.traces.reading.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.rules.extraction import MAX_EXAMPLES, VARYING, Extraction
 from dscheck.traces.rules.matching import TemplateMatcher
 from dscheck.traces.rules.needs import Needs
-from dscheck.traces.rules.printed_lines import PrintedLines
+from dscheck.traces.rules.printed_lines import PrintedLines, WantedLines
 from dscheck.traces.rules.reports import subject_of
 
 _MAX_WORDS = 3  # of a template, to look for similar lines by
@@ -100,20 +100,23 @@ class RuleReader:
         names = trace.files or (trace.name if trace.name in self._ends else file,)
         return [end for name in names for scale, end in self._ends.get(name, ()) if scale in scales]
 
-    def printed_lines(self, run: str, file: str) -> PrintedLines:
-        """Return all lines that a run has in a file, for a rule file with an `as`.
+    def printed_lines(self, run: str, file: str, wanted: Sequence[WantedLines] | None) -> PrintedLines:
+        """Return the lines that a run has in a file, for a rule file with an `as`.
 
-        Most lines of a long log were only counted, so that one is read again.
+        Most lines of a long log were only counted. It is read again for those that are `wanted`, or with None for all.
         """
-        if file in self._partly_printed:
+        printed = self._printed[file]
+        if run in self._line_numbers:  # One reading serves all runs of the file.
+            wanted = None
+        if file in self._partly_printed and (wanted is None or wanted):
             form, options = self._partly_printed[file]
             matcher = TemplateMatcher(self._rules)
             found = Extraction(open_source(file), form, options, self._rules, matcher, keeps_all=True)
-            found.read_lines(filters=False)
+            found.read_lines(printed.selection(wanted))
             self._nodes(found, file, form, options)
-            self._printed[file] = found.printed
-            del self._partly_printed[file]
-        printed = self._printed[file]
+            printed = self._printed[file] = found.printed
+            if wanted is None:
+                del self._partly_printed[file]
         return printed.within(self._line_numbers[run]) if run in self._line_numbers else printed
 
     def lines_like(self, template: str) -> Iterable[str]:

@@ -66,6 +66,11 @@ FOLDERS = {
     "new file": (f"{TAKEOVER} node=n1 | again.log: @8 yields node=n1", "accepted"),
     "paused holder": (f"{HANDOVER}, @8 writes", "unknown"),
     "holder acquires again": (f"{HANDOVER}, @8 waits, @15 enters, @16 leaves", "accepted"),
+    "acquire of a released lock": (
+        f"{TAKEOVER}, @2 enters, @3 leaves, @8 enters, @9 leaves | n3.log: @20 enters",
+        "unknown",
+    ),
+    "report without the logger of a node": ("all.log: @1 [n1] wins, @2 n1 is down, @3 [n2] wins", "accepted"),
     "silent for good": (UNREPORTED, "unknown"),
     "silent beside a declared crash": (f"{UNREPORTED} | n3.log: @2 n4 is down", "rejected"),
     "silent until a start-up": (f"{UNREPORTED}, @20 Starting server, @21 yields | n3.log: @2 n4 is down", "unknown"),
@@ -124,3 +129,23 @@ def test_paused_node_is_shown_with_both_lines_and_the_remedy(tmp_path):
     logs = f"{TAKEOVER}, @8 commits | n3.log: @1 yields, @9 idle | n4.log: @2 n3 is down"
     (finding,) = verified(tmp_path, OWN, logs).traces[0].answered
     assert all(text in finding.reason for text in ("n2.log:1", "n1.log:2", "action=recover"))
+
+
+@pytest.mark.parametrize("case", ["later line", "line before the report", "banner", "paused, and restarted later"])
+@pytest.mark.parametrize("direction", [1, -1])
+def test_long_compose_log(tmp_path, case, direction):
+    logs, outcome = FOLDERS[case]
+    steps = [(second, "n2", "idle") for second in (0, 2, 30, 31, 32)]
+    for log in logs.split(" | "):
+        steps += [(int(second), log[:2], text) for second, text in re.findall(r"@(\d+) ([^,]+)", log)]
+    steps += [(0, "n1", "yields"), (0, "n2", "yields")]
+    lines = (f"[pod/{node}/app] @{second} {text}" for second, node, text in sorted(steps)[::direction])
+    with fast_path(AT_ONCE):
+        report = verified(tmp_path, OWN, f"all.log: {', '.join(lines)}")
+    assert report.outcome == outcome, str(report)
+
+
+def test_long_file_of_a_paused_node(tmp_path):
+    logs = f"{TAKEOVER}, @2 idle, @8 commits, @20 Starting server, @21 idle, @22 idle, @23 idle"
+    with fast_path(AT_ONCE):
+        assert verified(tmp_path, OWN, logs).outcome == "unknown"
