@@ -19,7 +19,7 @@ from dscheck.traces.checks.definition import TraceCheck, words_of
 from dscheck.traces.event_descriptions import applying, listed_values, shortened
 from dscheck.traces.events.arrays import np
 from dscheck.traces.events.event import CRASH, ENTRY, INDEX, Event, Trace
-from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.events.packed_events import kinds_of, nodes_in, packed
 from dscheck.traces.events.recorded_values import frozen
 from dscheck.traces.finding import (
     Evidence,
@@ -179,7 +179,11 @@ def check(trace: Trace, options: VerifyOptions) -> TraceFinding:
 
 def examines_end(trace: Trace, options: VerifyOptions) -> bool:
     """Return whether the live replicas must end at the same entry. A spec has its own `final` instead."""
-    return options.finished and options.spec is None and trace.header.spec is None
+    if not options.finished:
+        return False
+    checks_spec = options.spec is not None or (trace.header.spec is not None and not options.checks)
+    may_be_model = kinds_of(trace.events, ("invoke",)).any()  # Conformance ignores the model of a history.
+    return bool(may_be_model) or not checks_spec
 
 
 def _unequal_ends(

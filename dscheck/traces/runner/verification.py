@@ -49,7 +49,7 @@ from dscheck.traces.long_runs import progress_to
 from dscheck.traces.options import VerifyOptions, names_a_spec
 from dscheck.traces.reading.mapping.mapped_headers import with_mapped_header
 from dscheck.traces.reading.summary import node_notes
-from dscheck.traces.runner.delimited_runs import with_delimiter_advice, without_idle_checks
+from dscheck.traces.runner.delimited_runs import among_several_files, with_delimiter_advice, without_idle_checks
 from dscheck.traces.runner.diagrams import with_diagrams
 from dscheck.traces.runner.limits import VerificationLimits
 from dscheck.traces.runner.notes import with_sorted_notes
@@ -181,6 +181,7 @@ class _Verification:
             self._load_named_spec()
             if not self._errors:
                 self._verify_runs(runs, sources)
+            if not self._parts:
                 self._review_separate_runs(runs.reading)
                 self._confirm_listed_inputs(runs.reading)
         except (LimitReached, MemoryError) as cause:
@@ -188,6 +189,8 @@ class _Verification:
         except KeyboardInterrupt:
             self._interrupted = True
         results = tuple(map(with_sorted_notes, without_idle_checks(self._results, self._parts)))
+        if self._parts and len(sources) > 1 and reading.merge is None:
+            results = tuple(map(among_several_files, results))
         return TraceReport(version(), results, tuple(self._errors), interrupted=self._interrupted, apart=runs.apart)
 
     def _verify_runs(self, runs: Runs, sources: Sequence[str | Trace]) -> None:
