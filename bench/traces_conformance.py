@@ -23,6 +23,8 @@ LEASES = ROOT / "traces" / "leases"
 LEASE_SPEC = ("--spec", LEASES / "lease.dsc", "--check", "fencing", "--set", "N=3", "--set", "TOKENS=1000")
 # The rounds in which five nodes log at least 2,000 events.
 ROUNDS = {"ricart_agrawala": 22, "bully": 52, "ring_election": 28, "chang_roberts": 85, "primary_backup": 56}
+# Without this many of its last lines, such a run is stuck.
+CUT_LINES = {"ricart_agrawala": 3, "bully": 3, "ring_election": 2, "chang_roberts": 3, "primary_backup": 2}
 
 
 def main() -> None:
@@ -73,11 +75,16 @@ def _compare_leases(folder: Path, runs: int) -> None:
 def _compare_programs(folder: Path, options: argparse.Namespace) -> None:
     from tests.support.generators.course_programs import PROGRAMS
 
-    options = argparse.Namespace(runs=options.runs, baseline=None)  # A baseline may not know `as`.
+    alone = argparse.Namespace(**{**vars(options), "baseline": None})  # A baseline may not know --finished.
     for program in PROGRAMS:
         log, rules = program(seed=1, rounds=ROUNDS[program.spec]).write(folder)
         arguments = [log, "--rules", rules, "--spec", ROOT / "specs" / f"{program.spec}.dsc", "--set", "N=5"]
         compare(f"program for {program.spec}, {_events(log) + 1:,} events", arguments, options)
+        program(seed=1, rounds=ROUNDS[program.spec], logs_kills=True).write(folder)
+        compare("  --finished, accepted", [*arguments, "--finished"], alone)
+        lines = log.read_bytes().splitlines(keepends=True)
+        log.write_bytes(b"".join(lines[: -CUT_LINES[program.spec]]))
+        compare("  --finished, rejected", [*arguments, "--finished"], alone, status=1)
 
 
 def _events(trace: Path) -> int:

@@ -43,6 +43,21 @@ def test_declarations_of_the_table_find_a_bug(tmp_path: Path, subject: str, log:
         assert report.outcome == outcome, str(report)
 
 
+@pytest.mark.parametrize("first", [0, 1])
+def test_recipe_for_clients_fits_either_numbering(tmp_path: Path, first: int) -> None:
+    (node,) = re.findall(r"`(node=\S+)` to the others", LESSON)
+    rules = tmp_path / "events.dsc"
+    rules.write_text(
+        f'event asks = "worker {{n}} asks" as "{node} kind=send message=Request peer=Server"\n'
+        'event hears = "request of {n}" as "node=Server kind=recv message=Request peer={n}"\n'
+        'event grants = "granted to {n}" as "node=Server kind=send message=Grant peer={n}"\n',
+        "utf-8",
+    )
+    log = tmp_path / "run.log"
+    log.write_text(f"worker {first} asks\nworker {first + 1} asks\nrequest of {first}\ngranted to {first}\n", "utf-8")
+    dscheck.assert_conforms(log, ROOT / "specs" / "centralized_lock.dsc", rules=rules, N=2)
+
+
 @pytest.mark.second_tier
 def test_sidecar_passes_in_pytest() -> None:
     command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", FOLDER / "fixed.trace.toml"]
@@ -60,7 +75,7 @@ def test_new_runs_of_the_program_conform_only_without_the_bug(tmp_path: Path) ->
         log = tmp_path / "run.log"
         for _ in range(5):  # The bug needs concurrent requests, which a single run may lack.
             log.write_bytes(subprocess.run([program, *flags], capture_output=True, timeout=60, check=True).stdout)
-            dscheck.assert_conforms(log, SPEC, rules=FOLDER / "steps.dsc", N=3)
+            dscheck.assert_conforms(log, SPEC, rules=FOLDER / "steps.dsc", finished=True, N=3)
             dscheck.assert_rules(log, FOLDER / "lock.dsc")
 
     check_runs()

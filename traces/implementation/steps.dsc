@@ -1,5 +1,5 @@
 event wants = "site {node} wants the ledger, ticket {t}" as "action=request vars.mine={t}"
-event opens = "site {node} opens the ledger" as "action=enter"
-event closes = "site {node} closes the ledger" as "action=leave"
+optional event opens = "site {node} opens the ledger" as "action=enter"
+optional event closes = "site {node} closes the ledger" as "action=leave"
 event sends = "site {node} sends {m} to {q}" as "kind=send message={m} peer={q}"
 event got = "site {node} got {m} from {q}" as "kind=recv message={m} peer={q}"
