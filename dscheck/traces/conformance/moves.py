@@ -176,11 +176,13 @@ class Moves:
         key = (source, item.index, item.precedes_lone_send, item.links, item.circumstances)
         moves = self._matches.get(key)
         if moves is None:
-            # A delivery is more likely that of a new vote than a redelivery.
-            moves = self._matches[key] = tuple(
-                sorted(self._matching(source, item), key=lambda move: -len(move[0].votes))
-            )
+            moves = self._matches[key] = tuple(sorted(self._matching(source, item), key=self._unlikeliness))
         return moves
+
+    def _unlikeliness(self, move: Move) -> tuple[int, int]:
+        """Prefer a new vote to a redelivery, and in a program's log the step that leaves the fewest sends pending."""
+        successor = move[0]
+        return -len(successor.votes), len(successor.unrecorded) if self.habits.omits_steps else 0
 
     def _matching(self, source: Configuration, item: RecordedStep) -> Iterator[Move]:
         state = source.state
@@ -234,7 +236,7 @@ class Moves:
         """Yield the moves that take the action of a later send event now, and leave all its messages pending."""
         assert self.pending is not None
         if not any(one.sender == send.actor and self.matcher.is_sent(send.first, one) for one in source.unrecorded):
-            yield from self._new_steps(source, send, self.pending, is_recorded=False)
+            yield from sorted(self._new_steps(source, send, self.pending, is_recorded=False), key=self._unlikeliness)
 
     def _new_steps(
         self, source: Configuration, item: RecordedStep, pending: PendingSends, *, is_recorded: bool

@@ -82,6 +82,7 @@ BULLY, RICART_AGRAWALA = ((SPECS / f"{name}.dsc").read_text("utf-8") for name in
 SPLIT = "1 notices; 1 wins; 1 follows 1; 0 follows 1; 2 notices; 2 wins; 0 follows %d; 1 follows %d; 2 follows 2"
 ROUND_OF_1 = "1 notices; 1 wins; 0 hears 1; 2 hears 1"
 ROUND_OF_2 = "2 notices; 2 wins; 0 hears 2; 1 hears 2"
+UNHEARD = "1 sends Election to 2; 1 sends Coordinator to 0; 0 got Coordinator from 1; 2 follows 2; 1 follows 1"
 VOTES = "Voter[0] sends Vote to Chair; Voter[1] sends Vote to Chair"
 GRANTED = "0 sends Request to 1; 1 got Request from 0; 1 sends Reply to 0; 0 got Reply from 1"
 
@@ -142,6 +143,7 @@ STUCK = {
     "one vote": ("out got", f"{VOTES}; Chair got Vote from Voter[0]", {"spec": QUORUM}),
     "no vote": ("out got", VOTES, {"spec": QUORUM}),
     "two leaders": ("notices wins follows", SPLIT % (1, 1), {"spec": BULLY}),
+    "announcement to lower nodes": ("out got follows", UNHEARD, {"spec": BULLY}),
     "lower leader": ("notices wins hears", f"{ROUND_OF_2}; {ROUND_OF_1}", {"spec": BULLY}),
     "dead leader": ("dies out", "Node[2] dies", {"spec": BULLY}),
     "never enters": ("out got does", GRANTED, TWO),
