@@ -61,9 +61,14 @@ DEAD = {
         "shared var gate: bool = false\n" + NEVER,
     ),
     "another handler has an effect": two(TELL, "on A when y == 0: y = 1 | on A: pass", NEVER),
-    "a waiting message blocks a queue": two(TELL_BOTH, "on A when x == 1: pass | on B: y = 1", FIFO + NEVER),
+    "a waiting message blocks a queue": two(
+        TELL_BOTH, "on A when x == 1: pass | on B: y = 1", FIFO, final="final: Q.y == 1"
+    ),
     "a deferred message is a deadlock": two(TELL, "on A: if x == 0:;     defer", "", final=""),
     "a failed link holds a message": two(TELL, IGNORE, "network:\n    cut up to 1\n    heal up to 1", final=""),
+    "a failed link drops a message": two(
+        TELL_BOTH, "on A when x == 0: y = 1 | on B: x = 1", "network:\n    cut up to 1 drop\n    heal up to 1\n" + NEVER
+    ),
     "a delivery is counted": two(TELL, IGNORE, "bound it: delivered(A) <= 0"),
     **{
         f"{what} fails later": two(TELL_BOTH, f"on A{handler} | on B: x = 1", "def ignores(z) = true")
@@ -122,8 +127,11 @@ ORDER = {
     "an action need not precede the silence": two(
         TELL, f"{IGNORE} | {MARK}", "bound it: quiet and Q.y == 1 implies sent(A) >= 1"
     ),
-    "only another order meets an exceeded bound": two(
-        RAISE, MARK, "bound it: 2 * fired(lift) + fired(mark) <= 1\ntight it"
+    "a bound fails only after it is exceeded": two(
+        f"{RAISE} | {IGNORE}",
+        "action mark when x + y == 0: y = 1; for i in 1..3:;     send A to P | action more when y == 1: y = 2, x = 1 | "
+        "action go when y == 0 and x < 2: x += 1",
+        "bound it: fired(more) <= 0 / (3 - P.x - Q.x)",
     ),
     "a goal fails in another order": two(RAISE, MARK, "reachable it: 1 / (1 + P.x - Q.y) == 1 and Q.y == 1"),
     "an unfair action need not happen": two(
@@ -183,7 +191,7 @@ def test_a_property_that_observes_losses_keeps_all_messages():
 
 
 def test_a_step_that_observes_a_channel_keeps_all_messages():
-    (system,) = systems(two(TELL, IGNORE, "network:\n    reset\n" + RECOVERY))
+    (system,) = systems(two("on start: send A to Q", IGNORE, "network:\n    reset\n" + RECOVERY))
     assert "reset" in compared(_probe(system, "reset"), "dead")[1].violations
 
 
@@ -201,6 +209,18 @@ def test_liveness_is_proved_with_fewer_states_but_not_by_an_unfinished_search(re
     whole, less = compared(system, reduce)
     assert less.statistics.transitions < whole.statistics.transitions
     assert explore_system(system, limits=Limits(max_states=2), reduce=reduce).outcomes["it"] == "unknown"
+
+
+def test_a_tight_run_is_sought_in_all_interleavings():
+    (system,) = systems(two(RAISE, MARK, "bound it: 2 * fired(lift) + fired(mark) <= 1\ntight it"))
+    alone = replace(system, properties=tuple(prop for prop in system.properties if prop.kind == "tight"))
+    assert compared(alone, "order")[1].witnesses
+
+
+@pytest.mark.parametrize("claim", ["progress it: not quiet ~> P.x == 1", "progress it: P.x == 0 until P.x == 1"])
+def test_other_liveness_is_not_turned_into_safety(claim):
+    with unfiltered_guesses(), pytest.raises(Refused):
+        new_attempt(*systems(two(TELL, IGNORE, claim)))
 
 
 def test_an_inexact_guard_proves_no_liveness(monkeypatch):
