@@ -12,13 +12,16 @@ from dscheck.language.bodies import check_bodies, check_properties, check_uncall
 from dscheck.language.certificates import check_certificates
 from dscheck.language.checked import CheckedSpec, Tables
 from dscheck.language.configuration import check_checks, check_options, check_scenarios
+from dscheck.language.decimals import decimal_constants, with_scaled_products
 from dscheck.language.declarations import collect
 from dscheck.language.findings import Findings
 from dscheck.language.grammar.layout import is_rule_file
 from dscheck.language.message_flow import Sends, check_flow, sender_of
 from dscheck.language.parser import parse
 from dscheck.language.restrictions import check_timers
+from dscheck.language.rounded_factors import warn_about_rounded_factors
 from dscheck.language.scopes import CONSTANT, Context, DeclaredTypes, Usage
+from dscheck.language.syntax.traversal import walk
 from dscheck.language.syntax_errors.edits import with_validated_fixes
 from dscheck.language.typechecking.declared_types import type_constants, type_declarations
 from dscheck.language.typechecking.durations import check_declared_durations
@@ -76,13 +79,17 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
     time_unit = "" if is_rule_file(source.text) else resolution_of(spec)
     if time_unit:
         spec = in_resolution(spec, time_unit, findings)
+    decimals: set[str] = set()
+    if any(isinstance(node, syntax.Decimal) for node in walk(spec)):
+        decimals = decimal_constants(spec)
+        spec = with_scaled_products(spec, decimals)
     symbols = collect(spec, findings)
     if is_rule_file(source.text):
         raise SpecError(source, tuple(error for error in findings.errors() if error.code == "DS0790")[:1])
     declared = Context(
         source, symbols, DeclaredTypes(), findings, Usage(), infer_expression, check_block, CONSTANT, Tables()
     )
-    constants = type_constants(declared)
+    constants = type_constants(declared, decimals)
     type_declarations(declared)
     if not is_referenced:
         load_referenced_specs(declared, _read_referenced)
@@ -116,6 +123,8 @@ def analyse(source: SourceFile, spec: syntax.Spec, *, is_referenced: bool = Fals
     for process in symbols.processes.values():
         check_timers(ctx, process)
     warn_unused(ctx)
+    if not findings.errors():  # A constant may depend on itself.
+        warn_about_rounded_factors(ctx, spec, decimals)
     for diagnostic in (*ctx.findings.errors(), *ctx.findings.warnings()):
         findings.add(diagnostic)
     if findings.errors():

@@ -16,8 +16,9 @@ from dscheck.language.scopes import CONSTANT, PROPERTY, Context
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.declared_types import check_range
 from dscheck.language.typechecking.durations import check_duration, note_constants
+from dscheck.language.typechecking.exact import check_exact
 from dscheck.language.typechecking.expectations import check, check_condition
-from dscheck.language.types import Int
+from dscheck.language.types import Decimal, Int
 
 # Unlike the groups, the other settings can be shadowed by a constant.
 SETTINGS = (*SETTING_GROUPS, "deadlock", "timed", "clock", "within")
@@ -244,6 +245,8 @@ def _check_setting(ctx: Context, setting: syntax.Setting) -> None:
                 "a range",
                 advice=f"write `{first.name} in {text}` to check each value",
             )
+        elif ctx.types.constants[first.name] == Decimal() and not isinstance(setting.value, syntax.RangeType):
+            check_exact(ctx.at(CONSTANT), setting.value)
         elif not isinstance(setting.value, syntax.RangeType) and (
             setting.value != syntax.Name("every") or "every" in known.constants
         ):

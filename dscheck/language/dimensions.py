@@ -215,6 +215,8 @@ class Dimensions:
                 if first is None or second is None:
                     return None
                 return first + second if operator == "*" else first - second
+            case syntax.Scaled(operand, factor):
+                return self._operation(syntax.Binary("*", operand, factor), scope)
             case syntax.Binary("-", left, _) if self._is_map(left, scope):
                 return self._of(left, scope)
             case (

@@ -85,6 +85,11 @@ class Time:
 
 
 @record
+class Decimal:
+    """An exact fraction in a constant. It can be a factor of an integer, or a drift."""
+
+
+@record
 class Difference:
     """The difference of two times, plus an integer. It can be named and compared with an integer, but not stored."""
 
@@ -113,7 +118,7 @@ class Unknown:
 
 Type = (
     Bool | Int | Enumeration | Id | Optional | Set | Map | List | Record | Tuple | Stamp | Vector | Nothing | Empty
-    | Time | Difference | Unknown
+    | Time | Difference | Decimal | Unknown
 )  # fmt: skip
 
 
@@ -144,6 +149,8 @@ def describe(a_type: Type) -> str:
             return "stamp"
         case Time():
             return "time"
+        case Decimal():
+            return "decimal"
         case Difference():
             return "difference of times"
         case Vector(process):

@@ -2,10 +2,15 @@
 
 import operator
 from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING
 
 from dscheck.base.record import record
 from dscheck.base.source import Span
+from dscheck.base.time_units import time_text
 from dscheck.language import syntax
+
+if TYPE_CHECKING:
+    from fractions import Fraction
 
 
 @record
@@ -19,7 +24,18 @@ class EnumValue:
         return self.name
 
 
-Constant = int | bool | EnumValue
+@record
+class DecimalValue:
+    """The value of a decimal constant."""
+
+    exact: "Fraction"
+
+    def __str__(self) -> str:
+        return time_text(self.exact)
+
+
+Constant = int | bool | EnumValue | DecimalValue
+Numbers = Mapping[str, "int | Fraction"]
 
 # No time limit can interrupt a single multiplication, and each squaring doubles the length of a number.
 MAX_DIGITS = 4_000
@@ -72,6 +88,10 @@ def evaluate_constant(expression: syntax.Expression, constants: Mapping[str, Con
             return word == "true"
         case syntax.Name(name) if isinstance(known := constants.get(name), int):
             return known
+        case syntax.Scaled(operand, factor):
+            return _limited(value(operand) * evaluate_exact(factor, constants) // 1, expression)
+        case syntax.Decimal(text):
+            raise NotConstantError(f"an integer is needed, not {text}", expression.span)
         case syntax.Unary("-", operand):
             return -value(operand)
         case syntax.Unary("not", operand):
@@ -97,11 +117,49 @@ def evaluate_constant(expression: syntax.Expression, constants: Mapping[str, Con
                 result = OPERATORS[sign](value(left), value(right))
             except ZeroDivisionError:
                 raise NotConstantError("division by zero", expression.span) from None
-            if abs(result) >= _TOO_LARGE:
-                raise NotConstantError(f"the value has more than {MAX_DIGITS:,} digits", expression.span)
-            return result
+            return _limited(result, expression)
         case _:
             raise NotConstantError("this is not a constant expression", expression.span)
+
+
+def _limited(number: int, expression: syntax.Expression) -> int:
+    if abs(number) >= _TOO_LARGE:
+        raise NotConstantError(f"the value has more than {MAX_DIGITS:,} digits", expression.span)
+    return number
+
+
+def evaluate_exact(expression: syntax.Expression, constants: Mapping[str, Constant]) -> "Fraction":
+    """Evaluate a drift, a decimal constant or a decimal factor, with exact division.
+
+    Raises:
+        NotConstantError: As for `evaluate_constant`.
+    """
+    from fractions import Fraction
+
+    def value(part: syntax.Expression) -> Fraction:
+        return evaluate_exact(part, constants)
+
+    match expression:
+        case syntax.Decimal(text):
+            return Fraction(text)
+        case syntax.Name(name) if isinstance(known := constants.get(name), DecimalValue):
+            return known.exact
+        case syntax.Unary("-", operand):
+            return -value(operand)
+        case syntax.IfElse(then, condition, otherwise):
+            return value(then if evaluate_constant(condition, constants) else otherwise)
+        case syntax.Call(syntax.Identifier("min" | "max" as name), arguments) if arguments:
+            return (min if name == "min" else max)(map(value, arguments))
+        case syntax.Binary("+" | "-" | "*" | "/" as sign, left, right):
+            apply = operator.truediv if sign == "/" else OPERATORS[sign]
+            try:
+                result = Fraction(apply(value(left), value(right)))
+            except ZeroDivisionError:
+                raise NotConstantError("division by zero", expression.span) from None
+            _limited(max(abs(result.numerator), result.denominator), expression)
+            return result
+        case _:
+            return Fraction(evaluate_constant(expression, constants))
 
 
 def evaluate_enum(
@@ -120,6 +178,10 @@ def evaluate_enum(
             return None
 
 
-def numeric(constants: Mapping[str, Constant]) -> dict[str, int]:
-    """Return the integer and Boolean constants."""
-    return {name: value for name, value in constants.items() if isinstance(value, int)}
+def numeric(constants: Mapping[str, Constant]) -> Numbers:
+    """Return the integer, decimal and Boolean constants."""
+    return {
+        name: value.exact if isinstance(value, DecimalValue) else value
+        for name, value in constants.items()
+        if not isinstance(value, EnumValue)
+    }

@@ -1,6 +1,5 @@
 """Resolves the real-time settings of a check: the durations of timers and pauses, drifts, the delay and deadlines."""
 
-import operator
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from typing import TYPE_CHECKING
@@ -13,13 +12,11 @@ from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
 from dscheck.language.typechecking.durations import duration_bounds
-from dscheck.model.constants import Constant, NotConstantError, evaluate_constant
+from dscheck.model.constants import Constant, NotConstantError, evaluate_constant, evaluate_exact
 from dscheck.model.overrides import Override, override_error
 
 if TYPE_CHECKING:
     from fractions import Fraction
-
-_EXACT = {"+": operator.add, "-": operator.sub, "*": operator.mul, "/": operator.truediv}
 
 
 @record
@@ -317,30 +314,11 @@ class _Resolver:
         return duration
 
     def _drift(self, subject: str, expression: syntax.Expression) -> "Fraction":
-        drift = self._exact(expression)
+        drift = evaluate_exact(expression, self.constants)
         if not 0 <= drift < 1:
             message = f"{subject} is {drift}, but must be at least 0 and less than 1"
             raise _InvalidError(message, "write one percent as `0.01`")
         return drift
-
-    def _exact(self, expression: syntax.Expression) -> "Fraction":
-        """Evaluate a constant expression with exact division, as timing blocks do."""
-        from fractions import Fraction
-
-        match expression:
-            case syntax.Decimal(text):
-                return Fraction(text)
-            case syntax.Unary("-", operand):
-                return -self._exact(operand)
-            case syntax.IfElse(then, condition, otherwise):
-                return self._exact(then if evaluate_constant(condition, self.constants) else otherwise)
-            case syntax.Binary(sign, left, right) if sign in _EXACT:
-                try:
-                    return Fraction(_EXACT[sign](self._exact(left), self._exact(right)))
-                except ZeroDivisionError:
-                    raise NotConstantError("division by zero", expression.span) from None
-            case _:
-                return Fraction(evaluate_constant(expression, self.constants))
 
 
 class _InvalidError(Exception):

@@ -44,6 +44,7 @@ from dscheck.model.lowering.persistent_messages import all_mailboxes, validate_p
 from dscheck.model.lowering.properties import comparisons_of, counters_of, properties_of, with_initial_counts
 from dscheck.model.lowering.quiescence import quiet, refuse_inexact_guards, silence
 from dscheck.model.lowering.refinement import check_initial_state, initial_flags
+from dscheck.model.lowering.rounding import rounding_assumptions
 from dscheck.model.lowering.rules import ProcessStep, action_step, own_scope, timeout_step
 from dscheck.model.lowering.scope import LoweringScope
 from dscheck.model.lowering.sending import channel, channel_domain, channel_name, channels
@@ -337,7 +338,7 @@ def _assumptions(lowering: Lowering, steps: dict[str, list[ProcessStep]], rules:
     timed = any(timer.after for info in lowering.checked.processes.values() for timer in info.timers.values())
     if timed and not configuration.early and any(rule.kind == "timeout" for rule in rules):
         result.append("timeouts are never early")
-    return (*result, *ignored_expiries(lowering, rules), *lowering.approximations)
+    return (*result, *ignored_expiries(lowering, rules), *lowering.approximations, *rounding_assumptions(lowering))
 
 
 def _detects_crashes(checked: CheckedSpec) -> bool:

@@ -9,8 +9,16 @@ from dscheck.base.time_units import time_text
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
-from dscheck.language.types import Bool, Enumeration
-from dscheck.model.constants import Constant, EnumValue, NotConstantError, evaluate_constant, evaluate_enum
+from dscheck.language.types import Bool, Decimal, Enumeration
+from dscheck.model.constants import (
+    Constant,
+    DecimalValue,
+    EnumValue,
+    NotConstantError,
+    evaluate_constant,
+    evaluate_enum,
+    evaluate_exact,
+)
 
 
 @record
@@ -77,6 +85,10 @@ class _ConstantResolver:
         try:
             if isinstance(declared_type, Enumeration):
                 self.values[name] = self._enum_value(name, expression, declared_type.literals)
+                return
+            if declared_type == Decimal():
+                self._settle_dependencies(expression)
+                self.values[name] = DecimalValue(evaluate_exact(expression, self.values))
                 return
             value = self._value(expression)
             boolean = declared_type == Bool()

@@ -19,9 +19,9 @@ from dscheck.language.checked import CheckedSpec
 from dscheck.language.configuration import sets_time, setting_hint
 from dscheck.language.findings import nearest
 from dscheck.language.formatting.expressions import format_expression
-from dscheck.language.types import Enumeration
+from dscheck.language.types import Decimal, Enumeration
 from dscheck.language.units import resolution_of
-from dscheck.model.constants import Constant, NotConstantError, evaluate_constant, evaluate_enum
+from dscheck.model.constants import Constant, NotConstantError, evaluate_constant, evaluate_enum, evaluate_exact
 from dscheck.model.durations import Durations, resolve_durations
 from dscheck.model.overrides import Override, constants_under, override_error
 
@@ -221,6 +221,10 @@ def referenced_configuration(
     overrides = []
     for setting in settings:
         declared = spec.constant_types[setting.name.name]
+        if declared == Decimal():
+            exact = syntax.Decimal(str(evaluate_exact(setting.value, constants)))
+            overrides.append(Override((setting.name.name,), exact, None))
+            continue
         members = declared.literals if isinstance(declared, Enumeration) else ()
         value = evaluate_enum(setting.value, constants, members) or evaluate_constant(setting.value, constants)
         literal = syntax.Name(setting_text(value)) if isinstance(value, str | bool) else syntax.Number(value)

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from fractions import Fraction
 
 from dscheck.base.diagnostics import Diagnostic, SpecError
 from dscheck.language import syntax
@@ -10,6 +11,7 @@ from dscheck.language.blocks.exact_numbers import exact_value
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.syntax.traversal import walk
+from dscheck.model.constants import Numbers
 from dscheck.model.overrides import Override, override_error
 
 
@@ -54,7 +56,7 @@ def _constant_behind(checked: CheckedSpec, block: syntax.Timing, param: syntax.P
 
 
 def with_parameters(
-    checked: CheckedSpec, parameters: Mapping[str, syntax.Expression], constants: Mapping[str, int]
+    checked: CheckedSpec, parameters: Mapping[str, syntax.Expression], constants: Numbers
 ) -> CheckedSpec:
     """Return the spec with new values in its `param` lines.
 
@@ -90,5 +92,7 @@ def with_parameters(
     return replace(checked, blocks=blocks)
 
 
-def _literal(value: int) -> syntax.Expression:
+def _literal(value: int | Fraction) -> syntax.Expression:
+    if not isinstance(value, int):
+        return syntax.Decimal(str(value))
     return syntax.Name(str(value).lower()) if isinstance(value, bool) else syntax.Number(value)

@@ -12,10 +12,11 @@ from dscheck.base.internal_errors import NotConfirmed
 from dscheck.language import syntax
 from dscheck.language.blocks.evaluate import Plain, Run, comparison_holds, evaluate
 from dscheck.language.formatting.nodes import format_node
+from dscheck.model.constants import Numbers
 
 
 def bindings_of(
-    block: syntax.Timing, constants: Mapping[str, int], results: Mapping[str, Plain], free: Mapping[str, Fraction]
+    block: syntax.Timing, constants: Numbers, results: Mapping[str, Plain], free: Mapping[str, Fraction]
 ) -> Mapping[str, Plain | syntax.Expression]:
     """Map each name of the block to its value, or to the expression that defines it."""
     names: dict[str, Plain | syntax.Expression] = {

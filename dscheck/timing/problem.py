@@ -1,11 +1,12 @@
 """The constraint problem of one timing block, with an incremental solver and lazily added clock-rate constraints."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from dscheck.base.record import record
 from dscheck.base.source import SourceFile
 from dscheck.language import syntax
 from dscheck.language.blocks.evaluate import Plain, Run
+from dscheck.model.constants import Numbers
 from dscheck.timing.confirm import bindings_of, confirm, run_of
 from dscheck.timing.constraints import (
     Constraint,
@@ -57,7 +58,7 @@ class Problem:
 def problem_of(
     source: SourceFile,
     block: syntax.Timing,
-    constants: Mapping[str, int],
+    constants: Numbers,
     results: Results,
     timeout: float | None,
     free: str | None = None,

@@ -9,6 +9,7 @@ from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.formatting.nodes import format_node
 from dscheck.language.syntax.traversal import walk
+from dscheck.model.constants import Numbers
 from dscheck.results.claims import block_of, claim_of
 from dscheck.results.verdict import BlockResult, Caution, ClaimResult
 from dscheck.timing.formulas import FALSE
@@ -22,7 +23,7 @@ _CONSISTENT = "do the lines of the block contradict each other?"
 _Antecedents = tuple[syntax.Expression, ...]
 
 
-def check_timing(source: SourceFile, block: syntax.Timing, constants: Mapping[str, int], limits: Limits) -> BlockResult:
+def check_timing(source: SourceFile, block: syntax.Timing, constants: Numbers, limits: Limits) -> BlockResult:
     """Solve one timing block.
 
     Args:

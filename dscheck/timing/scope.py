@@ -5,6 +5,7 @@ from math import inf
 
 from dscheck.language import syntax
 from dscheck.language.syntax.traversal import walk
+from dscheck.model.constants import Numbers
 from dscheck.timing.formulas import FALSE, TRUE, Formula
 from dscheck.timing.polynomial import Polynomial, add, multiply, number, subtract, unknown
 from dscheck.timing.quantities import Quantity, Undecided, Value, negative, quantity_of, value_of
@@ -23,9 +24,7 @@ class BlockScope:
         definitions: The formulas that define the auxiliary unknowns.
     """
 
-    def __init__(
-        self, block: syntax.Timing, constants: Mapping[str, int], results: Results, free: str | None = None
-    ) -> None:
+    def __init__(self, block: syntax.Timing, constants: Numbers, results: Results, free: str | None = None) -> None:
         self.free = free
         self.auxiliary: set[str] = set()
         self.definitions: list[Formula] = []

@@ -9,7 +9,7 @@ from dscheck.base.record import record
 from dscheck.language import syntax
 from dscheck.language.assumptions import assumption_name
 from dscheck.language.checked import CheckedSpec, CounterMeaning
-from dscheck.model.constants import Constant, EnumValue
+from dscheck.model.constants import Constant, DecimalValue, EnumValue
 from dscheck.model.durations import refuse_physical_clocks
 from dscheck.model.plans import Plan
 from dscheck.model.settings import referenced_configuration
@@ -195,7 +195,11 @@ def _interface(context: Context, module: str, used: set[str]) -> Interface:
 
 
 def _constant_values(context: Context, used: set[str]) -> dict[str, Constant]:
-    values = {context.names[name]: value for name, value in context.settings.constants.items()}
+    values = {
+        context.names[name]: value
+        for name, value in context.settings.constants.items()
+        if not isinstance(value, DecimalValue)
+    }
     return values | {name: amount for name, amount in context.limits.values() if name in used}
 
 

@@ -11,6 +11,7 @@ from functools import reduce
 from dscheck.language import checked as meanings
 from dscheck.language import syntax, types
 from dscheck.language.typechecking.type_rules import plain
+from dscheck.model.constants import evaluate_exact
 from dscheck.tla import domains
 from dscheck.tla import formulas as tla
 from dscheck.tla.context import Context, Hazard, Operator, Variable
@@ -78,6 +79,8 @@ def _translate(scope: ExportScope, node: syntax.Expression) -> Value:
     match node:
         case syntax.Number(number):
             return _exactly(str(number))
+        case syntax.Scaled():
+            return _scaled(scope, node)
         case syntax.Name():
             return _name(scope, node)
         case syntax.Attribute():
@@ -373,6 +376,13 @@ def _event(scope: ExportScope, node: syntax.Expression) -> str:
 
 
 # --- operators ---------------------------------------------------------------------------------
+
+
+def _scaled(scope: ExportScope, node: syntax.Scaled) -> Value:
+    """Translate a product with a decimal factor. TLC has no fractions, so the factor has its value in this check."""
+    factor = evaluate_exact(node.factor, scope.context.settings.constants)
+    multiple = tla.infix(text_of(scope, node.operand), "*", str(factor.numerator))
+    return Value(tla.infix(multiple, r"\div", str(factor.denominator)))
 
 
 def _binary(scope: ExportScope, node: syntax.Binary) -> Value:

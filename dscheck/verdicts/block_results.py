@@ -10,7 +10,7 @@ from dscheck.base.progress import Observer, Progress
 from dscheck.language import syntax
 from dscheck.language.checked import CheckedSpec
 from dscheck.language.syntax.traversal import walk
-from dscheck.model.constants import numeric
+from dscheck.model.constants import Numbers, numeric
 from dscheck.model.overrides import command_line_overrides
 from dscheck.model.settings import configure
 from dscheck.results.verdict import BlockKind, BlockResult, Outcome
@@ -20,7 +20,7 @@ Block = syntax.Schedule | syntax.Schedules | syntax.Timing
 
 def configure_blocks(
     checked: CheckedSpec, overrides: Mapping[str, syntax.Expression]
-) -> tuple[CheckedSpec, dict[str, int]]:
+) -> tuple[CheckedSpec, Numbers]:
     """Apply the command-line overrides. Return the spec with its new timing parameters, and its constants.
 
     Raises:
@@ -54,7 +54,7 @@ def chosen_blocks(checked: CheckedSpec, options: CheckOptions, *, with_proofs: b
 def evaluate_blocks(
     checked: CheckedSpec,
     blocks: Sequence[Block],
-    constants: Mapping[str, int],
+    constants: Numbers,
     options: CheckOptions,
     observer: Observer,
     *,
@@ -97,9 +97,9 @@ def evaluate_blocks(
 def proofs_of(
     checked: CheckedSpec,
     names: Iterable[str],
-    values: Mapping[str, int],
+    values: Numbers,
     evaluated: Mapping[str, BlockResult],
-    constants: Mapping[str, int],
+    constants: Numbers,
     options: CheckOptions,
 ) -> dict[str, BlockResult]:
     """Return the results of the blocks that prove one check's assumptions.
@@ -129,7 +129,7 @@ def proofs_of(
     return results
 
 
-def _evaluate(checked: CheckedSpec, block: Block, constants: Mapping[str, int], options: CheckOptions) -> BlockResult:
+def _evaluate(checked: CheckedSpec, block: Block, constants: Numbers, options: CheckOptions) -> BlockResult:
     from dscheck.base.smt import discard_thread_context
 
     discard_thread_context()  # A block's witnesses must not depend on the blocks before it.

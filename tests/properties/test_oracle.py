@@ -33,6 +33,7 @@ FRONT_END = ("dscheck.language.syntax", "dscheck.language.analysis.read_spec", "
 
 # The type checker rejects these expressions in a protocol, and these blocks are never lowered.
 NEVER_LOWERED = {
+    syntax.Scaled,  # The parser never makes one. `test_decimal_factors.py` generates them.
     *(syntax.Decimal, syntax.Quantity, syntax.Placeholder, syntax.Text, syntax.EventQuantifier),
     *(syntax.Schedule, syntax.Schedules, syntax.Timing, syntax.Scenario, syntax.Rule, syntax.EventTemplate),
 }

@@ -27,7 +27,7 @@ from dscheck.engines.parameterized.values import (
 from dscheck.engines.parameterized.vocabulary import Vocabulary
 from dscheck.language import checked, syntax
 from dscheck.model import domains
-from dscheck.model.constants import EnumValue
+from dscheck.model.constants import DecimalValue, EnumValue
 
 _MAX_RECORD_CASES = 100
 _SETS_INSTEAD = "use a set with one `for`, or a quantifier: `exists p, q in Node: …`, `{p.x for p in Node}`"
@@ -144,6 +144,8 @@ class ExpressionTranslator(Integers):
         match node:
             case syntax.Number(amount):
                 return number(amount)
+            case syntax.Scaled():
+                raise Untranslatable(node.span, "multiply and divide by integers: `x * 9 / 10` for `x * 0.9`")
             case syntax.Name():
                 return self._name(node, env)
             case syntax.Attribute():
@@ -252,6 +254,7 @@ class ExpressionTranslator(Integers):
                 if name in self.vocabulary.open:
                     return Size(self.vocabulary.arithmetic(node))
                 constant = lowering.configuration.constants[name]
+                assert not isinstance(constant, DecimalValue), "the type checker allows it only in a factor"
                 return self.vocabulary.literal(constant.name) if isinstance(constant, EnumValue) else number(constant)
             case checked.LocalMeaning(name) | checked.WordMeaning("self" as name):
                 return env.local[name]

@@ -12,7 +12,7 @@ from dscheck.language import syntax
 from dscheck.language.blocks.exact_numbers import constants_of
 from dscheck.language.findings import Findings
 from dscheck.language.scopes import Context
-from dscheck.language.types import Enumeration, Int, Unknown
+from dscheck.language.types import Decimal, Enumeration, Int, Unknown
 
 DeclarationKind = Literal["a param", "a clock", "an event", "a let", "a query", "a given"]
 Kind = Literal["number", "truth", "unknown"]
@@ -112,7 +112,9 @@ def names_of(block: syntax.Timing, ctx: Context) -> Names:
     kinds: dict[str, Kind] = {}
     for constant in constants:
         a_type = ctx.types.constants[constant]
-        kinds[constant] = "number" if isinstance(a_type, Int) else "unknown" if isinstance(a_type, Unknown) else "truth"
+        kinds[constant] = (
+            "number" if isinstance(a_type, Int | Decimal) else "unknown" if isinstance(a_type, Unknown) else "truth"
+        )
     values = constants_of(constants[name] for name in ctx.types.constants if name in constants)
     outside = {
         name: f"{what} of the protocol" for name, (what, _) in ctx.declarations.named.items() if name not in constants

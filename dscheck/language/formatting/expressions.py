@@ -60,6 +60,8 @@ def _format_bare(expression: syntax.Expression) -> tuple[str, int]:
     match expression:
         case syntax.Decimal(text) | syntax.Quantity(text) | syntax.Duration(text=text):
             return text, ATOM
+        case syntax.Scaled(text=text):
+            return text, PRODUCT
         case syntax.Number(value):
             return str(value), ATOM
         case syntax.Placeholder():

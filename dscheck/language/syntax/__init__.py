@@ -11,7 +11,7 @@
     expression  = Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf
                 | Interval | MapOf | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count
                 | Aggregate | Binary | Comparison | EventOrder | Unary | IfElse | NamedArgument | Temporal
-                | ActionCall | LetBlock | Quantity
+                | ActionCall | LetBlock | Quantity | Scaled
     type        = NamedType | RangeType | InlineEnum | OptionalType | SetType | MapType | ListType | VectorType
 
 The lines of schedules and timing blocks are in `syntax.blocks`.

@@ -32,7 +32,7 @@ class Number(Node):
 
 @record
 class Decimal(Node):
-    """`0.01`, as written; only in timing blocks, and exact there"""
+    """`0.01`, as written; always exact"""
 
     text: str
 
@@ -48,6 +48,15 @@ class Quantity(Node):
 class Duration(Number):
     """What the analysis of a spec makes of a `Quantity`: its value in the resolution of the spec, and its text"""
 
+    text: str
+
+
+@record
+class Scaled(Node):
+    """What the analysis makes of `TTL * (1 - DRIFT)`: an integer times an exact constant, rounded down, and its text"""
+
+    operand: "Expression"
+    factor: "Expression"
     text: str
 
 
@@ -310,7 +319,7 @@ class LetBlock(Node):
 Expression = (
     Number | Decimal | Placeholder | Text | Name | Attribute | Index | Slice | Call | TupleOf | SetOf | Interval | MapOf
     | ListOf | Comprehension | MapComprehension | Quantifier | EventQuantifier | Count | Aggregate | Binary | Comparison
-    | EventOrder | Unary | IfElse | NamedArgument | Temporal | ActionCall | LetBlock | Quantity
+    | EventOrder | Unary | IfElse | NamedArgument | Temporal | ActionCall | LetBlock | Quantity | Scaled
 )  # fmt: skip
 
 

@@ -7,10 +7,12 @@ from dscheck.language import syntax
 from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import CONSTANT, Context
 from dscheck.language.syntax.traversal import walk
+from dscheck.language.typechecking.exact import check_exact
 from dscheck.language.typechecking.expectations import check
 from dscheck.language.typechecking.type_rules import has_order, phrase
 from dscheck.language.types import (
     Bool,
+    Decimal,
     Enumeration,
     Id,
     Int,
@@ -29,7 +31,7 @@ from dscheck.language.types import (
 SIMPLE_TYPES = ("bool", "int", "stamp", "set", "map", "list", "vector")
 
 
-def type_constants(ctx: Context) -> tuple[str, ...]:
+def type_constants(ctx: Context, decimals: set[str]) -> tuple[str, ...]:
     """Type all constants and report cycles. Return their names in dependency order."""
     constants = ctx.declarations.constants
     uses = {name: _constants_used(ctx, constant) for name, constant in constants.items()}
@@ -42,7 +44,7 @@ def type_constants(ctx: Context) -> tuple[str, ...]:
             _report_cycle(ctx, cycle)
             uses.update((name, ()) for name in cycle)
     for name in order:
-        _type_constant(ctx, name)
+        _type_constant(ctx, name, is_decimal=name in decimals)
     return order
 
 
@@ -80,16 +82,16 @@ def _constants_used(ctx: Context, constant: syntax.Constant) -> tuple[str, ...]:
     return tuple(used)
 
 
-def _type_constant(ctx: Context, name: str) -> None:
+def _type_constant(ctx: Context, name: str, *, is_decimal: bool) -> None:
     constant = ctx.declarations.constants[name]
     at = ctx.at(CONSTANT)
     if name in ctx.types.constants:
         return
     ctx.types.constants[name] = Unknown()
-    actual = at.infer(constant.value)
+    actual = check_exact(at, constant.value) if is_decimal else at.infer(constant.value)
     if constant.enum is not None or isinstance(actual, Enumeration):
         actual = _enum_of_constant(at, constant, actual)
-    elif not isinstance(actual, Int | Bool | Unknown):
+    elif not isinstance(actual, Int | Bool | Decimal | Unknown):
         ctx.findings.error(
             "DS0217",
             f"the constant `{name}` must be an integer, a Boolean or an enum value",
@@ -101,10 +103,10 @@ def _type_constant(ctx: Context, name: str) -> None:
     ctx.types.constants[name] = actual
     if constant.range is not None:
         check_range(ctx, constant.range)
-        if isinstance(actual, Bool | Enumeration):
+        if kind := {Bool: "Boolean", Enumeration: "enum", Decimal: "decimal"}.get(type(actual)):
             ctx.findings.error(
                 "DS0301",
-                f"the {'Boolean' if actual == Bool() else 'enum'} constant `{name}` cannot have a range",
+                f"the {kind} constant `{name}` cannot have a range",
                 constant.range.span,
                 "remove the range",
             )

@@ -7,8 +7,9 @@ from dscheck.language import syntax
 from dscheck.language.checked import Tables
 from dscheck.language.scopes import CONSTANT, Context
 from dscheck.language.syntax.traversal import walk
+from dscheck.language.typechecking.exact import check_exact
 from dscheck.language.typechecking.expectations import check, check_inferred
-from dscheck.language.types import Bool, Difference, Int, Time
+from dscheck.language.types import Difference, Int, Time
 
 
 def duration_bounds(
@@ -93,7 +94,7 @@ def check_declared_durations(ctx: Context) -> None:
     constant = ctx.at(CONSTANT)
     for process in ctx.declarations.processes.values():
         if process.drift is not None:
-            _check_drift(constant, process.drift)
+            check_exact(constant, process.drift)
         if process.physical_clock and process.physical_clock.offset is not None:
             check(constant, process.physical_clock.offset, Int())
         for timer in process.timers.values():
@@ -108,23 +109,6 @@ def check_declared_durations(ctx: Context) -> None:
 def note_constants(ctx: Context, value: syntax.Node) -> None:
     """Record the constants in the value of a setting as used."""
     ctx.usage.read.update(("", node.name) for node in walk(value) if isinstance(node, syntax.Name))
-
-
-def _check_drift(ctx: Context, drift: syntax.Expression) -> None:
-    match drift:
-        case syntax.Decimal():
-            pass
-        case syntax.Binary("+" | "-" | "*" | "/", left, right):
-            _check_drift(ctx, left)
-            _check_drift(ctx, right)
-        case syntax.Unary("-", operand):
-            _check_drift(ctx, operand)
-        case syntax.IfElse(then, condition, otherwise):
-            check(ctx, condition, Bool())
-            _check_drift(ctx, then)
-            _check_drift(ctx, otherwise)
-        case _:
-            check(ctx, drift, Int())
 
 
 def _refuse_after(ctx: Context, timer: syntax.Timer, duration: syntax.Expression) -> None:

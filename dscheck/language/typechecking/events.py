@@ -43,17 +43,9 @@ def infer_event_order(ctx: Context, node: syntax.EventOrder) -> Type:
     return Bool()
 
 
-def refuse_outside_blocks(ctx: Context, node: syntax.Decimal | syntax.Placeholder | syntax.EventQuantifier) -> Type:
+def refuse_outside_blocks(ctx: Context, node: syntax.Placeholder | syntax.EventQuantifier) -> Type:
     """Report an expression that is valid only in a schedule or timing block."""
     match node:
-        case syntax.Decimal(text):
-            what = f"the decimal `{text}`"
-            label = "protocols use integers"
-            where = "a drift or a `timing` block"
-            advice = (
-                "use a smaller unit, or divide last, as in `TTL * 9 / 100`; "
-                "write a drift in its `clock` line, and vary it with `clock.drift = 0.02` in a check"
-            )
         case syntax.Placeholder():
             what = "`?`"
             label = "not a value"

@@ -22,6 +22,7 @@ from dscheck.language.typechecking.derived_forms import (
     refuse_counting_values,
     refuse_named_argument,
 )
+from dscheck.language.typechecking.exact import infer_scaled, refuse_decimal
 from dscheck.language.typechecking.expectations import bind_all
 from dscheck.language.typechecking.names import infer_name
 from dscheck.language.typechecking.operators import infer_binary, infer_if_else, infer_unary
@@ -79,7 +80,11 @@ def infer_expression(ctx: Context, node: syntax.Expression, expected: Type | Non
             from dscheck.language.typechecking.events import infer_event_order
 
             return infer_event_order(ctx, node)
-        case syntax.Decimal() | syntax.Placeholder() | syntax.EventQuantifier():
+        case syntax.Scaled():
+            return infer_scaled(ctx, node)
+        case syntax.Decimal():
+            return refuse_decimal(ctx, node)
+        case syntax.Placeholder() | syntax.EventQuantifier():
             from dscheck.language.typechecking.events import refuse_outside_blocks
 
             return refuse_outside_blocks(ctx, node)

@@ -18,9 +18,11 @@ from dscheck.language.checked import (
 from dscheck.language.findings import did_you_mean
 from dscheck.language.scopes import Context
 from dscheck.language.typechecking.derived_forms import infer_alias_values
+from dscheck.language.typechecking.exact import refuse_decimal
 from dscheck.language.typechecking.type_rules import fits, parts_of, plain
 from dscheck.language.types import (
     Bool,
+    Decimal,
     Enumeration,
     Id,
     Nothing,
@@ -56,7 +58,8 @@ def infer_name(ctx: Context, node: syntax.Name, expected: Type | None) -> Type:
     if name in known.constants:
         ctx.tables.name[id(node)] = ConstantMeaning(name)
         ctx.usage.read.add(("", name))
-        return ctx.types.constants.get(name, Unknown())
+        declared = ctx.types.constants.get(name, Unknown())
+        return refuse_decimal(ctx, node) if declared == Decimal() else declared
     if name in known.literals:
         ctx.tables.name[id(node)] = LiteralMeaning(name)
         return _literal_type(name, expected)

@@ -14,7 +14,9 @@ from dscheck.language.checked import CheckedSpec
 from dscheck.language.findings import quoted_names
 from dscheck.language.scopes import CONSTANT, Context
 from dscheck.language.syntax.traversal import walk
+from dscheck.language.typechecking.exact import check_exact
 from dscheck.language.typechecking.expectations import check
+from dscheck.language.types import Decimal
 
 
 def load_referenced_specs(ctx: Context, read: Callable[[SourceFile], CheckedSpec]) -> None:
@@ -70,7 +72,9 @@ def with_enum_values_of(spec: CheckedSpec, ctx: Context) -> Context:
 def _check_settings(ctx: Context, settings: tuple[syntax.NamedArgument, ...], spec: CheckedSpec) -> None:
     for setting in settings:
         name = setting.name
-        if name.name in spec.constants:
+        if spec.constant_types.get(name.name) == Decimal():
+            check_exact(ctx.at(CONSTANT), setting.value)
+        elif name.name in spec.constants:
             check(ctx.at(CONSTANT), setting.value, spec.constant_types[name.name])
         else:
             message = f"{spec.source.path} has no constant `{name.name}`"

@@ -15,7 +15,7 @@ from dscheck.model import domains
 from dscheck.model.analysis.failures import strictly
 from dscheck.model.analysis.intervals import MANY, arithmetic, as_interval, join, max_elements
 from dscheck.model.analysis.rewriting import before_step
-from dscheck.model.constants import EnumValue
+from dscheck.model.constants import DecimalValue, EnumValue, NotConstantError, evaluate_exact
 from dscheck.model.domains import Int, element_of
 from dscheck.model.expressions import (
     Apply,
@@ -75,6 +75,8 @@ def _lower(lowering: Lowering, expression: syntax.Expression, scope: LoweringSco
             return replace(START, span=span)
         case syntax.Number(value):
             return Literal(value, Int(value, value), span)
+        case syntax.Scaled(operand):
+            return _scaled(lowering, lower(operand), expression)
         case syntax.Name():
             return _name(lowering, expression, scope)
         case syntax.Attribute():
@@ -239,6 +241,7 @@ def _name(lowering: Lowering, expression: syntax.Name, scope: LoweringScope) -> 
     match scope.tables.name[id(expression)]:
         case checked.ConstantMeaning(name):
             value = lowering.configuration.constants[name]
+            assert not isinstance(value, DecimalValue), "the type checker allows it only in a factor"
             if isinstance(value, EnumValue):
                 return Literal(value.name, domains.Enum((value.name,)), span)
             return Literal(value, BOOL if isinstance(value, bool) else Int(value, value), span)
@@ -520,6 +523,17 @@ def _field_by_field(operator: str, left: Expression, right: Expression, span: Sp
     return strictly((*left.arguments, *right.arguments), build)
 
 
+def _scaled(lowering: Lowering, operand: Expression, product: syntax.Scaled) -> Expression:
+    """Lower a product with a decimal factor to a multiplication, followed by an integer division."""
+    try:
+        factor = evaluate_exact(product.factor, lowering.configuration.constants)
+    except NotConstantError as error:
+        raise lowering.refuse("DS0502", f"this factor cannot be computed: {error}", error.span) from None
+    numerator, denominator = (Literal(part, Int(part, part)) for part in factor.as_integer_ratio())
+    multiple = Apply("*", (operand, numerator), arithmetic("*", operand.domain, numerator.domain))
+    return _arithmetic(lowering, "/", multiple, denominator, product.span)
+
+
 def _binary(left: Expression, right: Expression, expression: syntax.Binary, lowering: Lowering) -> Expression:
     """Lower a binary operator that is not a comparison."""
     span = expression.span
@@ -538,11 +552,15 @@ def _binary(left: Expression, right: Expression, expression: syntax.Binary, lowe
         case "+" | "-" as sign:
             return lower_additive(sign, left, right, span)
         case operator:
-            failure = None
-            if operator in {"/", "%"}:
-                text = lowering.checked.source.slice(span)
-                failure = Failure("division", f"`{text}` divides by zero", span)
-            return Apply(operator, (left, right), arithmetic(operator, left.domain, right.domain), failure, span)
+            return _arithmetic(lowering, operator, left, right, span)
+
+
+def _arithmetic(lowering: Lowering, operator: str, left: Expression, right: Expression, span: Span) -> Expression:
+    failure = None
+    if operator in {"/", "%"}:
+        text = lowering.checked.source.slice(span)
+        failure = Failure("division", f"`{text}` divides by zero", span)
+    return Apply(operator, (left, right), arithmetic(operator, left.domain, right.domain), failure, span)
 
 
 def lower_additive(sign: str, left: Expression, right: Expression, span: Span) -> Expression:

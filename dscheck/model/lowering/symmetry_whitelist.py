@@ -81,7 +81,7 @@ def _order_sensitive_operands(node: syntax.Expression, tables: Tables) -> Iterab
             return (index,) if isinstance(type_of(base), types.List) else ()
         case syntax.Slice(_, low, high) | syntax.Interval(low, high):
             return low, high
-        case syntax.Unary(_, operand) | syntax.Aggregate(_, operand):
+        case syntax.Unary(_, operand) | syntax.Aggregate(_, operand) | syntax.Scaled(operand):
             return (operand,)
         case syntax.Binary(operator, left, right):
             return () if operator in _SYMMETRIC_OPERATORS else scalars(left, right)

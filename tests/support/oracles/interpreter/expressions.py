@@ -83,6 +83,8 @@ class Evaluator:
                 return self._name(name)
             case syntax.Number(value):
                 return value
+            case syntax.Scaled(operand, factor):
+                return self.required(operand) * self.program.fraction(factor) // 1
             case syntax.Binary():
                 return self._binary(node.operator, node.left, node.right)
             case syntax.Comparison(operands, operators):

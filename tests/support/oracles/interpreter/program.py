@@ -4,6 +4,7 @@ from fractions import Fraction
 from functools import cache, cached_property
 from itertools import product
 from math import inf, lcm
+from operator import add, mul, sub, truediv
 
 from dscheck.base.source import SourceFile
 from dscheck.language import syntax
@@ -183,14 +184,16 @@ class Program:
         return [item for item in self.declared(syntax.Progress) if item.within]
 
     def drift(self, process):
-        return sum(self._fraction(clock.drift) for clock in self.members(process, syntax.Clock) if clock.drift)
+        return sum(self.fraction(clock.drift) for clock in self.members(process, syntax.Clock) if clock.drift)
 
-    def _fraction(self, node):
+    def fraction(self, node):
         match node:
             case syntax.Decimal(text):
                 return Fraction(text)
-            case syntax.Binary("/", left, right):
-                return self._fraction(left) / self._fraction(right)
+            case syntax.Name(name) if name in self.constants and isinstance(self.constants[name].value, syntax.Decimal):
+                return self.fraction(self.constants[name].value)
+            case syntax.Binary("+" | "-" | "*" | "/" as symbol, left, right):
+                return {"+": add, "-": sub, "*": mul, "/": truediv}[symbol](self.fraction(left), self.fraction(right))
         return Fraction(self.constant(node))
 
     @cached_property

@@ -1,0 +1,67 @@
+"""Lists the constant durations and decimal products that were rounded, since a verdict can depend on the remainder."""
+
+from collections.abc import Iterator
+from contextlib import suppress
+
+from dscheck.base.time_units import time_text
+from dscheck.language import syntax
+from dscheck.language.formatting.expressions import format_expression
+from dscheck.language.syntax.traversal import children, walk
+from dscheck.model.constants import DecimalValue, NotConstantError, evaluate_constant, evaluate_exact
+from dscheck.model.lowering.context import Lowering
+
+
+def rounding_assumptions(lowering: Lowering) -> list[str]:
+    """Return a sentence for each rounded value that a check uses."""
+    checked = lowering.checked
+    configuration = lowering.configuration
+    durations = configuration.durations
+    if not durations.unit and not any(isinstance(node, syntax.Scaled) for node in walk(checked.spec)):
+        return []
+    constants = configuration.constants
+    used = (
+        *(value for name, value in durations.definitions.items() if not isinstance(constants[name], DecimalValue)),
+        *(value for key, value in durations.written.items() if key[:2] != ("clock", "drift")),
+        *(one for one in checked.spec.declarations if isinstance(one, syntax.Process | syntax.Function)),
+        *checked.shared.values(),
+        *lowering.selected_properties.values(),
+        *configuration.formulas,
+        checked.final,
+    )
+    return list(dict.fromkeys(_rounded_in(lowering, used)))
+
+
+def _rounded_in(lowering: Lowering, node: object) -> Iterator[str]:
+    constants = lowering.configuration.constants
+    parts = list(children(node))
+    with suppress(NotConstantError):
+        match node:
+            case syntax.Timer() | syntax.Clock():  # A setting may have replaced the declared duration.
+                parts = []
+            case syntax.Progress(within=within):
+                parts = [part for part in parts if part is not within]
+            case syntax.IfElse(then, condition, otherwise):
+                parts = [condition, then if evaluate_constant(condition, constants) else otherwise]
+            case syntax.Scaled(operand, factor):
+                parts = [operand]
+                if evaluate_constant(operand, constants) * evaluate_exact(factor, constants) % 1:
+                    yield _sentence(lowering, node)
+            case syntax.Binary("/", left, right):
+                has_remainder = evaluate_constant(syntax.Binary("%", left, right), constants)
+                if has_remainder and _unit_of(lowering, node):
+                    yield _sentence(lowering, node)
+    for part in parts:
+        yield from _rounded_in(lowering, part)
+
+
+def _unit_of(lowering: Lowering, node: syntax.Expression) -> str:
+    """Return the unit in which a constant expression is counted, or an empty string for a plain number."""
+    from dscheck.language.dimensions import DURATION, Dimensions
+
+    durations = lowering.configuration.durations
+    return durations.unit if Dimensions(lowering.checked, durations.definitions).of_setting(node) == DURATION else ""
+
+
+def _sentence(lowering: Lowering, node: syntax.Expression) -> str:
+    value = time_text(lowering.constant(node), _unit_of(lowering, node))
+    return f"`{format_expression(node)}` is rounded down to {value}"
