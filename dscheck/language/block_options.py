@@ -77,7 +77,7 @@ def unknown_option(block: str, word: str, span: Span) -> Diagnostic:
     if word in _FORWARD_JUMPS:
         advice = (
             "remove this line, and write `clock physical offset 500ms` in the process: "
-            "that clock may jump forward at any time, by up to twice its offset"
+            "that clock may jump forward at any time, by up to twice its offset; `clock back` sets it back"
         )
         return Diagnostic("DS0419", message, span, help=advice, note=choices)
     if meant := option_meant(word):

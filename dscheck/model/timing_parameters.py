@@ -13,6 +13,7 @@ from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.syntax.traversal import walk
 from dscheck.model.constants import Numbers
 from dscheck.model.overrides import Override, override_error
+from dscheck.model.units import as_declared
 
 
 def declared_parameters(checked: CheckedSpec) -> Iterator[tuple[syntax.Timing, syntax.Param]]:
@@ -77,7 +78,8 @@ def with_parameters(
             assert isinstance(current, syntax.Timing)
             blocks[name] = replace(current, lines=tuple(new if line is param else line for line in current.lines))
     definitions = [
-        syntax.Constant(checked.constants[name].name, _literal(value), None) for name, value in constants.items()
+        syntax.Constant(checked.constants[name].name, _literal(checked, name, value), None)
+        for name, value in constants.items()
     ]
     changed = [block for name, block in blocks.items() if block is not checked.blocks[name]]
     try:
@@ -92,7 +94,7 @@ def with_parameters(
     return replace(checked, blocks=blocks)
 
 
-def _literal(value: int | Fraction) -> syntax.Expression:
+def _literal(checked: CheckedSpec, name: str, value: int | Fraction) -> syntax.Expression:
     if not isinstance(value, int):
         return syntax.Decimal(str(value))
-    return syntax.Name(str(value).lower()) if isinstance(value, bool) else syntax.Number(value)
+    return syntax.Name(str(value).lower()) if isinstance(value, bool) else as_declared(checked, name, value)

@@ -18,9 +18,7 @@ from dscheck.results.verdict import BlockKind, BlockResult, Outcome
 Block = syntax.Schedule | syntax.Schedules | syntax.Timing
 
 
-def configure_blocks(
-    checked: CheckedSpec, overrides: Mapping[str, syntax.Expression]
-) -> tuple[CheckedSpec, Numbers]:
+def configure_blocks(checked: CheckedSpec, overrides: Mapping[str, syntax.Expression]) -> tuple[CheckedSpec, Numbers]:
     """Apply the command-line overrides. Return the spec with its new timing parameters, and its constants.
 
     Raises:

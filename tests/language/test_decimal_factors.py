@@ -128,6 +128,17 @@ invariant safe: Leader.now - Leader.since < SHARE * 10s implies not Follower.fre
     assert result.outcome.value == ("holds" if is_safe else "violated")
 
 
+def test_a_rounded_factor_fails_a_strict_check():
+    for lease, is_met in (("TTL * 3 / 2", True), ("3 / 2 * TTL", False)):
+        text = timer(lease) + "final: true\ninvariant any: true\n"
+        assert check_text(text, CheckOptions(strict=True)).checks[0].met == is_met
+
+
+def test_a_timing_block_reads_decimal_constants_and_durations():
+    block = "timing t:\n    param x = 1\n    query q = always x * DRIFT * (LEASE / 1s) == 0.45\n    expect q\n"
+    assert check_text(timer("0.9 * TTL") + block, CheckOptions(constants={"x": "5"})).exit_code() == 0
+
+
 def random_products(seed):
     """Return a spec whose invariants state the value of some products for each value of a variable."""
     random = Random(seed)

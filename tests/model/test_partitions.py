@@ -1,9 +1,11 @@
 """Link failures that lose messages: `cut … drop`."""
 
+import json
 from itertools import islice
 
 import pytest
 
+import dscheck
 from dscheck.base.diagnostics import SpecError
 from dscheck.base.options import CheckOptions
 from dscheck.base.source import SourceFile
@@ -108,6 +110,51 @@ def test_drop_is_a_contextual_word_that_the_formatter_keeps():
 def test_heartbeats_that_queue_on_a_failed_link_suggest_drop():
     text = (ROOT / "specs/partition_failover.dsc").read_text("utf-8")
     assert "on_cut = drop" in growth_of(system_of(text.replace("1 drop", "1"))).remedy
+
+
+@pytest.mark.parametrize("on_cut", ["wait", "drop"])
+@pytest.mark.parametrize("sent_at", [0, 1, 2])
+def test_a_trace_may_deliver_across_a_cut_only_if_messages_wait(on_cut, sent_at, tmp_path):
+    link = {"node": "network", "args": {"a": "Origin", "b": "Cache"}}
+    message = {"message": "Invalidate", "msg": "m1"}
+    events = [{**link, "action": "cut"}, {**link, "action": "heal"}]
+    events.insert(sent_at, {"node": "Origin", "action": "change", "kind": "send", "peer": "Cache", **message})
+    events.append({"node": "Cache", "kind": "recv", "peer": "Origin", **message})
+    lines = ({"dscheck": 1, "order": "total"}, *events)
+    (tmp_path / "run.jsonl").write_text("".join(f"{json.dumps(line)}\n" for line in lines), "utf-8")
+    (tmp_path / "spec.dsc").write_text(f"{CACHE}    cut up to 1 {on_cut}\n", "utf-8")
+    report = dscheck.verify(tmp_path / "run.jsonl", spec=tmp_path / "spec.dsc")
+    assert report.exit_code() == int(on_cut == "drop" and sent_at < 2), str(report)
+
+
+@pytest.mark.second_tier
+def test_a_proof_for_every_size_finds_the_gap_that_a_cut_leaves_in_a_queue():
+    text = """protocol Gap
+const N = 2
+message First, Second
+process Sender:
+    var sent: 0..2 = 0
+    action first when sent == 0:
+        sent = 1
+        send First to Node
+    action second when sent == 1:
+        sent = 2
+        send Second to Node
+process Node[N]:
+    var has_first: bool = false
+    var has_second: bool = false
+    on First:
+        has_first = true
+    on Second:
+        has_second = true
+network:
+    order fifo
+    cut up to 1 drop
+    heal
+invariant no_gap: forall p in Node: p.has_second implies p.has_first
+check all: N = every expect holds
+"""
+    assert result_of(text).counterexamples
 
 
 @pytest.mark.second_tier

@@ -259,6 +259,7 @@ def ambiguous_settings(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
     """Warn about settings without effect, a `total … of P` that limits more than `P`, and ambiguous result names."""
     yield from _ignored(checked, plan)
     yield from _built_in_names(checked, plan)
+    yield from _rounded_factors(checked)
     overridden = {full_key(checked, override.name) for override in plan.overrides}
     declared = [(key, option) for key, option in declared_settings(checked) if key not in overridden]
     yield from _replaced(checked, declared)
@@ -294,6 +295,13 @@ def _ignored(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
 def _mentions_cuts(plan: Plan) -> bool:
     """Return whether links can fail, or the check turns that off on purpose with `network.cut = 0`."""
     return bool(plan.configuration.cut) or any(override.name == "network.cut" for override in plan.overrides)
+
+
+def _rounded_factors(checked: CheckedSpec) -> Iterator[Caution]:
+    """Attach the warning about `9 / 10 * TTL` to the result, since a lease that is never used passes vacuously."""
+    for warning in checked.warnings:
+        if warning.code == "DS0331":
+            yield Caution("vacuity", warning.message, checked.source.line_of(warning.span))
 
 
 def _built_in_names(checked: CheckedSpec, plan: Plan) -> Iterator[Caution]:
