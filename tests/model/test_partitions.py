@@ -120,7 +120,7 @@ def test_a_trace_may_deliver_across_a_cut_only_if_messages_wait(on_cut, sent_at,
     events = [{**link, "action": "cut"}, {**link, "action": "heal"}]
     events.insert(sent_at, {"node": "Origin", "action": "change", "kind": "send", "peer": "Cache", **message})
     events.append({"node": "Cache", "kind": "recv", "peer": "Origin", **message})
-    lines = ({"dscheck": 1, "order": "total"}, *events)
+    lines = ({"format": "dscheck-trace/1", "order": "total"}, *events)
     (tmp_path / "run.jsonl").write_text("".join(f"{json.dumps(line)}\n" for line in lines), "utf-8")
     (tmp_path / "spec.dsc").write_text(f"{CACHE}    cut up to 1 {on_cut}\n", "utf-8")
     report = dscheck.verify(tmp_path / "run.jsonl", spec=tmp_path / "spec.dsc")

@@ -74,6 +74,7 @@ def test_a_name_that_would_change_the_spec_is_refused(word, new):
     [
         ("send Go(n) to B", "send ^", {"Go"}, {"soon"}),
         ("start soon", "start s^", {"soon"}, {"Go"}),
+        ("start soon", "start soon\nnetwork:\n    cut up to 1 d^", {"drop", "wait"}, {"forall"}),
         ("B.mode == idle", "B.^", {"mode"}, {"forall"}),
         ("mode = busy", "mode = (^", {"idle", "n", "mode", "len"}, {"soon"}),
     ],
