@@ -10,7 +10,7 @@ message Heartbeat, StepDown
 
 process Primary:
     var serving: bool = true
-    timer beat = 1s
+    timer beat = 2
 
     on start:
         start beat
@@ -25,7 +25,7 @@ process Primary:
 
 process Standby:
     var serving: bool = false
-    timer takeover = 3s
+    timer takeover = 6
 
     on start:
         start takeover
@@ -41,7 +41,7 @@ process Standby:
         send StepDown to Primary
 
 network:
-    delay 0..100ms
+    delay 0..1
     cut up to 1 drop
     heal up to 1
 

@@ -172,7 +172,7 @@ def test_every_node_of_the_syntax_can_be_written() -> None:
         syntax.Declaration, syntax.Member, syntax.Statement, syntax.Type, syntax.Expression, syntax.Expectation,
         syntax.ScheduleLine, syntax.TimingLine, syntax.LaneEvent,
     )  # fmt: skip
-    expected = {kind for union in unions for kind in union.__args__}
+    expected = {kind for union in unions for kind in union.__args__} - {syntax.Scaled}  # The analysis makes it.
     text = EVERYTHING.replace(
         "final: quiet",
         'final: forall p in Node: (p, -1) < ({}, [1]) iff {1: 2} == {k: "v" for k in [j for j in {3} if true]} if true '
