@@ -59,7 +59,7 @@ def route_of(
     """
     start = dots[arrow.start]
     if arrow.end is None:
-        return _unreceived(arrow, diagram.events[arrow.start].lane, start, xs, ys)
+        return _unreceived(diagram, arrow, start, xs, ys)
     end = dots[arrow.end]
     if not loop:
         return Route((start, end), "arrives", arrow.copied)
@@ -155,7 +155,8 @@ def stub_route(arrow: Arrow, start: Point, aside: float, drop: float) -> Route:
     return Route(points, "under_way" if arrow.under_way else "lost", arrow.copied, local=True, is_stub=True)
 
 
-def _unreceived(arrow: Arrow, lane: int, start: Point, xs: Sequence[float], ys: Sequence[float]) -> Route:
+def _unreceived(diagram: Diagram, arrow: Arrow, start: Point, xs: Sequence[float], ys: Sequence[float]) -> Route:
+    lane = diagram.events[arrow.start].lane
     to = arrow.to if arrow.to is not None and arrow.to != lane else (lane + 1 if lane + 1 < len(xs) else lane - 1)
     target = xs[to] if 0 <= to < len(xs) else start.x + 4 * _LOOP
     y = ys[arrow.ended] if arrow.ended is not None and arrow.ended < len(ys) else start.y
@@ -164,4 +165,6 @@ def _unreceived(arrow: Arrow, lane: int, start: Point, xs: Sequence[float], ys: 
     if arrow.fate == "discarded":
         return Route((start, Point(target, y)), "refused", arrow.copied, local=local)
     fraction = 0.5 if abs(to - lane) % 2 else 0.5 - 0.5 / abs(to - lane)  # End between lanes, not on one.
+    if any(mark.kind == "cut" and mark.state == arrow.ended for mark in diagram.network_marks):
+        fraction = 0.2 / max(1, abs(to - lane))  # The label of the cut takes the middle.
     return Route((start, Point(start.x + (target - start.x) * fraction, y)), "lost", arrow.copied, local=local)

@@ -85,7 +85,8 @@ def generated_specs(kind, first_seed, number, *, drops=False):
     def is_suitable(text):
         if drops and all(rule.kind != "cut" for rule in system_of(text).rules):
             return False
-        statistics = unreduced(text, max_states=1500, max_depth=40)[0].statistics
+        max_states = 300 if drops and kind == "liveness" else 1500
+        statistics = unreduced(text, max_states=max_states, max_depth=40)[0].statistics
         is_wanted = kind != "timed" or (statistics.states <= 400 and plan_of(text)[1].configuration.durations.is_timed)
         return statistics.complete and statistics.states >= 8 and is_wanted
 

@@ -209,7 +209,8 @@ def spec_of(protocol):
         lines += ["    action never when false:", f"        send M(now) to {other}", "        start t"]
     lines += ["network:", f"    order {'fifo' if protocol.is_fifo else 'unordered'}"]
     lines += [f"    delay {_span(protocol.delay)}"] if protocol.delay else []
-    lines += [f"    {fault} up to 1" for fault in ("loss", "duplicate", "cut", "heal") if fault in protocol.faults]
+    modes = {"loss": "", "duplicate": "", "cut": " drop" if "drop" in protocol.faults else "", "heal": ""}
+    lines += [f"    {fault} up to 1{mode}" for fault, mode in modes.items() if fault in protocol.faults]
     ends = {"crash": f" of {protocol.victim}", "recover": f" of {protocol.victim}"}
     ends["pause"] = f" of {protocol.victim} for {_span(protocol.pause)}"
     faults = [f"    {fault} up to 1{end}" for fault, end in ends.items() if protocol.faults.get(fault)]

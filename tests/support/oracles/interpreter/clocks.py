@@ -199,6 +199,8 @@ class GridSearch:
                     state.pop(("x" if kind == "clear" else "timer", p), None)
 
     def put(self, state, channel, messages):
+        if state.get("drop") and link_of(channel) in state:
+            return state
         state[channel] = tuple(messages if self.protocol.is_fifo else sorted(messages, key=str))
         return _tidy(state, channel, messages)
 
@@ -256,7 +258,8 @@ class GridSearch:
         _, p, sender = channel
         link, messages = link_of(channel), state.get(channel, ())
         if state.get("cut"):
-            yield {**state, "cut": 0, link: True}
+            after = {**state, "cut": 0, link: True}
+            yield _without(after, channel, ("to", sender, p)) if state.get("drop") else after
         if link in state and state["heal"]:
             after = _without({**state, "heal": 0}, link)
             for direction in (channel, ("to", sender, p)):
