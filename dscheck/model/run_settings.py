@@ -143,7 +143,9 @@ def run_notes(
     Unless the model checker judges the runs, which `is_checked` says, also say what else of the check they ignore.
     """
     plan = plan_or_declared(checked, check, constants)
-    of_time = () if has_timestamps else time_notes(plan.configuration, keeps_order=True)
+    of_time = list(time_notes(plan.configuration, keeps_order=True))
+    if has_timestamps:
+        of_time = ["With drift, a few of the runs may be impossible."] if plan.configuration.durations.drift else []
     ignored = () if is_checked else (*of_time, *search_notes(plan))
     overridden = override_notes(checked, check, constants) if check else ()
     return (*instance_notes(checked, check, constants), *ignored, *overridden)

@@ -39,12 +39,11 @@ def _with_timing(system: System, state: State, steps: Sequence[Transition]) -> l
 
 
 def _real_times(run: TimedRun) -> Sequence[Fraction]:
-    """Prefer times without drift, then one drifting clock per process, and only then a drift for each timer."""
-    constraints = RunConstraints(run)
+    """Prefer one drifting clock per process. A long or impossible run lets each timer drift separately."""
     has_drift = bool(run.timing.durations.drift)
     if has_drift and run.last <= MAX_ROUNDED_STEPS and (exact := times_of([run])):
         return exact.real
-    return _earliest(constraints)
+    return _earliest(RunConstraints(run))
 
 
 def _earliest(constraints: RunConstraints) -> list[Fraction]:

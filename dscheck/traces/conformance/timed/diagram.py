@@ -40,7 +40,7 @@ def _event(execution: Execution, move: int, lanes: tuple[str, ...], row: int, ti
     line = execution.line(move)
     node = execution.name(execution.actor(move))
     name = rule.name if rule else execution.witness(move).text.removeprefix(f"{node} ")
-    source = f"line {line.witness.place.line}" if line else "not logged"
+    source = f":{line.witness.place.line}" if line else "unlogged"
     kind: EventKind = "receive" if rule and rule.kind == "arrival" else "local"
     mark = _MARKS.get(rule.kind, "") if rule else ""
     lane = lanes.index(node)

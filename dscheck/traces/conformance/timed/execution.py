@@ -131,7 +131,7 @@ class Execution:
     def times(self, late: Collection[int] = ()) -> list[float]:
         """Return the timestamp of each recorded move, and for a hidden one a time that the zones allow.
 
-        A hidden move is as early as possible, unless it is or follows one of the `late` ones without a line between.
+        A hidden move is as early as the timestamps suggest, unless it is or follows one of the `late` ones.
         """
         logged = {move: line.time for move in self.recorded if (line := self.line(move))}
         earliest: list[float] = []
@@ -141,11 +141,15 @@ class Execution:
         for move in reversed(range(len(self.path))):
             latest.append(logged.get(move, latest[-1] if latest else earliest[-1]))
         latest.reverse()
-        preferred = []
+        elapsed = {span.end: span for span in self.spans if span.end not in logged and self.has_elapsed(span)}
+        preferred: list[float] = []
         is_late = False
         for move in range(len(self.path)):
             is_late = move not in logged and (is_late or move in late)
-            preferred.append(latest[move] if is_late else earliest[move])
+            time = latest[move] if is_late else earliest[move]
+            if span := elapsed.get(move):
+                time = max(time, preferred[span.start] + span.interval.low)
+            preferred.append(time)
         earliest[: self.recorded[0]] = [-inf] * self.recorded[0]
         return [min(max(time, earliest[move]), latest[move]) for move, time in enumerate(self._nearest(preferred))]
 
