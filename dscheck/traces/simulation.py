@@ -6,7 +6,7 @@ the first carries variables.
 
 A process fault is an event of that process, and a message or link fault is an event of the node `network`. A
 crash in mid-step has the field `torn`. Each message that a quorum handler counts is delivered in a separate,
-earlier step. If the durations of the spec have units, every event has a timestamp.
+earlier step. If the durations of the spec have units, every simulated event has a timestamp.
 """
 
 import json
@@ -58,7 +58,7 @@ def simulate(
         random = Random(f"{seed} {run}")  # noqa: S311  (nothing secret)
         start = random.choice(initial) if initial else None
         recorder = _Recorder(system, f"{system.protocol} seed {seed} run {run + 1}", start, everything=everything)
-        yield recorder.trace(islice(_walk(compiled, start, random), steps), seed=seed)
+        yield recorder.trace(islice(_walk(compiled, start, random), steps), is_dated=has_timestamps(system), seed=seed)
 
 
 def recorded(system: System, name: str, initial: State, steps: Iterable[tuple[Actor, Transition]]) -> Trace:
@@ -146,7 +146,7 @@ class _Recorder:
         self._steps = 0
         self._time: int | None = None
 
-    def trace(self, steps: Iterable[tuple[Actor, Transition]], **settings: Any) -> Trace:
+    def trace(self, steps: Iterable[tuple[Actor, Transition]], *, is_dated: bool = False, **settings: Any) -> Trace:
         """Record some steps, and return them with a header that has these further fields."""
         system, state, text = self._system, self._initial, SpecText(self._system, {})
         initial = {
@@ -156,7 +156,7 @@ class _Recorder:
         }
         unit = TraceHeader().unit
         times: Iterable[int | None] = repeat(None)
-        if state and has_timestamps(system):
+        if state and is_dated:
             from dscheck.traces.simulated_times import timestamps
 
             steps = list(steps)

@@ -28,6 +28,7 @@ from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.long_runs import report_progress
 
 TOO_MANY = "too many"  # a kind of unknown finding
+_STATES_BEFORE_DIVING = 20  # of one prefix length
 _STATES_BETWEEN_REPORTS = 10_000
 _STATES_BETWEEN_COLLECTIONS = 100_000
 
@@ -133,8 +134,20 @@ class Visited(Protocol[_Node_contra]):
         """Add a state."""
 
 
-def best_first(space: SearchSpace[_Node], roots: Iterable[_Node], visited: Visited[_Node], most: int) -> SearchResult:
+def best_first(
+    space: SearchSpace[_Node],
+    roots: Iterable[_Node],
+    visited: Visited[_Node],
+    most: int,
+    *,
+    dives: bool = False,
+    is_greedy: bool = False,
+) -> SearchResult:
     """Find a matching execution that satisfies the properties, or else the one that violates them latest.
+
+    Args:
+        dives: if a few hidden steps lead to no further line, try the longest sequences of them first.
+        is_greedy: prefer a longer prefix to a lower cost.
 
     Raises:
         SearchLimitExceeded: more than `most` search states were visited.
@@ -144,21 +157,25 @@ def best_first(space: SearchSpace[_Node], roots: Iterable[_Node], visited: Visit
     by_rest: defaultdict[int, list[Explanation]] = defaultdict(list)  # by the number of unmatched steps
     # Priority: no violation or a late one; then a lower cost; then prefix lengths with fewer thousands of attempts;
     # then longer prefixes; then recorded steps before hidden ones.
-    queue: list[tuple[int, int, int, int, bool, int, _Node]] = []
+    queue: list[tuple[int, int, int, int, int, bool, int, int, int, _Node]] = []
     numbers = count()
     states = 0
 
-    def add(rank: int, rest: int, explanation: _Node, *, only_hidden: bool = False) -> None:
-        attempts = len(by_rest.get(rest, ())) // 1_000
-        heappush(queue, (rank, explanation.cost, attempts, rest, only_hidden, next(numbers), explanation))
+    def add(rank: int, rest: int, explanation: _Node, depth: int = 0, *, only_hidden: bool = False) -> None:
+        """Queue a state that is `depth` hidden steps beyond its last line."""
+        attempts = len(by_rest.get(rest, ()))
+        cost = explanation.cost
+        dive = -depth if dives and attempts > _STATES_BEFORE_DIVING else 0
+        priority = (rank, 0 if is_greedy else cost, attempts // 1_000, rest, cost, only_hidden, dive, next(numbers))
+        heappush(queue, (*priority, depth, explanation))
 
     for root in roots:
         add(0, length - root.progress, root)
     while queue:
-        rank, _, _, rest, only_hidden, _, explanation = heappop(queue)
+        rank, _, _, rest, _, only_hidden, _, _, depth, explanation = heappop(queue)
         if only_hidden:
             for unrecorded in space.unrecorded_successors(explanation):
-                add(rank, rest, unrecorded)
+                add(rank, rest, unrecorded, depth + 1)
             continue
         if visited.covers(explanation):
             continue
@@ -183,7 +200,7 @@ def best_first(space: SearchSpace[_Node], roots: Iterable[_Node], visited: Visit
         for successor in space.recorded_successors(explanation):
             add(rank, rest - 1, successor)
         if has_unrecorded_steps:
-            add(rank, rest, explanation, only_hidden=True)
+            add(rank, rest, explanation, depth, only_hidden=True)
     rest = min(by_rest)
     return SearchResult(length - rest, by_rest[rest], max(map(len, by_rest.values())), misses_goal=rest == 0)
 

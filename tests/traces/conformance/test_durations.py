@@ -149,6 +149,7 @@ def of_log(folder, spec, lines, events=EVENTS, **options):
     return conformance(folder / "run.log", spec=folder / "spec.dsc", rules=folder / "events.dsc", **options)
 
 
+@pytest.mark.second_tier
 @pytest.mark.parametrize(
     ("more", "lines", "options", "expected"),
     [
@@ -232,6 +233,53 @@ process A:
 def test_steps_after_a_finished_log_keep_their_durations(winner, expected, tmp_path):
     finding = of_log(tmp_path, f"{RACE}final: A.winner == {winner}\n", "0 A did arm", ACTIONS, finished=True)
     assert verdict(finding) == expected
+
+
+HEARTBEATS = """
+protocol Beat
+const N = 4
+message Beat, Ack
+process Leader:
+    var is_on: bool = false
+    timer beat = 500ms
+    action begin when not is_on:
+        is_on = true
+        start beat
+    on timeout beat:
+        send Beat to Node
+        start beat
+    on Ack:
+        pass
+process Node[N]:
+    timer suspect = 1500ms..2s
+    on Beat:
+        start suspect
+        send Ack to Leader
+    on timeout suspect:
+        pass
+network:
+    order fifo
+    delay 0..100ms
+faults:
+    pause up to 1 of Leader for 0..5s
+final: true
+"""
+HEARTBEAT_EVENTS = """
+event b = "{node} begins" as "action=begin"
+event h = "{node} beats" as "kind=send message=Beat peer=*"
+event s = "{node} suspects" as "action=suspect"
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("beats", "suspicion", "expected"),
+    [((1, 2, 3, 4), 3700, "accepted"), ((1, 2, 4), 3700, "accepted"), ((1, 2, 3, 4), 2700, "Node.suspect short")],
+)
+def test_many_orders_of_hidden_deliveries(beats, suspicion, expected, tmp_path):
+    lines = ["0 leader begins", *(f"{500 * beat} leader beats" for beat in beats)]
+    lines += [f"{suspicion + node} node{node} suspects" for node in range(1, 5)]
+    assert verdict(of_log(tmp_path, HEARTBEATS, ", ".join(lines), HEARTBEAT_EVENTS)) == expected
 
 
 def of_trace(folder, spec, events, unit="ms", **options):

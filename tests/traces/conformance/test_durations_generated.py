@@ -13,6 +13,7 @@ from dscheck.language.analysis import read_spec
 from dscheck.model.run_settings import system_as_declared
 from dscheck.timing.runs.times import times_of
 from dscheck.traces import simulated_times
+from dscheck.traces.conformance.timed import strategy
 from dscheck.traces.simulation import simulate
 from tests.support.generators.lease_logs import log_line
 from tests.support.generators.protocols.timed import random_timed_spec, with_indexed_timers
@@ -21,8 +22,8 @@ from tests.support.oracles.timed_logs import OTHER_LINE, fits
 
 SEEDS = [
     *range(2),
-    *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in range(2, 12)),
-    *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(12, 500)),
+    *(pytest.param(seed, marks=pytest.mark.second_tier) for seed in range(2, 6)),
+    *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(6, 500)),
 ]
 
 
@@ -114,7 +115,9 @@ def test_shifted_runs_get_the_verdict_of_the_oracle(seed, tmp_path, record_prope
         log.write_text("".join(log_line(time, f"{process} {kind}{process}") for time, process, kind in lines))
         slack = random.choice([0, 100])
         skew = random.choice([0, 0, 150])
-        (finding,) = conformance(log, rules=rules, spec=spec, slack=f"{slack}ms", skew=f"{skew}ms")
+        stall = 0 if seed % 4 == 1 else 10**6  # Small protocols would never reach the search with convex hulls.
+        with patch.multiple(strategy, _STALL_STATES=stall, _STALL_STATES_PER_LINE=0):
+            (finding,) = conformance(log, rules=rules, spec=spec, slack=f"{slack}ms", skew=f"{skew}ms")
         expected = "accepted" if fits(table, lines, declared, slack, skew) else "rejected"
         record_property("verdict", expected)
         # A log that ends while its first reply is in flight fits, but is doubted with or without time.

@@ -2,7 +2,8 @@
 
 All times are in nanoseconds. Each module imports only those after it:
 
-    check        runs the search
+    check        the verdict
+    strategy     the exact search, and an approximation that can only reject
     ending       the steps after the last line of a finished run
     findings     the text of the verdict
     diagram      the execution around an interval that does not fit

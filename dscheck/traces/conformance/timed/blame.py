@@ -17,6 +17,7 @@ from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearc
 from dscheck.traces.conformance.timed.timestamps import ORIGIN
 
 _MAX_SOURCES = 3_000  # states before the refusal in which a bound may be relaxed
+_MAX_SOURCES_PER_LINE = 60
 _MAX_STATES = 1_500  # of one attempt
 _LINES_BEYOND = 30  # The relaxation that explains more of these is the likelier cause.
 
@@ -65,8 +66,9 @@ def _shortly_before(
     refusal = _earliest(states[max(states)][0])
     count = 0
     for progress in sorted(states, reverse=True):
-        yield from states[progress][: _MAX_SOURCES - count]
-        count += len(states[progress])
+        sample = states[progress][:: 1 + len(states[progress]) // _MAX_SOURCES_PER_LINE]
+        yield from sample
+        count += len(sample)
         if count >= _MAX_SOURCES or _earliest(states[progress][0]) < refusal - reach:
             return
 
@@ -111,7 +113,7 @@ class _Attempt:
         """Return the best state beyond the refusal, if there is one."""
         visited = VisitedZones(self._search.system)
         with suppress(SearchLimitExceeded):
-            best_first(self, roots, visited, _MAX_STATES)
+            best_first(self, roots, visited, _MAX_STATES, dives=True)
         beyond = (states[0] for progress, states in visited.by_progress.items() if progress > self._reached)
         return min(beyond, key=_rank, default=None)
 

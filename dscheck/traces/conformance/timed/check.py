@@ -8,12 +8,13 @@ from dscheck.model.layout import State
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.explanation import NAME
-from dscheck.traces.conformance.search import TOO_MANY, SearchLimitExceeded, SearchResult, best_first
+from dscheck.traces.conformance.search import TOO_MANY, SearchLimitExceeded, SearchResult
 from dscheck.traces.conformance.timed.blame import culprits
 from dscheck.traces.conformance.timed.ending import TimedSettling
 from dscheck.traces.conformance.timed.execution import Execution
 from dscheck.traces.conformance.timed.findings import timed_acceptance, timed_rejection, unexplained_rejection
-from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearch, VisitedZones
+from dscheck.traces.conformance.timed.search import TimedExplanation, TimedSearch
+from dscheck.traces.conformance.timed.strategy import run_searches
 from dscheck.traces.finding import UNPRINTED, TraceFinding, TraceOutcome, unknown
 
 
@@ -35,9 +36,8 @@ def validate_with_time(
     """
     ending = TimedSettling(search, settling) if settling else None
     search.ends_in_time = ending.settles if ending else None
-    visited = VisitedZones(search.system)
     try:
-        found = best_first(search, search.roots(initial), visited, limit)
+        found, visited = run_searches(search, initial, limit)
     except SearchLimitExceeded as exceeded:
         return _refusal(without_time()) or _too_many(exceeded)
     furthest = cast("TimedExplanation", found.furthest[0])

@@ -332,7 +332,8 @@ class TimedSearch:
         for interval, start in source.running:
             if interval.subject.owner != actor:
                 continue
-            due = interval.low if interval.subject.kind == "timer" else interval.high + self.settings.slack
+            may_show = interval.subject.kind == "timer" and self.settings.observes_expiries
+            due = interval.low if may_show or interval.has_expired else interval.high + self.settings.slack
             if due < inf and zone[NOW][start] >= due:
                 enabled = self._enabled(source.configuration, actor)
                 if interval.subject in enabled and (dated := limited(zone, start, NOW, -due)):
