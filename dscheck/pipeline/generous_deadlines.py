@@ -90,7 +90,9 @@ def _hold_within(
     declared = check.checked.properties
     checked = replace(check.checked, properties={name: _with_deadline(declared[name], deadline) for name in names})
     configuration = check.plan.configuration
-    written = {**configuration.durations.written, **{("within", name): deadline for name in names}}
+    written = dict(configuration.durations.written)
+    for name in names:
+        written["within", name] = deadline
     durations = replace(configuration.durations, within=dict.fromkeys(names, limit), written=written)
     plan = replace(check.plan, configuration=replace(configuration, durations=durations, deadlock=False))
     try:
