@@ -35,8 +35,7 @@ def without_idle_checks(results: Sequence[TraceResult], parts: Collection[str]) 
         examined[result.file].update(one.check for one in result.findings if _has_examined(one))
     for result in results:
         checks = examined[result.file]
-        has_unreadable_lines = result.lines is not None and result.lines.unreadable > 0
-        if result.name not in parts or has_unreadable_lines or not checks:
+        if result.name not in parts or not checks:
             yield result
             continue
         findings = tuple(_skipped_if_idle(finding, checks) for finding in result.findings)
