@@ -41,6 +41,7 @@ faults:
 
 final: up(Worker) implies Worker.mode == over
 """
+SERVED = JOBS.partition("final")[0] + "final: Boss.served\n"
 QUORUM = """
 protocol Ballot
 
@@ -138,6 +139,7 @@ STUCK = {
     "hidden crash": ("asks finishes rests", "Boss asks; Boss rests", {"hidden": ["crash"]}),
     "hidden send before the end": ("asks done_out rests", "Boss asks; Boss rests", WORKER),
     "observed variable": ("asks mode", "Worker is idle; Boss asks", {}),
+    "observed on the way": ("asks mode", "Worker is idle; Boss asks", {"spec": SERVED}),
     "observed before the end": ("asks mode rests", "Boss asks; Worker is busy; Boss rests", WORKER),
     "no declarations": ("", "node=Boss action=ask", {}),
     "one vote": ("out got", f"{VOTES}; Chair got Vote from Voter[0]", {"spec": QUORUM}),

@@ -3,16 +3,16 @@
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import cache
-from itertools import chain, islice
+from itertools import chain, islice, pairwise
 from typing import NamedTuple
 
 from dscheck.base.wording import listed
+from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.expressions import Connective, Expression
 from dscheck.model.layout import State
 from dscheck.model.system import Rule
 from dscheck.semantics.explain import explain_formula, values_read
-from dscheck.traces.conformance.constraints import EventConstraint, RecordedStep, ends_of
+from dscheck.traces.conformance.constraints import EventConstraint, ends_of
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.explanation import identities, joined, reason_lines, rejected
@@ -227,24 +227,20 @@ class StuckRun:
 
     # Events
 
-    def _steps_back(self) -> Iterator[tuple[RecordedStep | None, State]]:
-        """Yield each step of the execution with the state before it, the latest first. A hidden step is None."""
-        last = self._end
-        while (before := last.before) is not None:
-            yield self._search.step_order.between(before.read, last.read), before.state
-            last = before
-
     def _enabled_since(self, process: Process, rule: int) -> Event | None:
         """Return the event after which a rule has stayed enabled, or None if it always was."""
+        declared = self._system.rules[rule]
+        read = read_by(self._system, (declared.parameters, declared.guard))
+        slots = [at for at, (variable, _) in enumerate(self._matcher.layout.slots) if variable.name in read]
 
-        @cache
-        def is_enabled(state: State) -> bool:
-            return any(self._moves.steps.edges(process, state, frozenset((rule,))))
+        def is_disabled(state: State) -> bool:
+            return not any(self._moves.steps.edges(process, state, frozenset((rule,))))
 
-        was_disabled = not is_enabled(self._end.state)
-        for step, before in self._steps_back():
-            was_disabled = was_disabled or not is_enabled(before)
-            if step and was_disabled:
+        was_disabled = is_disabled(self._end.state)
+        for new, old in pairwise(reversed(self._end.path())):
+            if not was_disabled and any(old.state[at] != new.state[at] for at in slots):
+                was_disabled = is_disabled(old.state)
+            if was_disabled and (step := self._search.step_order.between(old.read, new.read)):
                 return step.first.event
         return None
 

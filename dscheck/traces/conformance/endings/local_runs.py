@@ -20,7 +20,7 @@ from dscheck.model.layout import State
 from dscheck.model.system import Rule
 from dscheck.semantics.step import Transition
 from dscheck.traces.conformance.absences import fault_of, may_recover
-from dscheck.traces.conformance.constraints import Ends, RecordedStep
+from dscheck.traces.conformance.constraints import Ends, MessagePattern, RecordedStep
 from dscheck.traces.conformance.endings.conjuncts import false_conjuncts
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.independence import detects_crashes, shared_variables
@@ -205,12 +205,19 @@ class LocalRuns:
             if ends[1] == process and (delivery is None or delivery.peer in (None, ends[0]))
             for message in messages
             if discards or message[0] in kinds
-            if delivery is None or delivery.kinds is None or message[0] in delivery.kinds
+            if delivery is None or self._may_record(delivery, message, ends)
         ]
         for view in self._with_failures(process, source):
             yield view
             for slot, message in inputs:
                 yield self._in_state(view, _assigned(view.state, {slot: (message,)}))
+
+    def _may_record(self, delivery: MessagePattern, message: Value, ends: Ends) -> bool:
+        """Compare the kind and the fields of a message. Other recorded names may be choices of its handler."""
+        matcher = self._moves.matcher
+        names = dict(matcher.kinds[message[0]].fields)
+        fields = {name: value for name, value in delivery.fields.items() if name in names}
+        return matcher.is_message(MessagePattern(delivery.kinds, fields, delivery.peer), message, ends)
 
     def _detects_too_early(self, state: State, step: RecordedStep) -> bool:
         if self._may_recover or not self._are_crashes_dated:
