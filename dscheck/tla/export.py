@@ -195,7 +195,7 @@ def _interface(context: Context, module: str, used: set[str]) -> Interface:
 
 
 def _constant_values(context: Context, used: set[str]) -> dict[str, Constant]:
-    values = {
+    values: dict[str, Constant] = {
         context.names[name]: value
         for name, value in context.settings.constants.items()
         if not isinstance(value, DecimalValue)
