@@ -342,6 +342,12 @@ def test_timer_that_was_seen_to_expire_is_handled_without_delay(time, outcome, t
     assert of_trace(tmp_path, spec, [step(0, "arm"), step(1500, "work"), step(time, "t")]).outcome == outcome
 
 
+@pytest.mark.parametrize(("more", "outcome"), [("faults:\n    pause up to 1 of A\n", "accepted"), ("", "rejected")])
+def test_undated_timer_may_expire_during_a_pause(more, outcome, tmp_path):
+    spec = PING.replace("action work:", "on start:\n        start t\n    action work when not running(t):")
+    assert of_trace(tmp_path, spec + more, [step(0, "work")]).outcome == outcome
+
+
 def test_timestamps_without_a_unit_are_unknown(tmp_path):
     (tmp_path / "spec.dsc").write_text(PING)
     (tmp_path / "run.jsonl").write_text(f"{json.dumps(step(0, 'arm'))}\n{json.dumps(step(9000, 'work'))}\n")

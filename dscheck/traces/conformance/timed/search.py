@@ -326,7 +326,8 @@ class TimedSearch:
         """Yield when a pause may begin. One without a least length need not, until a timer or a message is due."""
         assert actor is not None
         length = self.settings.durations.pauses.get(actor[0])
-        if self.settings.observes_pauses or (length and length.low):
+        may_expire = self.settings.observes_expiries and self._has_undated_timer(source, actor)
+        if self.settings.observes_pauses or may_expire or (length and length.low):
             yield zone
             return
         for interval, start in source.running:
@@ -338,6 +339,10 @@ class TimedSearch:
                 enabled = self._enabled(source.configuration, actor)
                 if interval.subject in enabled and (dated := limited(zone, start, NOW, -due)):
                     yield dated
+
+    def _has_undated_timer(self, source: TimedExplanation, actor: Actor) -> bool:
+        dated = {interval.subject for interval in source.intervals}
+        return any(one and one.kind == "timer" for one in self._enabled(source.configuration, actor).keys() - dated)
 
     def _enabled_subjects(self, configuration: Configuration, actor: Actor) -> Mapping[Subject | None, bool]:
         """Return the intervals that a process can end, and whether it can do so without an event."""

@@ -13,6 +13,7 @@ from dscheck.model.lowering.context import Lowering
 from dscheck.model.settings import Configuration
 from dscheck.traces.durations import NANOSECONDS, in_unit
 from dscheck.traces.events.event import LastLines, Trace
+from dscheck.traces.events.packed_events import column_of
 from dscheck.traces.options import VerifyOptions
 
 DEFAULT_SLACK = "100ms"  # On an overloaded machine, a timer of 2s is logged as 1.93s to 2.17s.
@@ -30,7 +31,7 @@ class TimeSettings:
         is_finished: every process has deadlines until the run ends.
         has_stated_unit: an option gives the unit of the timestamps.
         observes_pauses: the spec calls `paused`, so a pause can matter even if nothing is late.
-        observes_expiries: it may call `running` on a timer that expires during a pause.
+        observes_expiries: `running` or a recorded variable may show that a timer has expired during a pause.
         unsupported: the name of what is left unconstrained, if anything.
     """
 
@@ -64,6 +65,11 @@ def require_durations(checked: CheckedSpec, configuration: Configuration) -> Non
     raise SpecError(checked.source, (Diagnostic("", message, help=advice),))
 
 
+def _records_timers(trace: Trace, durations: Durations) -> bool:
+    recorded = {name.rpartition(".")[2] for values in column_of(trace.events, "variables") for name in values or ()}
+    return any(timer in recorded for _, timer in durations.timers)
+
+
 def time_settings(
     checked: CheckedSpec,
     configuration: Configuration,
@@ -81,6 +87,7 @@ def time_settings(
         durations = replace(durations, delay=None)
     pausable = (info.declaration for name, info in checked.processes.items() if configuration.may_pause(name))
     observers = (*pausable, *checked.properties.values())
+    calls_running = any(call.name == "running" for call in builtins_called(observers, checked.tables))
     unit = trace.header.unit
     slack = int(in_unit(DEFAULT_SLACK if options.slack is None else options.slack, unit) * NANOSECONDS[unit])
     return TimeSettings(
@@ -91,6 +98,6 @@ def time_settings(
         is_finished=options.finished,
         has_stated_unit=options.reading.times.unit == unit,
         observes_pauses=any(call.name == "paused" for call in builtins_called(checked.spec, checked.tables)),
-        observes_expiries=any(call.name == "running" for call in builtins_called(observers, checked.tables)),
+        observes_expiries=calls_running or _records_timers(trace, durations),
         unsupported=unsupported,
     )
