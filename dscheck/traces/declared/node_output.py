@@ -5,9 +5,10 @@ import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import NamedTuple
+from itertools import dropwhile
 
 from dscheck.traces.declared.node_names import nodes_by_number
+from dscheck.traces.declared.restarts import Line, is_within, split_at_restarts, successions
 from dscheck.traces.declared.translation import ORIGIN
 from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.event import Event, Fact, LastLines, Place, TimeBase, Trace
@@ -19,23 +20,6 @@ from dscheck.traces.rules.printed_lines import PrintedLine, PrintedLines, Wanted
 from dscheck.traces.rules.reports import RECOVER
 
 _BANNER_TIME = 2 * SECOND  # A process may print `loading config` for this long before its start-up line.
-
-
-class Line(NamedTuple):
-    """A line of a node, or a report of its recovery.
-
-    Attributes:
-        time: in the unit of the trace, or None.
-        process: its process id, or an empty string.
-        is_declared: it is an event with an `as`.
-        is_start_up: it is a start-up line or a recovery.
-    """
-
-    place: Place
-    time: int | None
-    process: str = ""
-    is_declared: bool = False
-    is_start_up: bool = False
 
 
 def is_later(trace: Trace, one: Line | Event, other: Line | Event) -> bool:
@@ -75,6 +59,7 @@ class NodeOutput:
         self._read = printed
         self._wanted = wanted
         self._times = times
+        self._banner_time = _BANNER_TIME / NANOSECONDS[trace.header.unit]
         self._lines: dict[str, list[Line]] = {}
 
     def after(self, events: Sequence[Event]) -> "NodeOutput":
@@ -112,29 +97,33 @@ class NodeOutput:
     def lives_of(self, node: str) -> list[list[Line]]:
         """Split the lines of a node at each restart: a start-up line, a recovery, a new process id or a new file."""
         lines = self.lines_of(node)
-        logs = ["" if line.place in self._reports else self._logs[line.place.file] for line in lines]
-        successors = {*_successions([line.process for line in lines]), *_successions(logs)}
-        lives: list[list[Line]] = [[]]
-        for at, line in enumerate(lines):
-            if at in successors:
-                lives.append([])
-            elif line.is_start_up:
-                lives.append(self._take_banner(lives[-1], line))
-            lives[-1].append(line)
-        return list(filter(None, lives))
+        return split_at_restarts(lines, set(self._new_files(lines)), self._banner_time)
 
     def is_soon_after(self, line: Line, earlier: Line) -> bool:
         """Return whether two lines are close enough in time to belong to one start of a process."""
-        if line.time is None or earlier.time is None:
-            return False
-        return (line.time - earlier.time) * NANOSECONDS[self._trace.header.unit] <= _BANNER_TIME
+        return is_within(self._banner_time, earlier, line)
+
+    def _new_files(self, lines: Sequence[Line]) -> Iterator[int]:
+        """Yield the positions at which a node leaves its log for another.
+
+        If `election.log` has further events, and the node has none in `orders.log`, it writes to both.
+        """
+        logs = ["" if line.place in self._reports else self._logs[line.place.file] for line in lines]
+        with_events = {log for log, line in zip(logs, lines, strict=True) if line.is_declared}
+        for at in successions(logs):
+            old = set(logs[:at])
+            in_old = (events[0] for place, events in self._events.items() if self._logs[place.file] in old)
+            if logs[at] in with_events or not any(is_later(self._trace, event, lines[at]) for event in in_old):
+                yield at
 
     def _wanted_after(self, event: Event, file: str) -> Iterator[WantedLines]:
         """Yield where a file may have further lines that a node prints after one of its events."""
         lines = (line for line in self.lines_of(event.node) if line.place.file == file)
         earlier = [line.place.line for line in lines if is_later(self._trace, event, line)]
         numbers = range(sys.maxsize)
-        if earlier:
+        # Whether a line leads up to a restart depends on what the node has printed before.
+        running = dropwhile(lambda line: not line.is_declared, self.lines_of(event.node))
+        if earlier and not any(line.start_up or line.is_recovery for line in running):
             numbers = numbers[earlier[-1] :] if direction_of(self._trace) > 0 else numbers[: earlier[-1]]
         printed = self._printed[file]
         names = {event.node}
@@ -162,15 +151,12 @@ class NodeOutput:
             nodes.setdefault(source, set()).update(event.node for event in events if not is_report(event))
         return nodes
 
-    def _take_banner(self, life: list[Line], start_up: Line) -> list[Line]:
-        """Remove and return the last lines of a life that lead up to a start-up line."""
-        banner = []
-        while life and not (life[-1].is_declared or life[-1].is_start_up):
-            precedes_logger = life[-1].time is None and start_up.time is not None
-            if not (precedes_logger or self.is_soon_after(start_up, life[-1])):
-                break
-            banner.append(life.pop())
-        return banner[::-1]
+    @cached_property
+    def _topic_logs(self) -> set[str]:
+        """The sources without any event, such as `orders.log`, if the nodes share one like `election.log`."""
+        if all(len(nodes) <= 1 for nodes in self._nodes_of_sources.values()):
+            return set()
+        return set(self._nodes_of_sources) - {source for _, source, _, events in self._all_lines() if events}
 
     @cached_property
     def _logs(self) -> dict[str, str]:
@@ -201,8 +187,11 @@ class NodeOutput:
         for file, source, line, events in self._all_lines():
             owners = {event.node for event in events if not is_report(event)}
             if not owners:
+                named = [known[name] for name in line.names if name in known][:1]
                 if self._is_shared(source):
-                    owners = set([known[name] for name in line.names if name in known][:1] or line.names[:1])
+                    owners = set(named or line.names[:1])
+                elif named and source not in known and source in self._topic_logs:
+                    owners = set(named)
                 else:
                     owners = set(self._nodes_of_sources[source] or [known.get(source, source)])
                 owners -= {event.node for event in events}  # `n1 is down` is no line of n1.
@@ -231,9 +220,9 @@ class NodeOutput:
                 time = None if nanoseconds is None else nanoseconds // NANOSECONDS[unit]
             near = near if time is None else time
             declared = [event for event in events if event.node == node and event.other[ORIGIN].declared]
-            is_start_up = line.is_start_up or any(event.action == RECOVER for event in declared)
+            is_recovery = any(event.action == RECOVER for event in declared)
             process = "" if place in self._reports else line.process
-            yield Line(place, time, process, bool(declared), is_start_up)
+            yield Line(place, time, process, line.shape, line.start_up, bool(declared), is_recovery)
 
     @cached_property
     def _first_time(self) -> int | None:
@@ -250,14 +239,3 @@ def _pattern_of_name(name: str) -> str:
     if number := re.search("[0-9]+", name):
         return f"(?<![0-9]){number[0]}(?![0-9])"
     return max(re.findall("[A-Za-z]+", name), key=len, default="")
-
-
-def _successions(names: Sequence[str]) -> Iterator[int]:
-    """Yield each position at which a new name appears, and after which no earlier one does. Empty names are skipped."""
-    last = {name: at for at, name in enumerate(names)}
-    end = -1
-    for at, name in enumerate(names):
-        if name:
-            if 0 <= end < at:
-                yield at
-            end = max(end, last[name])

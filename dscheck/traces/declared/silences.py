@@ -11,11 +11,14 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.declared.crashes import with_crash_effects
-from dscheck.traces.declared.node_output import Line, NodeOutput, direction_of, is_later
+from dscheck.traces.declared.node_output import NodeOutput, direction_of, is_later
+from dscheck.traces.declared.restarts import Line
 from dscheck.traces.declared.subjects import with_inserted
 from dscheck.traces.events.event import CRASH, Event, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted, unconfirmed
+
+_DECLARE_RECOVERY = 'declare the first line of the new process `as "action=recover"`'
 
 
 def unless_node_was_paused(
@@ -51,7 +54,9 @@ def unless_node_was_paused(
         f"The result depends on the crash of `{crash.node}` ({crash.place}), but it prints a later line "
         f"({line.place}), so it may only have been paused."
     )
-    remedy = 'If it was restarted, declare the first line of the new process `as "action=recover"`.'
+    remedy = (
+        f'If it was restarted, {_DECLARE_RECOVERY}. If it was shutting down, declare its last line `as "action=crash"`.'
+    )
     return doubted(acceptance, "paused node", Doubt(Cause.AMBIGUOUS, problem, remedy, line.place))
 
 

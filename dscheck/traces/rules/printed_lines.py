@@ -19,6 +19,7 @@ from dscheck.traces.rules.reports import action_of, node_holes, reported_actions
 _NAME = re.compile(r"\w(?:[\w.:@/-]*\w)?")
 _TAGS = re.compile(r"(?:\[[^\]]*\]\s*)*")  # as in `[orders] n1 commits`
 _ENDS_IN_PROSE = re.compile(r"(?<!\S)[A-Za-z][a-z]+ \Z")  # as before the name in `waiting for node 1`
+_NUMBER_OR_ID = re.compile(r"(?<![\w-])[\w-]*\d[\w-]*")
 _MAX_LEADS = 20  # A lead with a counter differs in every line.
 
 
@@ -30,6 +31,8 @@ class PrintedLine(NamedTuple):
         names: the words that stand where the templates have the node.
         time: its timestamp as it is written, or None.
         process: its process id, or an empty string.
+        shape: is equal for messages that differ only in numbers and ids.
+        start_up: the words that make it a start-up line, or an empty string.
     """
 
     number: int
@@ -37,7 +40,8 @@ class PrintedLine(NamedTuple):
     names: tuple[str, ...]
     time: Any
     process: str
-    is_start_up: bool
+    shape: int
+    start_up: str
 
 
 class WantedLines(NamedTuple):
@@ -70,7 +74,7 @@ class PrintedLines:
     def add(self, entry: LogEntry, matches: Iterable[Match]) -> None:
         """Take note of the next line, and of the templates that it matches."""
         process = process_id(entry.record)
-        message = (entry.message() or "") if self._leads or self._patterns else ""
+        message = entry.message() or ""
         is_event_of_writer = False
         for match in matches:
             if not match.is_report:
@@ -79,8 +83,9 @@ class PrintedLines:
                 self._learn_lead(message, match)
         names = tuple(map(intern, self._names(entry.texts[0], message))) if message and not is_event_of_writer else ()
         writer = self.writers.setdefault(entry.writer, len(self.writers))
-        is_start_up = START_UP.search(message_text(entry.record)) is not None
-        self.lines.append(PrintedLine(entry.line, writer, names, entry.time, intern(process), is_start_up))
+        shape = hash(_NUMBER_OR_ID.sub("", message))
+        start_up = _start_up_words(message_text(entry.record))
+        self.lines.append(PrintedLine(entry.line, writer, names, entry.time, intern(process), shape, start_up))
 
     def within(self, numbers: range) -> "PrintedLines":
         """Return the lines that have these numbers."""
@@ -118,6 +123,11 @@ class PrintedLines:
                 if not _ENDS_IN_PROSE.search(text[offset : found.start()]):
                     names[found.start("node")] = found["node"]
         return (names[start] for start in sorted(names))
+
+
+def _start_up_words(text: str) -> str:
+    found = START_UP.search(text)
+    return " ".join(re.findall(r"\b[a-z]+\b", found[0].lower())) if found else ""
 
 
 def _up_to_node(template: Template) -> str:

@@ -23,6 +23,8 @@ optional event back = "{node} is back" as "action=recover"
 TAKEOVER = "n2.log: @4 n1 is down, @5 wins | n1.log: @1 wins"
 HANDOVER = "n2.log: @4 n1 is down, @5 enters, @6 leaves | n1.log: @1 enters"
 UNREPORTED = "n2.log: @10 wins | n1.log: @1 wins"
+SLOW_START = "n1.log: @0 loading, @4 listening on 80, @5 wins, @6 commits"
+LATE_TAKEOVER = "n2.log: @14 n1 is down, @15 wins"
 
 # `@7` is a timestamp at second 7.
 FOLDERS = {
@@ -60,6 +62,35 @@ FOLDERS = {
     "start of the leader's work": (f"{TAKEOVER}, @1 Starting worker, @8 commits", "unknown"),
     "paused, and restarted later": (f"{TAKEOVER}, @8 commits, @20 Starting server", "unknown"),
     "event just before a start-up": (f"{TAKEOVER}, @8 yields, @9 Starting server", "unknown"),
+    "paused, and restarted at once": (
+        f"{TAKEOVER}, @2 commits 1, @8 commits 2, @8 exits, @9 Starting server",
+        "unknown",
+    ),
+    "work just before a reported recovery": (f"{TAKEOVER}, @2 commits, @8 commits | n3.log: @9 n1 is back", "unknown"),
+    "quick restart": ("n1.log: @1 wins, @1 commits, @3 Starting server | n2.log: @2 n1 is down, @5 wins", "accepted"),
+    "worker before the report": (f"{LATE_TAKEOVER} | {SLOW_START}, @9 Starting worker 2, @18 commits", "unknown"),
+    "worker after the report": (f"{LATE_TAKEOVER} | {SLOW_START}, @17 Starting worker 2, @18 commits", "unknown"),
+    "restart in other words": (f"{LATE_TAKEOVER} | {SLOW_START}, @17 server restarted, @18 yields", "accepted"),
+    "slow restart": (f"{LATE_TAKEOVER} | {SLOW_START}, @20 loading, @24 listening on 81", "accepted"),
+    "slow restart without a report": (f"n2.log: @15 wins | {SLOW_START}, @20 loading, @24 listening on 80", "unknown"),
+    "work before a slow restart": (
+        f"{LATE_TAKEOVER} | {SLOW_START}, @19 sends, @20 loading, @21 listening on 80",
+        "unknown",
+    ),
+    "event after the first line": (
+        f"{LATE_TAKEOVER} | {SLOW_START}, @20 loading, @21 yields, @24 listening on 80",
+        "unknown",
+    ),
+    "periodic first line": (
+        f"{LATE_TAKEOVER} | {SLOW_START}, @10 loading, @20 loading, @24 listening on 80",
+        "unknown",
+    ),
+    "pids of jobs": (f"{TAKEOVER}, @2 spawned pid=8, @3 spawned pid=9, @8 commits", "unknown"),
+    "pid in the first line": (f"{LATE_TAKEOVER} | n1.log: @0 hello pid=7, @1 wins, @20 hello pid=8", "accepted"),
+    "file for each topic": (
+        "votes.log: @1 wins node=n1, @4 n1 is down node=n2, @5 wins node=n2 | db.log: @2 puts node=n1, @8 puts node=n1",
+        "unknown",
+    ),
     "reported recovery": (f"{TAKEOVER}, @9 yields | n3.log: @8 1 is back", "accepted"),
     "new pid": (f"{TAKEOVER} pid=7, @8 idle pid=8", "accepted"),
     "pid of a child": (f"{TAKEOVER} pid=7, @8 idle pid=8, @9 commits pid=7", "unknown"),
@@ -105,9 +136,11 @@ def verified(folder, rules, logs, **options):
     return report
 
 
+@pytest.mark.parametrize("is_long", [False, True])
 @pytest.mark.parametrize(("logs", "outcome"), FOLDERS.values(), ids=FOLDERS)
-def test_file_for_each_node(tmp_path, logs, outcome):
-    report = verified(tmp_path, OWN, logs)
+def test_file_for_each_node(tmp_path, logs, outcome, is_long):
+    with fast_path(AT_ONCE) if is_long else nullcontext():
+        report = verified(tmp_path, OWN, logs)
     assert report.outcome == outcome, str(report)
 
 
@@ -123,6 +156,12 @@ def test_shared_log(tmp_path, lines, outcome, start, form):
     with fast_path(AT_ONCE) if form == "long" else nullcontext():
         report = verified(tmp_path, OWN.replace(' = "', f' = "{start}'), f"all.log: {lines}", **options)
     assert report.outcome == outcome, str(report)
+
+
+@pytest.mark.parametrize(("writer", "outcome"), [(1, "unknown"), (2, "accepted")])
+def test_shared_log_without_events(tmp_path, writer, outcome):
+    logs = f"election.log: {SHARED} | orders.log: @2 node 1 commits, @8 node {writer} commits"
+    assert verified(tmp_path, OWN.replace(' = "', ' = "node {node} '), logs).outcome == outcome
 
 
 def test_paused_node_is_shown_with_both_lines_and_the_remedy(tmp_path):

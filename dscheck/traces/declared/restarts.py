@@ -1,0 +1,108 @@
+"""Finds the restarts among the lines of one node.
+
+A program starts in the same way each time. So its opening, the lines before its first declared event, tells a restart
+from the start of some task.
+"""
+
+from collections.abc import Collection, Iterator, Sequence
+from itertools import takewhile
+from typing import NamedTuple
+
+from dscheck.traces.events.event import Place
+
+
+class Line(NamedTuple):
+    """A line of a node, or a report of its recovery.
+
+    Attributes:
+        time: in the unit of the trace, or None.
+        process: its process id, or an empty string.
+        shape: is equal for messages that differ only in numbers and ids.
+        start_up: the words that make it a start-up line, or an empty string.
+        is_declared: it is an event with an `as`.
+        is_recovery: that event is a recovery.
+    """
+
+    place: Place
+    time: int | None
+    process: str
+    shape: int
+    start_up: str
+    is_declared: bool
+    is_recovery: bool
+
+
+def split_at_restarts(lines: Sequence[Line], new_files: Collection[int], banner_time: float) -> list[list[Line]]:
+    """Return the lines of each process.
+
+    Args:
+        new_files: the positions at which the node moves to another file.
+        banner_time: for how long a process may print before its start-up line, in the unit of the trace.
+    """
+    opening = list(takewhile(lambda line: not line.is_declared, lines))
+    usual_start_ups = {line.start_up for line in opening if line.start_up}
+    successors = {*successions(_own_process_ids(lines, opening)), *new_files}
+    lives: list[list[Line]] = [[]]
+    for at, line in enumerate(lines):
+        if at in successors:
+            lives.append([])
+        elif line.is_recovery or _starts_process(line, usual_start_ups):
+            life = lives[-1]
+            start = _start_of_banner(life, line, opening, banner_time)
+            lives[-1:] = [life[:start], life[start:]]
+        lives[-1].append(line)
+    return list(filter(None, lives))
+
+
+def successions(names: Sequence[str]) -> Iterator[int]:
+    """Yield each position at which a new name appears, and after which no earlier one does. Empty names are skipped."""
+    last = {name: at for at, name in enumerate(names)}
+    end = -1
+    for at, name in enumerate(names):
+        if name:
+            if 0 <= end < at:
+                yield at
+            end = max(end, last[name])
+
+
+def is_within(duration: float, earlier: Line, later: Line) -> bool:
+    """Return whether two lines have timestamps that are at most a duration apart."""
+    return earlier.time is not None and later.time is not None and later.time - earlier.time <= duration
+
+
+def _own_process_ids(lines: Sequence[Line], opening: Sequence[Line]) -> list[str]:
+    """Return the pid of each line's writer. Unless the events show one too, `spawned job pid=9` is about a child."""
+    is_of_logger = any(line.process for line in lines if line.is_declared)
+    shapes = {line.shape for line in opening}
+    return [line.process if is_of_logger or line.shape in shapes else "" for line in lines]
+
+
+def _starts_process(line: Line, usual_start_ups: Collection[str]) -> bool:
+    """A node that has opened with `Starting server` does not restart with `Starting worker 2`."""
+    if not usual_start_ups:
+        return bool(line.start_up)
+    return line.start_up in usual_start_ups or "restart" in line.start_up
+
+
+def _start_of_banner(life: Sequence[Line], start_up: Line, opening: Sequence[Line], banner_time: float) -> int:
+    """Return the position from which the last lines of a life, such as `loading config`, lead up to a start-up line."""
+    events = [at for at, line in enumerate(life) if line.is_declared]
+    earliest = 1 + max((at for at, line in enumerate(life) if line.is_declared or line.start_up), default=-1)
+    running = range(events[0] if events else earliest, len(life))
+    if any(line.start_up for line in opening):
+        repeats = [at for at in running if life[at].shape == opening[0].shape]
+        is_printed_once = len(repeats) == 1 == sum(line.shape == opening[0].shape for line in opening)
+        if is_printed_once and repeats[0] >= earliest:
+            return repeats[0]
+
+    def is_recent(line: Line) -> bool:
+        precedes_logger = line.time is None and start_up.time is not None
+        follows_event = bool(events) and is_within(banner_time, life[events[-1]], line)
+        return precedes_logger or (is_within(banner_time, line, start_up) and not follows_event)
+
+    # A paused leader wakes up, prints `commits 7` as it did before, and exits. Its supervisor restarts it at once.
+    of_old_process = {life[at].shape for at in running if not is_recent(life[at])}
+    start = len(life)
+    while start > earliest and life[start - 1].shape not in of_old_process:
+        start -= 1
+    return start
