@@ -62,12 +62,17 @@ class NodeOutput:
         self._banner_time = _BANNER_TIME / NANOSECONDS[trace.header.unit]
         self._lines: dict[str, list[Line]] = {}
 
+    @cached_property
+    def already_read(self) -> "NodeOutput":
+        """The lines that need no further reading. Of a long log, those include the first ones and all events."""
+        return NodeOutput(self._trace, self._files, self._read, self._times, {})
+
     def after(self, events: Sequence[Event]) -> "NodeOutput":
         """Return an output that has all lines which the node of each event prints after it, and may lack others.
 
         That spares parsing most of a long log.
         """
-        first = NodeOutput(self._trace, self._files, self._read, self._times, {})
+        first = self.already_read
         wanted = {file: [one for event in events for one in first._wanted_after(event, file)] for file in self._files}
         return NodeOutput(self._trace, self._files, self._read, self._times, wanted)
 

@@ -40,7 +40,7 @@ def split_at_restarts(lines: Sequence[Line], new_files: Collection[int], banner_
         banner_time: for how long a process may print before its start-up line, in the unit of the trace.
     """
     opening = list(takewhile(lambda line: not line.is_declared, lines))
-    usual_start_ups = {line.start_up for line in opening if line.start_up}
+    usual_start_ups = {line.start_up for line in lines[: len(opening) + 1] if line.start_up}  # It may be declared.
     successors = {*successions(_own_process_ids(lines, opening)), *new_files}
     lives: list[list[Line]] = [[]]
     for at, line in enumerate(lines):

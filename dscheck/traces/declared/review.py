@@ -33,6 +33,10 @@ _FIELDS_OF_CHECKS = (
 
 # The rejections that a slip in a declaration often causes, by check and kind.
 _HINTS = {
+    (
+        single_leader.CHECK,
+        "overlap seen",
+    ): "If the earlier leader was restarted, declare `action=crash` and `action=recover`.",
     (causality.CHECK, "gap"): "If the clock also ticks at other lines, declare those too.",
     (delivery.CHECK, "sent twice"): "`msg` is an id of one message. The name of its type belongs in `message`.",
 }

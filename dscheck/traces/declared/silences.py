@@ -18,8 +18,6 @@ from dscheck.traces.events.event import CRASH, Event, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted, unconfirmed
 
-_DECLARE_RECOVERY = 'declare the first line of the new process `as "action=recover"`'
-
 
 def unless_node_was_paused(
     acceptance: TraceFinding,
@@ -55,7 +53,8 @@ def unless_node_was_paused(
         f"({line.place}), so it may only have been paused."
     )
     remedy = (
-        f'If it was restarted, {_DECLARE_RECOVERY}. If it was shutting down, declare its last line `as "action=crash"`.'
+        'If it was restarted, declare the first line of the new process `as "action=recover"`. '
+        'If it was shutting down, declare its last line `as "action=crash"`.'
     )
     return doubted(acceptance, "paused node", Doubt(Cause.AMBIGUOUS, problem, remedy, line.place))
 

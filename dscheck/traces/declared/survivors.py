@@ -3,6 +3,7 @@
 Otherwise a program that forgets one of its peers would look like one whose peer was killed.
 """
 
+from dataclasses import replace
 from functools import reduce
 
 from dscheck.traces.account import Cause, Doubt
@@ -18,7 +19,9 @@ def unless_node_survives(finding: TraceFinding, trace: Trace, output: NodeOutput
         last = reduce(lambda last, event: event if is_later(trace, event, last) else last, trace.events)
         if last.time is None and len(trace.files) > 1:
             break  # Nothing shows which event is the last.
-        lines = (line for name in output.names() if _is_same(node, name) for line in output.lines_of(name))
+        spellings = [name for name in output.already_read.names() if _is_same(node, name)] or [node]
+        late = output.after([replace(last, node=name) for name in spellings])
+        lines = (line for name in late.names() if _is_same(node, name) for line in late.lines_of(name))
         if sign := next((line for line in lines if is_later(trace, line, last)), None):
             problem = f"The run conforms only if `{node}` has crashed, but it still prints at the end ({sign.place})."
             remedy = f"If the others omit a live node, that is the bug. Otherwise declare `action={CRASH}`."

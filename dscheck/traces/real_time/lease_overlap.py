@@ -29,7 +29,13 @@ from dscheck.traces.exclusion.checker import (
     undecided,
     unusable_order,
 )
-from dscheck.traces.exclusion.sections import Section, describe_start, overlap_witnesses, section_assumptions
+from dscheck.traces.exclusion.sections import (
+    Section,
+    declared_crashes,
+    describe_start,
+    overlap_witnesses,
+    section_assumptions,
+)
 from dscheck.traces.finding import TraceOutcome, limitations
 from dscheck.traces.real_time.bounds_on_time import (
     BoundKind,
@@ -46,11 +52,15 @@ OUTLASTS_LEASE = "held beyond its lease"
 
 
 def released_sections(trace: Trace, locks: Mapping[str, Sequence[Section]]) -> list[Section]:
-    """Return the sections that end with a release, which must come within the lease. A renewal may come later."""
+    """Return the sections that end with a release, which must come within the lease.
+
+    A renewal may come later, and so may the report of a crash.
+    """
+    crashes = declared_crashes(trace)
     columns = columns_of(trace)
     released = []
     for section in (section for of_lock in locks.values() for section in of_lock):
-        if section.end is not None and not trace.events[section.end].holds:
+        if section.end is not None and section.end not in crashes and not trace.events[section.end].holds:
             # A lease from before the trace began no later than the first event of its node.
             first = int(columns.index[columns.starts[columns.node[columns.row[section.end]]]])
             released.append(

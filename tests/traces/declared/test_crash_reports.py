@@ -2,6 +2,7 @@
 
 import re
 from contextlib import nullcontext
+from pathlib import Path
 
 import pytest
 
@@ -85,6 +86,10 @@ FOLDERS = {
         f"{LATE_TAKEOVER} | {SLOW_START}, @10 loading, @20 loading, @24 listening on 80",
         "unknown",
     ),
+    "declared start-up": (
+        f"{LATE_TAKEOVER} | n1.log: @0 Starting server: yields, @1 wins, @18 Starting worker",
+        "unknown",
+    ),
     "pids of jobs": (f"{TAKEOVER}, @2 spawned pid=8, @3 spawned pid=9, @8 commits", "unknown"),
     "pid in the first line": (f"{LATE_TAKEOVER} | n1.log: @0 hello pid=7, @1 wins, @20 hello pid=8", "accepted"),
     "file for each topic": (
@@ -136,7 +141,7 @@ def verified(folder, rules, logs, **options):
     return report
 
 
-@pytest.mark.parametrize("is_long", [False, True])
+@pytest.mark.parametrize("is_long", [False, pytest.param(True, marks=pytest.mark.second_tier)])
 @pytest.mark.parametrize(("logs", "outcome"), FOLDERS.values(), ids=FOLDERS)
 def test_file_for_each_node(tmp_path, logs, outcome, is_long):
     with fast_path(AT_ONCE) if is_long else nullcontext():
@@ -164,6 +169,27 @@ def test_shared_log_without_events(tmp_path, writer, outcome):
     assert verified(tmp_path, OWN.replace(' = "', ' = "node {node} '), logs).outcome == outcome
 
 
+@pytest.mark.parametrize(
+    ("logs", "lease", "outcome"),
+    [
+        (HANDOVER, "2s", "accepted"),
+        (f"{HANDOVER}, @8 idle", "2s", "accepted"),
+        (f"{HANDOVER}, @8 idle", "9s", "unknown"),
+        ("n1.log: @1 enters | n2.log: @5 enters, @6 leaves, @9 n1 is down", "2s", "accepted"),
+        ("n1.log: @1 enters | n2.log: @2 enters, @3 leaves, @9 n1 is down", "2s", "rejected"),
+    ],
+)
+def test_crash_of_the_holder_of_a_lease(tmp_path, logs, lease, outcome):
+    report = verified(tmp_path, OWN, logs, lease=lease, skew="10ms")
+    assert report.outcome == outcome, str(report)
+
+
+def test_declared_end_of_a_shutdown(tmp_path):
+    rules = f'{OWN}event exits = "bye" as "action=crash"'
+    logs = "test.log: @2 n1 is down | n1.log: @1 wins, @3 got SIGTERM, @4 bye | n2.log: @9 wins"
+    assert verified(tmp_path, rules, logs).outcome == "accepted"
+
+
 def test_paused_node_is_shown_with_both_lines_and_the_remedy(tmp_path):
     logs = f"{TAKEOVER}, @8 commits | n3.log: @1 yields, @9 idle | n4.log: @2 n3 is down"
     (finding,) = verified(tmp_path, OWN, logs).traces[0].answered
@@ -188,3 +214,18 @@ def test_long_file_of_a_paused_node(tmp_path):
     logs = f"{TAKEOVER}, @2 idle, @8 commits, @20 Starting server, @21 idle, @22 idle, @23 idle"
     with fast_path(AT_ONCE):
         assert verified(tmp_path, OWN, logs).outcome == "unknown"
+
+
+@pytest.mark.parametrize(("second", "outcome"), [(1, "accepted"), (9, "unknown")])
+@pytest.mark.parametrize("third", [", @{} node 3 is idle", " | node3.log: @0 idle, @0 idle, @{} idle"])
+def test_forgotten_node_in_a_long_log(tmp_path, third, second, outcome):
+    root = Path(__file__).parents[3]
+    rules = (root / "tests/cases/rule_logs/backups.rules").read_text()
+    steps = (
+        "@2 node 1 sends Update to 2, @3 node 2 got Update from 1, @4 node 2 sends Ack to 1, "
+        "@5 node 1 got Ack from 2, @6 node 1 sends Done to Client"
+    )
+    logs = f"all.log: {steps}{third.format(second)}, done, done, done"
+    with fast_path(AT_ONCE):
+        report = verified(tmp_path, rules, logs, spec=root / "specs/primary_backup.dsc", constants={"N": 3})
+    assert report.outcome == outcome, str(report)
