@@ -90,6 +90,22 @@ FOLDERS = {
         f"{LATE_TAKEOVER} | n1.log: @0 Starting server: yields, @1 wins, @18 Starting worker",
         "unknown",
     ),
+    "first line of a cut log": (
+        f"{LATE_TAKEOVER} | n1.log: @0 puts, @1 wins, @20 puts, @30 Starting server",
+        "unknown",
+    ),
+    "cut before a restart": (
+        f"{LATE_TAKEOVER} | n1.log: @0 puts, @1 puts, @4 listening on 80, @5 wins, @20 puts, @30 listening on 80",
+        "unknown",
+    ),
+    "periodic line after the report": (
+        f"{LATE_TAKEOVER} | {SLOW_START}, @16 loading, @20 loading, @24 listening on 80",
+        "unknown",
+    ),
+    "work before the last event": (
+        f"{LATE_TAKEOVER} | n1.log: @1 wins, @2 a, @3 b, @4 puts, @5 a, @6 wins, @20 puts, @21 Starting server",
+        "unknown",
+    ),
     "pids of jobs": (f"{TAKEOVER}, @2 spawned pid=8, @3 spawned pid=9, @8 commits", "unknown"),
     "pid in the first line": (f"{LATE_TAKEOVER} | n1.log: @0 hello pid=7, @1 wins, @20 hello pid=8", "accepted"),
     "file for each topic": (
