@@ -11,7 +11,7 @@ from tests.support.generators.lease_logs import log_line, write_lease_logs
 
 CASES = ROOT / "tests" / "cases" / "durations"
 LEASES = ROOT / "traces" / "leases"
-SILENT_SERVER = {"spec": CASES / "silent_server.dsc", "rules": CASES / "events.dsc"}
+SILENT_SERVER = {"spec": CASES / "silent_server.dsc", "rules": CASES / "rules" / "events.dsc"}
 
 
 def conformance(source, **options):

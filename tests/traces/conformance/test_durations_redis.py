@@ -67,7 +67,7 @@ def test_lease_of_a_real_server_is_measured(redis, lease, blamed, tmp_path):
     start = time.monotonic()
     log = tmp_path / "run.log"
     log.write_text("".join(log_line((time.monotonic() - start) * 1000, text) for text in handover(redis, lease)))
-    options = {"spec": CASES / "silent_server.dsc", "rules": CASES / "events.dsc", "slack": "500ms"}
+    options = {"spec": CASES / "silent_server.dsc", "rules": CASES / "rules" / "events.dsc", "slack": "500ms"}
     report = dscheck.verify(log, durations=True, **options)
     finding = next(one for one in report.traces[0].findings if one.check == "conformance")
     assert (report.ok, finding.data["durations"].get("name")) == (blamed is None, blamed), str(report)
