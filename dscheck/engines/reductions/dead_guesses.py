@@ -16,6 +16,7 @@ from dscheck.engines.reductions.idle_deliveries import ALWAYS, NEGATED, Cube, Id
 from dscheck.engines.reductions.message_removal import DeadMessages, holds_messages
 from dscheck.engines.reductions.sampling import Sampler, Visit
 from dscheck.model.analysis.read_sets import read_by, reads_in, written_by
+from dscheck.model.analysis.rewriting import rewritten
 from dscheck.model.analysis.traversal import free_names
 from dscheck.model.domains import Bool, Enum, Int, Value, members
 from dscheck.model.expressions import Apply, Expression, Literal, Read
@@ -41,10 +42,9 @@ class Guesses:
         dead: the guesses.
     """
 
-    def __init__(self, system: System, inboxes: Iterable[Inbox]) -> None:
+    def __init__(self, system: System, inboxes: Sequence[Inbox]) -> None:
         """Guess from random runs, or raise `Refused` if the handlers rule out idle deliveries."""
-        inboxes = [inbox for inbox in inboxes if IdleDeliveries(system, inbox, None).cubes]
-        if not inboxes:
+        if not any(IdleDeliveries(system, inbox, None).cubes for inbox in inboxes):
             raise Refused("every message in flight can have an effect")
         self._system = system
         self._sampler = Sampler(system)
@@ -57,7 +57,7 @@ class Guesses:
             self.covered = self._sampler.coverage()
         derived = (IdleDeliveries(system, inbox, self.covered) for inbox in inboxes)
         self._candidates = [_Candidates(system, idle, visits) for idle in derived if idle.cubes]
-        if any(candidates.is_useful() for candidates in self._candidates):
+        if any(candidates.is_useful() for candidates in self._candidates):  # Further samples only narrow a guess.
             self.learn(visits)
         self.dead = self._guess()
 
@@ -124,9 +124,11 @@ class _Candidates:
         self._status_slots = [_slots(system, status, receiver) for receiver in receivers]
         self._slots = [_slots(system, self.variables, receiver) for receiver in receivers]
         self._tables = [_TruthTable(system, *item, self._names, self._messages) for item in self._literals.items()]
+        self._compares_receiver = any(table.compares_receiver for table in self._tables)
         self._known_cases: dict[tuple[Value, ...], list[int]] = {}
         self._in_flight = set(self._cases_in_flight(visits))
         self._steps = {(case, case) for case in self._in_flight}
+        self._chosen: dict[int, list[list[int]]] = {}  # by the number of samples
 
     def _cases_in_flight(self, visits: Sequence[Visit]) -> Iterator[int]:
         positions: dict[tuple[int, Value], int] = {}
@@ -144,7 +146,7 @@ class _Candidates:
 
     def _cases(self, receiver: int, state: State) -> list[int]:
         """Return the case of each possible message."""
-        key = receiver, *[state[slot] for slot in self._slots[receiver]]
+        key = self._compares_receiver and receiver, *[state[slot] for slot in self._slots[receiver]]
         if key not in self._known_cases:
             rows = [table.row(receiver, state) for table in self._tables]
             self._known_cases[key] = list(map(sum, zip(*rows, strict=True))) if rows else [0]
@@ -170,6 +172,12 @@ class _Candidates:
         return DeadMessages(self.inbox, condition, operands)
 
     def _stable_cubes(self) -> list[list[int]]:
+        if len(self._steps) not in self._chosen:
+            self._chosen[len(self._steps)] = self._choose_cubes()
+        return self._chosen[len(self._steps)]
+
+    def _choose_cubes(self) -> list[list[int]]:
+        """Discard the refuted cubes, and return a few of the others that cover the same cases."""
         report_effort()
         before = self._where_true([case for case, _ in self._steps])
         after = self._where_true([case for _, case in self._steps])
@@ -180,6 +188,7 @@ class _Candidates:
             if not refuted:
                 break
             stable -= refuted
+        self._cubes = list(stable)
         chosen = []
         for cube in sorted(stable, key=lambda cube: (-after[cube].bit_count(), len(cube), sorted(cube))):
             if after[cube] & lasting:
@@ -207,13 +216,14 @@ class _TruthTable:
         self._number = number
         self._literal = literal
         self._reads = [(self._layout.base[read.variable], len(read.indices)) for read in reads_in(literal)]
-        used = free_names(literal)
+        used = free_names(rewritten(literal, lambda part: TRUE if isinstance(part, Read) else None))
+        self.compares_receiver = "self" in used
         self._bindings = [tuple(pair for pair in zip(names, one, strict=True) if pair[0] in used) for one in messages]
         self._rows: dict[tuple[Value, ...], list[int]] = {}
 
     def row(self, receiver: int, state: State) -> list[int]:
         """Return what the literal adds to the case of each possible message."""
-        key = receiver, *[state[base + receiver * stride] for base, stride in self._reads]
+        key = self.compares_receiver and receiver, *[state[base + receiver * stride] for base, stride in self._reads]
         if key not in self._rows:
             scope = scope_of(self._system, state, layout=self._layout)
             truths = {
