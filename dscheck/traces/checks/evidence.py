@@ -214,9 +214,9 @@ def _reviewed(trace: Trace, finding: TraceFinding, *, is_required: bool) -> Trac
 
 def _matters(trace: Trace, doubt: Doubt, findings: Sequence[TraceFinding]) -> bool:
     """Whether a doubt about the input could change a result, or make a further check apply."""
-    if isinstance(doubt, UnorderedLines):
-        return bool(dependent_ties(trace, doubt))
     applied = [finding for finding in findings if finding.outcome is not TraceOutcome.NOT_ASKED]
+    if isinstance(doubt, UnorderedLines):
+        return any(dependent_ties(trace, doubt, check) for check in {one.check for one in applied} or {INPUT})
     if not applied or doubt.subjects - {Subject.STEPS, Subject.TIMES}:
         return True
     if Subject.STEPS in doubt.subjects and any(Subject.STEPS in subjects_of(one.check) for one in applied):

@@ -1,22 +1,30 @@
 """Applies to the findings of the built-in checks what the reading of a log has left open."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 
-from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.checks import single_leader
+from dscheck.traces.events.event import Event, Place, Trace
 from dscheck.traces.events.packed_events import marks_of, nodes_in
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted
 from dscheck.traces.unordered_lines import UnorderedLines, tied_events
 
 
-def dependent_ties(trace: Trace, doubt: UnorderedLines) -> set[Place]:
-    """Return the unordered lines whose order a check may read. The steps of different locks commute."""
-    places: set[Place] = set()
-    for tie in tied_events(trace, [doubt]):
-        events = [trace.events[at] for at in tie]
-        locks = {event.lock for event in events if event.holds is not None and not event.action}
-        if len(locks) < len(events):
-            places.update(event.place for event in events)
-    return places
+def dependent_ties(trace: Trace, doubt: UnorderedLines, check: str) -> set[Place]:
+    """Return the unordered lines whose order a check may read."""
+    lacks_terms = marks_of(trace.events, "role") & ~marks_of(trace.events, "term")
+    compares_terms = check == single_leader.CHECK and not lacks_terms.any()
+    commute = _are_of_one_term if compares_terms else _are_of_different_locks
+    ties = ([trace.events[at] for at in tie] for tie in tied_events(trace, [doubt]))
+    return {event.place for events in ties if not commute(events) for event in events}
+
+
+def _are_of_one_term(events: Sequence[Event]) -> bool:
+    return len({event.term for event in events} - {None}) <= 1
+
+
+def _are_of_different_locks(events: Sequence[Event]) -> bool:
+    return len({event.lock for event in events if event.holds is not None and not event.action}) == len(events)
 
 
 def unless_tie_decides(trace: Trace, finding: TraceFinding) -> TraceFinding:
@@ -25,7 +33,7 @@ def unless_tie_decides(trace: Trace, finding: TraceFinding) -> TraceFinding:
         return finding
     cited = {witness.place for witness in (*finding.events, *finding.core)}
     for doubt in trace.unparsed:
-        if isinstance(doubt, UnorderedLines) and cited & dependent_ties(trace, doubt):
+        if isinstance(doubt, UnorderedLines) and cited & dependent_ties(trace, doubt, finding.check):
             return doubted(finding, finding.kind, doubt)
     return finding
 

@@ -9,7 +9,9 @@ from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.writer_labels import KUBERNETES_NODES, Label, labels_in, table_key
 
 Scope = tuple[tuple[Label, str], ...]  # the labels that tell a writer from another of its name
+ScopedName = tuple[str, Scope]
 
+WRITER = "writer"  # in `Trace.spellings`: a `ScopedName` with the name that it was given
 AROUND_WRITER = (Label.CLUSTER, Label.NAMESPACE)
 _BEFORE_NAME = (*AROUND_WRITER, Label.MACHINE, Label.SERVICE)
 
@@ -28,6 +30,11 @@ class Origin(NamedTuple):
     file: str = ""
     process: str = ""
     is_service: bool = False
+
+    @property
+    def scoped_name(self) -> ScopedName:
+        """The name, with a scope that includes the file."""
+        return self.name, (*self.scope, (Label.FILE, self.file))
 
 
 def scope_of(labels: Mapping[Label, str], *wanted: Label) -> Scope:
@@ -61,31 +68,51 @@ class Namesakes:
 
     Args:
         first: the writers that are known in advance. A later one never changes the name of another.
+
+    Attributes:
+        given: the names so far.
     """
 
-    def __init__(self, first: Iterable[tuple[str, Scope]]) -> None:
+    def __init__(self, first: Collection[ScopedName]) -> None:
+        self.given: dict[ScopedName, str] = {}
+        self._log_of = _logs_of(dict(scope).get(Label.FILE, "") for _, scope in first)
         self._values: defaultdict[tuple[str, Label], set[str]] = defaultdict(set)
         for name, scope in first:
-            for label, value in scope:
+            for label, value in self._with_log(scope):
                 self._values[name, label].add(value)
 
     def distinct(self, name: str, scope: Scope) -> str:
         """Return the name of a writer."""
-        differing = {label: one for label, one in scope if self._values.setdefault((name, label), {one}) != {one}}
-        before = [differing.pop(label, "") for label in _BEFORE_NAME]
-        return joined(*before, name, *differing.values())
+        if (name, scope) not in self.given:
+            own = self._with_log(scope)
+            differing = {label: one for label, one in own if self._values.setdefault((name, label), {one}) != {one}}
+            before = [differing.pop(label, "") for label in _BEFORE_NAME]
+            self.given[name, scope] = joined(*before, name, *differing.values())
+        return self.given[name, scope]
+
+    def _with_log(self, scope: Scope) -> Scope:
+        return tuple((label, self._log_of.get(one, "") if label is Label.FILE else one) for label, one in scope)
 
 
-def writer_names(origins: Collection[Origin]) -> dict[Origin, str]:
-    """Name the writers of one export. A single service gets no name, since its lines may tell its replicas apart."""
-    files = tuple(sorted({origin.file for origin in origins if origin.file}))
-    log_of = {file: node_of_file(file, files) for file in files}  # Rotations have the same name.
-    scopes = {origin: (*origin.scope, (Label.FILE, log_of.get(origin.file, ""))) for origin in origins}
-    namesakes = Namesakes((origin.name, scope) for origin, scope in scopes.items())
-    names = {origin: namesakes.distinct(origin.name, scope) for origin, scope in scopes.items()}
+def _logs_of(files: Iterable[str]) -> dict[str, str]:
+    """Return the name of each file's log. Rotations have the same name."""
+    distinct = tuple(sorted(set(filter(None, files))))
+    return {file: node_of_file(file, distinct) for file in distinct}
+
+
+def writer_names(origins: Collection[Origin], others: Iterable[ScopedName]) -> dict[ScopedName, str]:
+    """Name the writers of one export. A single service gets no name, since its lines may tell its replicas apart.
+
+    Args:
+        others: the writers in the other files of its run.
+    """
+    log_of = _logs_of(origin.file for origin in origins)
     programs = {(one.name, dict(one.scope).get(Label.UNIT), log_of.get(one.file)) for one in origins}
-    is_one_service = len(programs) == 1 and all(origin.is_service for origin in origins)
-    return dict.fromkeys(origins, "") if is_one_service else names
+    if len(programs) == 1 and all(origin.is_service for origin in origins):
+        return {}
+    writers = sorted({origin.scoped_name for origin in origins})
+    namesakes = Namesakes([*writers, *others])
+    return {writer: name for writer in writers if (name := namesakes.distinct(*writer))}
 
 
 def joined(*parts: str) -> str:

@@ -7,6 +7,7 @@ from dscheck.base.record import record
 from dscheck.traces.errors import TraceError
 from dscheck.traces.events.event import Event, OrderKind, Place, TraceHeader
 from dscheck.traces.events.packed_events import nodes_in
+from dscheck.traces.formats.origins import ScopedName
 from dscheck.traces.formats.timestamps import NO_DEFAULTS, TimeDefaults
 
 
@@ -27,6 +28,7 @@ class ReadOptions:
         presumes_one_run: if `merge` is None, the inputs are one run unless a file holds several executions.
         among_others: the file may be one of several that form a run.
         files: all files being read, so that logs of the same name get distinct nodes.
+        known_writers: those in all files of the run, if reading each file alone has confused some.
         separates_systems: the logs of known systems become the `companions` of the other logs of their run.
         may_lack_events: the lines are those of some containers, or of one part of a delimited log.
         omitted_writers: the containers of an export that belong to other parts of its stack.
@@ -55,6 +57,7 @@ class ReadOptions:
     prefers_line_times: bool = False
     omitted_writers: frozenset[str] = frozenset()
     keeps_streams: bool = False
+    known_writers: frozenset[ScopedName] = frozenset()
 
 
 NO_OPTIONS = ReadOptions()

@@ -30,7 +30,8 @@ class Label(StrEnum):
     PROCESS = "@process"
 
 
-# By rank. The labels from `SERVICE` on mostly tell apart writers of the same name.
+# By rank. The labels from `SERVICE` on mostly tell apart writers of the same name. The nested labels of a collector
+# precede `cluster` and `namespace`, which an operator also logs for the object that it reconciles.
 _TABLE = {
     Label.NODE: "node node_id node_name local_member_id member_id server_id replica_id myid",
     Label.REPLICA: "service.instance.id service.node.name",
@@ -39,9 +40,10 @@ _TABLE = {
     Label.INSTANCE: "instance_id instance",
     Label.MACHINE: "host host.name host.hostname kubernetes.host kubernetes.node.name k8s.node.name",
     Label.SERVICE: "service.name app job",
-    Label.CLUSTER: "k8s.cluster.name orchestrator.cluster.name cluster cluster_name",
+    Label.CLUSTER: "@cluster k8s.cluster.name orchestrator.cluster.name cluster cluster_name",
     Label.NAMESPACE: (
-        "kubernetes.namespace kubernetes.namespace_name k8s.namespace.name namespace namespace_name service.namespace"
+        "@namespace kubernetes.namespace kubernetes.namespace_name k8s.namespace.name "
+        "namespace namespace_name service.namespace"
     ),
     Label.UNIT: "systemd.unit unit",
     Label.FILE: "filename log.file.path log.file.name",

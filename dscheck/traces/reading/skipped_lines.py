@@ -15,6 +15,7 @@ from dscheck.traces.errors import TraceError, shortened
 from dscheck.traces.events.event import Fact, FileOrigins, LineCounts, Place, Trace
 from dscheck.traces.facts import with_facts
 from dscheck.traces.formats.json_text import CUT_OFF
+from dscheck.traces.formats.origins import WRITER, ScopedName
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.signals import (
@@ -118,6 +119,7 @@ class SkippedLines:
         facts: what the readers decided about the order of the lines.
         pending: the checks that wait for the outcome of a message.
         unordered: the groups of lines whose order an export has lost.
+        writer_names: the names that labels have given to writers, to compare with other files.
     """
 
     def __init__(self, file: str, *, permitted: bool) -> None:
@@ -145,6 +147,7 @@ class SkippedLines:
         self.on_text: Callable[[Place, str, str], None] | None = None
         self.pending: list[Callable[[], None]] = []
         self.unordered: list[list[int]] = []
+        self.writer_names: list[dict[ScopedName, str]] = []
 
     def add(self, line: int, count: int = 1) -> None:
         """Count a line that is not an event, or several from that one on."""
@@ -302,7 +305,11 @@ class SkippedLines:
 
     def attach_to(self, trace: Trace) -> Trace:
         """Return the trace with the count, the assumptions and the doubts."""
-        trace = with_facts(trace, *self.facts)
+        spellings = dict(trace.spellings)
+        for names in self.writer_names:
+            for writer, name in names.items():
+                spellings[WRITER, (writer, name)] = (name, Place(self._file, 0))
+        trace = with_facts(replace(trace, spellings=spellings), *self.facts)
         notes = [*trace.notes, *self._assumptions.values()]
         if self._count:
             text = (

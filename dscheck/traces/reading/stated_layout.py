@@ -44,6 +44,14 @@ def stated_level(fields: Mapping[str, Any], found: Any, mapping: FieldMapping) -
     return mapping.part_of("level", fields if found is None else {**fields, "level": found})
 
 
+def add_stated_parts(native: dict[str, Any], logged: Mapping[str, Any], mapping: FieldMapping) -> None:
+    """Give an event of a complete mapping the level and the text of its line, for rules."""
+    parts = {"level": mapping.part_of("level", logged)}
+    if native.get("kind") not in ("send", "recv"):  # Their `message` is the name of one in a spec.
+        parts["message"] = logged.get(STATED_TEXT) or mapping.part_of("text", logged)
+    native["other"] = {name: value for name, value in parts.items() if value is not None} | native.get("other", {})
+
+
 def note_unused_parts(mapping: FieldMapping, name: str, file: str, skipped: SkippedLines) -> None:
     """Report the rules for the `level` or the `text` that fit no record of a file."""
     for rule in mapping.parts:

@@ -53,14 +53,16 @@ def entries_of(
 ) -> Iterable[LogEntry]:
     """Return the entries of a table, or of a file of spans."""
     if form == "csv":
-        return _row_entries(source, reader, skipped)
+        return _row_entries(source, options, reader, skipped)
     from dscheck.traces.formats.spans.conversion import deduplicate, with_replicas_as_nodes
 
     (trace,) = read_source(source, form, options)
     return _span_entries(with_replicas_as_nodes(deduplicate(list(trace.spans))), NANOSECONDS[trace.header.unit])
 
 
-def _row_entries(source: Source, reader: EntryReader, skipped: SkippedLines) -> Iterator[LogEntry]:
+def _row_entries(
+    source: Source, options: ReadOptions, reader: EntryReader, skipped: SkippedLines
+) -> Iterator[LogEntry]:
     """Yield an entry for each row. Its texts are the message, the other cells, and the whole row."""
     table = _table_of(source)
     node = dict(zip(table.fields, table.names, strict=True)).get("node")
@@ -73,7 +75,8 @@ def _row_entries(source: Source, reader: EntryReader, skipped: SkippedLines) -> 
         columns = sorted(filter(None, table.names), key=lambda name: name.lower() not in _MESSAGE_COLUMNS)
         message = next((name for name in columns if name.lower() in _MESSAGE_COLUMNS), None)
         origins = (_origin(row, labels) for _, row, _ in first)
-        namesakes = Namesakes((origin.name, origin.scope) for origin in origins)
+        namesakes = Namesakes(options.known_writers | {(origin.name, origin.scope) for origin in origins})
+        skipped.writer_names.append(namesakes.given)
         for line, row, text in chain(first, rows):
             entry = LogEntry(line, text, row)
             entry.texts = [*(row[name] for name in columns if name in row), text]

@@ -253,6 +253,12 @@ def _reads_node(terms: Iterable[Term]) -> bool:
     return any(isinstance(term, Field) and term.name == "node" for term in terms)
 
 
+def _compares_time_with_field(term: Term) -> bool:
+    """Return whether a term is a comparison like `b.ts - a.ts <= a.ttl`."""
+    inner = list(subterms(term)) if uses([term], "<", "==") else []
+    return uses(inner, *_TIMING) and any(isinstance(one, Field) and one.name != "ts" for one in inner)
+
+
 class _ClaimCheck:
     """The check of one claim in one order."""
 
@@ -496,7 +502,7 @@ class _ClaimCheck:
         knows_unit = trace.has_header or trace.header.unit != "ns" or self._checker.times.unit is not None
         knows_unit |= set(trace.format.split(" and ")) <= set(SPANS)
         has_duration = any(isinstance(term, Value) and term.is_number and float(term.text or 0) for term in self._terms)
-        if measures and has_duration:
+        if measures and (has_duration or any(map(_compares_time_with_field, self._terms))):
             yield from (doubt for doubt in trace.unparsed if isinstance(doubt, DurationDoubt))
         if measures and has_duration and has_plain_times(trace) and not knows_unit:
             yield Doubt(Cause.ORDER, "The timestamps are numbers of an unknown unit.", "Pass --time-unit.")

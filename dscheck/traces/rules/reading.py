@@ -258,11 +258,13 @@ class RuleReader:
             [*writers, *found.printed.writers],
             [at for at, number in enumerate(used) if number in named and subjects[at] is None],
             file_node,
+            options.known_writers,
             among_others=has_several_logs(options.files),
             reads_first_word=self._needs.reads_first_word,
             separates_threads=self._rules.has_fields,
             has_several_hosts=lambda: self._has_several_hosts(options.files or (file,)),
         )
+        found.skipped.writer_names.append(nodes.given)
         found.printed.sources = nodes.names[len(writers) :]
         del nodes.names[len(writers) :], nodes.keys[len(writers) :]
         for at, subject in enumerate(subjects):

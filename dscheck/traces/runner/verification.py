@@ -282,11 +282,13 @@ class _Verification:
         def read(source: str | Trace) -> Sequence[Trace]:
             if isinstance(source, Trace):
                 return (_to_join(source),)
-            return self._read_traces([source], self._options.format, reading)
+            known = runs.reading.known_writers
+            return self._read_traces([source], self._options.format, replace(reading, known_writers=known))
 
         with self._limits.enforced():
             sources = with_empty_rotations(sources, reading.files)
-            return list(Runs(replace(reading, merge=merge), len(sources), raised).of(sources, read))
+            runs = Runs(replace(reading, merge=merge), len(sources), raised)
+            return list(runs.of(sources, read))
 
     def _remember_separate_run(self, trace: Trace, file: str, in_memory: set[str]) -> None:
         """Keep what is needed to check the trace of the next result together with others."""

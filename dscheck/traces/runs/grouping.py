@@ -29,7 +29,7 @@ from dscheck.traces.events.event import Event, Place, QuietSource, Trace
 from dscheck.traces.events.packed_events import column_of, kinds_of, nodes_in, packed
 from dscheck.traces.formats.clock_parsing import names_of_entries, renamed, with_names
 from dscheck.traces.formats.reading import ReadOptions
-from dscheck.traces.formats.sources import STANDARD_INPUT, open_source
+from dscheck.traces.formats.sources import STANDARD_INPUT, can_read_again, open_source
 from dscheck.traces.formats.time_bases import time_range
 from dscheck.traces.formats.timestamps import SECONDS
 from dscheck.traces.input_files import (
@@ -45,6 +45,7 @@ from dscheck.traces.reading.mapping.mapping_parser import skips_unmatched
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.runs import Part
 from dscheck.traces.runs.folders import by_system, is_one_stack, is_restart
+from dscheck.traces.runs.namesakes import misnamed_writers, writers_in
 
 _MAX_EMPTY_BYTES = 512  # gzip's header includes the name of the file
 _MAX_FILES = 12  # in a note
@@ -86,8 +87,8 @@ class Runs:
 
         Args:
             sources: file names, and traces that are already in memory.
-            read: returns the executions in a source, or none if it cannot be read. Separate runs are yielded before the
-                next file is read, so that their memory can be freed.
+            read: returns the executions in a source under the current `reading`, or none if it cannot be read.
+                Separate runs are yielded before the next file is read, so that their memory can be freed.
             limited: enforces time and memory limits while files are joined.
         """
         held: list[Part] = []
@@ -101,21 +102,39 @@ class Runs:
         logs = [[source] for source in sources] if self._merge is False else _with_rotation_doubts(_by_log(sources))
         empty: list[str] = []
         is_split = len(logs) > 1
+        unreadable: set[str] = set()  # Each is reported only once.
+
+        def executions(log: Log) -> list[Part]:
+            file = name_of(log[0])
+            names = map(name_of, log) if len(log) > 1 else [shared.get(file, file)]
+            parts = []
+            for name, source in zip(names, log, strict=True):
+                traces = () if isinstance(source, str) and source in unreadable else read(source)
+                if not traces:
+                    unreadable.add(name_of(source))
+                parts += [Part(name, trace) for trace in traces]
+            return parts
+
+        def runs_in(rotations: Log) -> list[Part]:
+            nonlocal is_split
+            log = _without_empty_files(rotations)
+            parts = executions(log)
+            if (files := len({part.file for part in parts})) < 2:
+                return parts
+            self._name_writers_together(parts, log, lambda: executions(log))
+            groups = _continuations(_oldest_first(parts))
+            is_split |= len(parts) - len(groups) < files - 1
+            with limited():
+                return self._join_continuations(groups, list(map(name_of, rotations)))
+
+        held_logs: list[Log] = []
         for rotations in logs:
             if self.reading.among_others and all(map(_is_empty_file, rotations)):
                 empty += map(name_of, rotations)
                 continue
-            # Rotation can leave an empty file.
-            log = [source for source in rotations if len(rotations) > 1 and not _is_empty_file(source)] or rotations
-            file = name_of(log[0])
-            names = map(name_of, log) if len(log) > 1 else [shared.get(file, file)]
-            parts = [Part(name, trace) for name, source in zip(names, log, strict=True) for trace in read(source)]
-            if (files := len({part.file for part in parts})) > 1:
-                groups = _continuations(_oldest_first(parts))
-                is_split |= len(parts) - len(groups) < files - 1
-                with limited():
-                    parts = self._join_continuations(groups, list(map(name_of, rotations)))
-                del groups
+            file = name_of(_without_empty_files(rotations)[0])
+            if parts := runs_in(rotations):
+                held_logs.append(rotations)
             if self._merge is None and not apart and len(parts) > 1:
                 apart = f"{file} holds {len(parts):,} executions"
             if compares_nodes and not apart and parts:
@@ -124,26 +143,53 @@ class Runs:
             del parts
             if apart or self._merge is False:
                 yield from self._each(held)
+        quiet: list[QuietSource] = []
         if empty and held and all(part.trace.node_logs or part.trace.quiet_sources for part in held):
-            quiet = (*held[0].trace.quiet_sources, *(QuietSource(file, "") for file in empty))
-            held[0] = Part(held[0].file, replace(held[0].trace, quiet_sources=quiet))
+            quiet = [QuietSource(file, "") for file in empty]
             is_split = len(held) > 1
         else:
             for file in empty:
                 read(file)  # Only a service may be silent, so this reports an error.
+        is_one_run = False
+        unclear = None
         if len(held) > 1:
             with limited():
                 unclear = _name_clock_entries(held)
                 has_one_node_each = all(len(nodes_in(part.trace.events)) <= 1 for part in held)
                 is_one_run = not compares_nodes or has_one_node_each or is_one_stack(held) or _are_linked(held)
-                if is_one_run and unclear is not None:
+        if is_one_run and self._name_writers_together(held, sources, lambda: chain(*map(runs_in, held_logs))):
+            unclear = _name_clock_entries(held)
+        if quiet:
+            held[0] = Part(held[0].file, replace(held[0].trace, quiet_sources=(*held[0].trace.quiet_sources, *quiet)))
+        if is_one_run:
+            with limited():
+                if unclear is not None:
                     self._refuse(unclear)
-                runs = self._joined(held, _ONE_RUN) if is_one_run and unclear is None else []
-            if is_one_run:
-                yield from runs
-                return
+                runs = self._joined(held, _ONE_RUN) if unclear is None else []
+            yield from runs
+            return
         self.apart = (apart or _NO_LINK) if self.reading.among_others and is_split and not self._merge else ""
         yield from self._each(held)
+
+    def _name_writers_together(
+        self, parts: list[Part], sources: Iterable[str | Trace], read_again: Callable[[], Iterable[Part]]
+    ) -> bool:
+        """Replace the parts of one run if their files have confused writers, such as the `db-0` of two namespaces.
+
+        Returns:
+            Whether they were read again. Whatever stays confused becomes a doubt when they are joined.
+        """
+        traces = [part.trace for part in parts]
+        files = (source for source in sources if isinstance(source, str))
+        if not (any(misnamed_writers(traces)) and all(map(can_read_again, files))):
+            return False
+        alone = self.reading
+        self.reading = replace(alone, known_writers=alone.known_writers | writers_in(traces))
+        try:
+            parts[:] = list(read_again()) or parts
+        finally:
+            self.reading = alone  # The files of other runs keep their short names.
+        return True
 
     def _join_continuations(self, groups: list[list[Part]], log: Sequence[str]) -> list[Part]:
         """Join each group of a log's executions. If that ties files together, all count as those of the oldest file."""
@@ -271,6 +317,11 @@ def _files_of_executions(sources: Iterable[str | Trace]) -> dict[str, str]:
 def raised(error: TraceError) -> None:
     """Raise the error. This is the `refuse` callback of callers that stop at the first error."""
     raise error
+
+
+def _without_empty_files(rotations: Log) -> Log:
+    """Drop the empty files that rotation can leave, unless there are no others."""
+    return [source for source in rotations if len(rotations) > 1 and not _is_empty_file(source)] or rotations
 
 
 def _is_empty_file(source: str | Trace) -> bool:

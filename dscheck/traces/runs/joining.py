@@ -54,6 +54,7 @@ from dscheck.traces.reading.node_logs import joined_node_logs
 from dscheck.traces.reading.quiet_sources import with_quiet_sources_settled
 from dscheck.traces.reading.skipped_lines import SkippedLines
 from dscheck.traces.runs import Part
+from dscheck.traces.runs.namesakes import misnamed_writers
 from dscheck.traces.runs.node_order import resolve_restarts
 from dscheck.traces.runs.rotations import (
     boundary_problems,
@@ -113,7 +114,7 @@ def joined(
             notes += (f"{forwards.name} {problem}.",)
     traces = list(with_common_node_key(list(with_nodes_of_other_rotations(traces)))) if rotated else traces
     problems = chain(naming_problems(traces), carry_problems(traces)) if rotated else namesake_problems(traces)
-    for place, problem in problems:
+    for place, problem in chain(problems, misnamed_writers(traces)):
         doubts.doubt_at(place, problem, Cause.GROUPING)
     name = f"{files[0]} and {len(files) - 1} more" if len(files) > 1 else files[0]
     formats = tuple(dict.fromkeys(trace.format for trace in traces))

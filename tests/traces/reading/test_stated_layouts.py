@@ -194,3 +194,22 @@ def test_serial_dates_order_events_but_measure_nothing(verify):
     rows = ["ts,node,lock,hold", "45730.1,a,L,true", "45730.3,a,L,false", "45730.5,b,L,true", "45730.7,b,L,false"]
     assert verify(rows, "a.csv").outcome == "accepted"
     assert verify(rows, "a.csv", lease="5s").outcome == "unknown"
+
+
+def test_serial_dates_are_not_compared_with_a_logged_duration(verify):
+    rows = ["time,message,ttl", "45730.41668,job started,5s", "45730.51668,job finished,5s"]
+    assert verify(rows, "a.csv", IN_TIME.replace("30s", "a.ttl")).outcome == "unknown"
+    assert verify(rows, "a.csv", JOBS + "rule r: forall a in began, b in ended: a.ts < b.ts").outcome == "accepted"
+
+
+@pytest.mark.parametrize("day", ["2025-03-14", "14-Mar-25", '"March 14, 2025"'])
+def test_first_row_is_data_although_the_next_has_no_date(day, verify):
+    assert verify([f"a,{day},charged 1", "b,,charged 2", f"c,{day},charged 1"], "a.csv", ONCE).outcome == "rejected"
+
+
+@pytest.mark.parametrize(("part", "field"), [("level", "level"), ("text", "message")])
+@pytest.mark.parametrize(("value", "outcome"), [("info", "accepted"), ("error", "rejected")])
+def test_complete_mapping_keeps_the_stated_parts(part, field, value, outcome, verify):
+    lines = [{"who": "a", "state": "leader", "x": one} for one in ("info", value)]
+    rule = f'rule r: forall e in events: e.{field} != "error"'
+    assert verify(lines, rules=rule, mapping=f"node = who\nrole = state\n{part} = x").outcome == outcome

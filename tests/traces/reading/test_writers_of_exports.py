@@ -282,3 +282,108 @@ def test_export_is_parsed_once(form, verify, monkeypatch):
     monkeypatch.setattr(collectors, "documents", lambda source: readings.append(source) or documents(source))
     steps = [(1, {"pod": "a"}, LEADS), *[(2, {"pod": "a"}, "idle")] * 1100, (3, {"pod": "b"}, LEADS)]
     assert (verify(form(steps)).outcome, len(readings)) == ("rejected", 1)
+
+
+def pod(name, namespace="east"):
+    return {"kubernetes.pod_name": name, "kubernetes.namespace_name": namespace}
+
+
+def saved(folder, form, logs):
+    paths = [folder / name.replace("log", "csv" if form is table else "log") for name in logs]
+    for path, steps in zip(paths, logs.values(), strict=True):
+        path.write_text(form(steps) + "\n", "utf-8")
+    return paths
+
+
+def election(second, namespace):
+    return [(second, pod("db-1", namespace), "role=follower term=2"), (second + 1, pod("db-0", namespace), LEADS)]
+
+
+@pytest.mark.parametrize("form", [loki, fluent_bit, dotted_log, nested_log, table])
+@pytest.mark.parametrize("names", [("a.log", "b.log"), ("a.log.1", "a.log")])
+@pytest.mark.parametrize(("namespace", "outcome"), [("east", "accepted"), ("west", "rejected")])
+def test_namesakes_in_two_files_are_two_nodes(form, names, namespace, outcome, tmp_path):
+    first = [(0, pod("db-1", "north"), "ran job 2 role=follower term=1"), *election(1, "east")]
+    second = [(3, pod("db-1", "north"), "ran job 2 role=follower term=1"), *election(4, namespace)[1:]]
+    paths = saved(tmp_path, form, dict(zip(names, (first, second), strict=True)))
+    (rules := tmp_path / "rules").write_text(OWNER, "utf-8")
+    assert dscheck.verify(paths, rules=rules, merge=True, format="csv" if form is table else None).outcome == outcome
+    if form is not table:
+        assert dscheck.verify(paths, merge=True).outcome == outcome
+
+
+def test_namesakes_that_are_not_read_together_are_a_doubt(tmp_path):
+    paths = saved(tmp_path, nested_log, {"a.log": election(1, "east"), "b.log": election(3, "west")})
+    assert dscheck.verify(paths).outcome == "unknown"
+    assert dscheck.verify(paths, merge=False).outcome == "accepted"
+    assert dscheck.verify([dscheck.read_trace(path) for path in paths], merge=True).outcome == "unknown"
+    assert dscheck.verify(dscheck.read_traces(paths, merge=True)).outcome == "rejected"
+    report = dscheck.verify([*paths, tmp_path / "absent.log"], merge=True)
+    assert (len(report.errors), report.traces[0].outcome) == (1, "rejected")
+
+
+def test_pods_of_one_machine_in_their_own_files_are_two_nodes(tmp_path):
+    paths = saved(tmp_path, dotted_log, {f"{name}.log": [(1, {"pod": name, "node_name": "h"}, LEADS)] for name in "ab"})
+    (rules := tmp_path / "rules").write_text(OWNER, "utf-8")
+    assert dscheck.verify(paths, merge=True).outcome == "rejected"
+    assert dscheck.verify(paths, rules=rules).outcome == "rejected"
+
+
+def test_containers_without_a_namesake_keep_their_names(tmp_path):
+    lines = [(1, "a", "kind=send msg=m1 peer=b"), (2, "b", "kind=recv msg=m1 peer=a")]
+    steps = [(at, {"container.name": name, "host.name": "h"}, text) for at, name, text in lines]
+    assert dscheck.verify(saved(tmp_path, nested_log, {"one.log": steps, "two.log": steps})).outcome == "accepted"
+
+
+@pytest.mark.parametrize(
+    ("form", "key", "label", "values", "outcome"),
+    [
+        (nested_log, "kubernetes.pod_name", "cluster", "xy", "accepted"),
+        (dotted_log, "node_name", "pod", "xy", "accepted"),
+        (elasticsearch, "host.name", "instance_id", "xy", "accepted"),
+        (elasticsearch, "host.name", "namespace", "xy", "accepted"),
+        (elasticsearch, "host.name", "filename", ("vote.py", "beat.py"), "accepted"),
+        (fluent_bit, "host.name", "filename", ("/log/x.log", "/log/y.log"), "rejected"),
+        (fluent_bit, "env", "instance_id", "xy", "rejected"),
+    ],
+)
+def test_subject_of_a_line_is_no_writer(form, key, label, values, outcome, verify):
+    steps = [(1, {key: "b"}, "INFO role=follower term=2")]
+    steps += [(2, {key: "a", label: value}, f"INFO {LEADS}") for value in values]
+    assert verify(form(steps)).outcome == outcome
+
+
+@pytest.mark.parametrize(("label", "outcome"), [("namespace", "accepted"), ("cluster", "rejected")])
+def test_bare_label_counts_only_without_that_of_the_collector(label, outcome, verify):
+    steps = [(at, own | {label: value}, text) for value in "xy" for at, own, text in election(1, "east")]
+    assert verify(nested_log(steps)).outcome == outcome
+
+
+@pytest.mark.parametrize(("is_parsed", "outcome"), [(True, "accepted"), (False, "rejected")])
+def test_cluster_beside_a_line_of_json(is_parsed, outcome, verify):
+    steps = [
+        (at, own | {"cluster": name}, json.dumps({"msg": text} | ({"cluster": name} if is_parsed else {})))
+        for name in "xy"
+        for at, own, text in election(1, "east")
+    ]
+    assert verify(fluent_bit(steps)).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("tie", "last", "outcome"),
+    [
+        (("candidate term=2", "leader term=2"), "leader term=3", "accepted"),
+        (("candidate term=2", "leader term=2"), "leader term=2", "rejected"),
+        (("candidate term=1", "leader term=2"), "leader term=3", "unknown"),
+        (("leader", "follower"), "leader", "unknown"),
+    ],
+)
+def test_roles_of_one_term_need_no_order(tie, last, outcome, verify):
+    steps = [(0, "b", "up"), (1, "a", "up"), *((2, "a", f"role={role}") for role in tie), (3, "b", f"role={last}")]
+    assert verify(hits(steps, is_descending=True, has_offsets=False)).outcome == outcome
+
+
+def test_nodes_within_one_pod_keep_their_names(verify):
+    lines = [(1, "a", "kind=send msg=m1 peer=b"), (2, "b", "kind=recv msg=m1 peer=a")]
+    steps = [(at, {"pod": "test", "node_name": name}, text) for at, name, text in lines]
+    assert verify(dotted_log(steps)).outcome == "accepted"

@@ -17,7 +17,7 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Ca
 from dscheck.traces.formats.exports.documents import FLUENT_FILE, PRETTY_PRINTED, documents
 from dscheck.traces.formats.exports.record_order import oldest_first
 from dscheck.traces.formats.exports.records import Record, RecordParser
-from dscheck.traces.formats.origins import joined, writer_names
+from dscheck.traces.formats.origins import ScopedName, joined, writer_names
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
@@ -86,6 +86,7 @@ def lines(
     keeps_wrappers: bool = False,
     mapped: Collection[str] = (),
     omitted: Container[str] = (),
+    others: Iterable[ScopedName] = (),
 ) -> Iterator[LoggedLine]:
     """Yield the payloads, oldest first.
 
@@ -93,11 +94,11 @@ def lines(
         keeps_wrappers: each envelope has all labels under `WRAPPER`.
         mapped: the labels that it has under `MAPPED_LABELS`.
         omitted: the writers whose records are passed over.
+        others: the writers in the other files of the run.
     """
+    keeps_labels = keeps_wrappers or bool(mapped)
     with SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY) as spool:
-        export = (
-            source if isinstance(source, Export) else Export(source, spool, keeps_labels=keeps_wrappers or bool(mapped))
-        )
+        export = source if isinstance(source, Export) else Export(source, spool, others, keeps_labels=keeps_labels)
         export.report_to(skipped)
         for record in export.records():
             if export.names[record.stream] in omitted:
@@ -115,12 +116,13 @@ class Export(Source):
 
     Args:
         spool: an empty temporary file, for the records that need no sorting.
+        others: the writers in the other files of the run.
 
     Attributes:
         names: the writer of each stream, or an empty string.
     """
 
-    def __init__(self, source: Source, spool: IO[bytes], *, keeps_labels: bool) -> None:
+    def __init__(self, source: Source, spool: IO[bytes], others: Iterable[ScopedName], *, keeps_labels: bool) -> None:
         super().__init__(source.name, ())
         self._parser = RecordParser(source.name)
         self._spool = spool
@@ -129,8 +131,8 @@ class Export(Source):
         with gc_paused():
             stored = self._parse(source, keeps_labels=keeps_labels)
         origins = [stream.origin for stream in self._parser.streams]
-        names = writer_names({origins[at] for at in self._used_streams})
-        self.names = [names.get(origin, "") for origin in origins]
+        self._given = writer_names({origins[at] for at in self._used_streams}, others)
+        self.names = [self._given.get(origin.scoped_name, "") for origin in origins]
         self._stored, self._unordered = oldest_first(stored, origins)
         self._processes = [origin.process for origin in origins]
         self._separate_processes()
@@ -183,6 +185,7 @@ class Export(Source):
             text = f"Locations in {self.name} count its records, since several share a line."
             skipped.assume(Assumption(AssumptionKind.READING, text, EVERY_SUBJECT))
         skipped.unordered += self._unordered
+        skipped.writer_names.append(self._given)
 
     def records(self) -> Iterator[Record]:
         """Yield the records, oldest first, with split lines joined."""

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
+from dscheck.traces.formats.origins import AROUND_WRITER
 from dscheck.traces.formats.service_logs.log_lines import LEVEL, LogRecord, leading_time
 from dscheck.traces.formats.writer_labels import Label, label_of, normalized
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -104,6 +105,24 @@ def shipped_payload(document: Mapping[str, Any]) -> Any:
 @lru_cache(maxsize=1024)
 def _further_keys(keys: tuple[str, ...]) -> list[str]:
     return [key for key in keys if key.partition(".")[0] not in _METADATA or key in LEVEL_KEYS]
+
+
+def added_scope(document: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the `cluster` or `namespace` that a shipper has added to a line of JSON, rather than parsed from it."""
+    line = str(document.get("log", "")) if "kubernetes" in document else ""
+    if not line.startswith('{"') and "log_processed" not in document:
+        return {}
+    return {key: value for key, value in document.items() if label_of(key) in AROUND_WRITER and f'"{key}"' not in line}
+
+
+def may_be_parsed(key: str, labels: Mapping[str, str]) -> bool:
+    """Return whether a label of a shipper's record may be data from the line, like the `filename` of Python's logs."""
+    if key == "filename":
+        return "/" not in labels[key] and "\\" not in labels[key]
+    if key in ("namespace", "instance_id"):  # Temporal and OpenStack log these for each request.
+        present = set(map(label_of, labels))
+        return Label.MACHINE in present and Label.POD not in present
+    return label_of(key) in (Label.NODE, Label.SERVICE, Label.PROCESS)
 
 
 @lru_cache(maxsize=1024)

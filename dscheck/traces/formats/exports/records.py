@@ -7,8 +7,10 @@ from typing import Any, NamedTuple
 from dscheck.traces.events.event import Place
 from dscheck.traces.formats.exports.documents import Lines
 from dscheck.traces.formats.exports.payloads import (
+    added_scope,
     holds_event,
     is_whole_line,
+    may_be_parsed,
     may_name_writer,
     shipped_payload,
     source_keys,
@@ -24,8 +26,6 @@ _FLUENT_DATE = lazy_pattern(r"\d{10}\.\d++|[\d-]{10}T[\d:]{8}\.\d{6}Z")  # the f
 _LOKI_KEYS = frozenset({"line", "timestamp", "labels", "fields", "date", "structuredMetadata", "parsed"})
 _TIME_KEYS = ("time", "@timestamp", "timestamp", "ts", "date")
 _NUMBERS_PER_LEVEL = 4  # in OTLP
-# In a shipper's record, these may be data that it has parsed from the line.
-_NOT_OF_SHIPPER = (Label.NODE, Label.SERVICE, Label.PROCESS)
 _ENCODER = json.JSONEncoder(ensure_ascii=False)
 
 
@@ -145,12 +145,13 @@ class RecordParser:
         self._last_line = max(line, self._last_line + 1)
         return self._last_line
 
-    def _stream(self, labels: Mapping[str, Any], unnamed: tuple[Label, ...] = ()) -> int:
-        """Return the number of the stream with some labels. The `unnamed` ones do not decide its origin."""
+    def _stream(self, labels: Mapping[str, Any], *, is_shipped: bool = False) -> int:
+        """Return the number of the stream with some labels. Of a shipper's, not all decide its origin."""
         number = self._stream_numbers.setdefault(repr(labels), len(self.streams))
         if number == len(self.streams):
             flat = {key: str(value) for key, value in flattened(labels) if isinstance(value, str | int)}
-            origin = origin_of(tuple(pair for pair in flat.items() if label_of(pair[0]) not in (None, *unnamed)))
+            naming = (key for key in filter(label_of, flat) if not (is_shipped and may_be_parsed(key, flat)))
+            origin = origin_of(tuple((key, flat[key]) for key in naming))
             of_writer = (
                 (key, value)
                 for key, value in flat.items()
@@ -213,14 +214,14 @@ class RecordParser:
         payload = shipped_payload(document)
         is_line = isinstance(payload, str)
         keys = source_keys(tuple(document), wraps_text=is_line and not payload.startswith("{"))
-        labels = dict(outer_labels) | {key: document[key] for key in keys}
+        labels = dict(outer_labels) | {key: document[key] for key in keys} | added_scope(document)
         if path := _object(_object(document, "log"), "file").get("path"):
             labels["log.file.path"] = path
         return Record(
             line,
             payload,
             next((document[key] for key in _TIME_KEYS if key in document), None),
-            self._stream(labels, _NOT_OF_SHIPPER),
+            self._stream(labels, is_shipped=True),
             document,
             writer_fields(document) if is_line else None,
             is_stored=False,

@@ -101,7 +101,12 @@ def exported_lines(name: str, options: ReadOptions, *, keeps_wrappers: bool = Fa
     mapped = sorted(mapping.read_keys) if mapping.detect is None else []
     arguments: dict[str, dict[str, Any]] = {
         "cloudwatch": {"defaults": options.times},
-        "export": {"keeps_wrappers": keeps_wrappers, "mapped": mapped, "omitted": options.omitted_writers},
+        "export": {
+            "keeps_wrappers": keeps_wrappers,
+            "mapped": mapped,
+            "omitted": options.omitted_writers,
+            "others": options.known_writers,
+        },
     }
     return partial(_imported(f"{_BY_NAME[name].module}.lines"), **arguments.get(name, {}))
 

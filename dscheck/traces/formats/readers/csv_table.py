@@ -24,6 +24,7 @@ from dscheck.traces.formats.serial_dates import with_serial_date_doubt
 from dscheck.traces.formats.service_logs.log_lines import TextRecord
 from dscheck.traces.formats.sources import MAX_LINE_BYTES, Source
 from dscheck.traces.formats.time_bases import UNIT_OF_TIME
+from dscheck.traces.formats.time_layouts import MONTH_NAMES
 from dscheck.traces.formats.timestamps import TIME_UNITS, UTC, TimeDefaults, parse_time, unix_unit
 from dscheck.traces.input_files import uncompressed_name
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -42,6 +43,8 @@ _UNIT = lazy_pattern(r"\s*(\([^()]*\)|\[[^\[\]]*\])\Z")  # Start (ms)
 _TIME_UNIT = lazy_pattern(r"[(\[](?:in )?([nuµμm]?|nano|micro|milli)(?:s|secs?|seconds?)[)\]]\Z", re.IGNORECASE)
 _LONG_UNIT = lazy_pattern(r"[(\[](?:in )?(?:(min)(?:ute)?s?|(h)(?:(?:ou)?rs?)?|(d)(?:ays?)?)[)\]]\Z", re.IGNORECASE)
 _DAY = lazy_pattern(r"\d{1,4}([-/.])\d\d?\1\d{2,4}(?![\d.])|[345]\d{4}[.,]\d++\Z")  # or the serial number of one
+_MONTH = rf"(?i:{'|'.join(MONTH_NAMES)})[a-z]*"
+_NAMED_DAY = lazy_pattern(rf"(?:\d\d?[ -]{_MONTH}|{_MONTH} \d\d?),?[ -]\d\d")  # 14-Mar-25 or March 14, 2025
 _PREFIXES = {"nano": "n", "micro": "u", "µ": "u", "μ": "u", "milli": "m"}  # with the micro sign, and the Greek letter
 _PARTS = ("vars", "vars_before", "args", "vc", "vv", "other")
 _TIMES = ("ts", "call", "return")
@@ -113,11 +116,11 @@ def table_in(lines: Sequence[str]) -> Table:
 
 
 def unless_headerless(table: Table, lines: Sequence[str]) -> Table:
-    """Take the header row for data if it has a date where the next row has one. The columns are then `column1`, …"""
+    """Take the header row for data if it has a date where a later row has one. The columns are then `column1`, …"""
     dated = {at for at, cell in enumerate(table.names) if _is_date(cell)}
     below = (_at(lines, at, table.separator) for at in range(table.above, len(lines)) if lines[at].strip())
-    if dated and (row := next(filter(None, below), None)):
-        dated &= {at for at, cell in enumerate(row.names) if _is_date(cell)}
+    if dated and (rows := list(islice(filter(None, below), _MAX_TITLE_LINES))):
+        dated &= {at for row in rows for at, cell in enumerate(row.names) if _is_date(cell)}
     if not dated:
         return table
     names = tuple(f"column{number}" for number in range(1, len(table.names) + 1))
@@ -125,7 +128,7 @@ def unless_headerless(table: Table, lines: Sequence[str]) -> Table:
 
 
 def _is_date(cell: str) -> bool:
-    return any(map(str.isdecimal, cell)) and bool(_DAY.match(cell) or parse_time(cell))
+    return any(map(str.isdecimal, cell)) and bool(_DAY.match(cell) or _NAMED_DAY.match(cell) or parse_time(cell))
 
 
 def _table_of(head: str) -> Table:

@@ -88,6 +88,7 @@ from dscheck.traces.reading.quiet_sources import (
 )
 from dscheck.traces.reading.signals import may_change_lock, resembles_event
 from dscheck.traces.reading.skipped_lines import OUTCOME, Outcome, SkippedLines
+from dscheck.traces.reading.stated_layout import add_stated_parts
 from dscheck.traces.reading.summary import ReadingSummary, source_name
 from dscheck.traces.services import service_of
 
@@ -364,6 +365,8 @@ class MappedReader:
             self._guards.check_readings(entry, plan, fields)
             if outcome and is_checked_event(native, has_spec=self.skipped.has_spec, is_mapped=bool(mapping.rules)):
                 outcome.events.append(native)
+            if mapping.parts and not mapping.is_partial:
+                add_stated_parts(native, logged, mapping)
             if len(self._sample_lines) < SAMPLE_LINES and mapping.detect is None:
                 time = native.get("ts", native.get("timestamp"))
                 stream = getattr(logged, "stream", ())
@@ -532,7 +535,9 @@ class MappedReader:
             self.skipped.assume(
                 Assumption(AssumptionKind.READING, f"The node is taken from {source_name(key)}.", EVERY_SUBJECT)
             )
-        distinct = DistinctNames(key, sample, among_others=has_several_logs(self._options.files))
+        among_others = has_several_logs(self._options.files)
+        distinct = DistinctNames(key, sample, self._options.known_writers, among_others=among_others)
+        self.skipped.writer_names.append(distinct.given)
         keeps_streams = self._options.keeps_streams and normalized(key) not in NODE_KEYS
         hosts = [name for name in sample[0] if table_key(name) in HOST_KEYS]
         identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS, *hosts)} if key == FILE else {}

@@ -43,7 +43,7 @@ def read_stack(source: Source, options: ReadOptions, read: _Read, *, is_export: 
         is_export: the labels of a collector name the containers, and not the prefixes of the lines.
     """
     with SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY) as spool:
-        stack = _ExportedStack(source, spool) if is_export else _PrefixedStack(source, spool)
+        stack = _ExportedStack(source, spool, options) if is_export else _PrefixedStack(source, spool)
         systems = stack.systems()
         if not systems:
             return read(stack.whole(), options)
@@ -166,8 +166,11 @@ class _PrefixedStack(_Stack):
 class _ExportedStack(_Stack):
     """The export of a collector. One line may hold the records of several containers, so its reader selects them."""
 
+    def __init__(self, source: Source, spool: IO[bytes], options: ReadOptions) -> None:
+        self._export = Export(source, spool, options.known_writers, keeps_labels=False)
+        super().__init__(source, spool)
+
     def _collect_heads(self) -> dict[str, str]:
-        self._export = Export(self._source, self._spool, keeps_labels=False)
         return self._export.heads_of_writers(_HEAD_BYTES)
 
     def whole(self) -> Source:

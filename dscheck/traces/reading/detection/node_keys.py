@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.formats.origins import Namesakes, Scope, scope_of
+from dscheck.traces.formats.origins import AROUND_WRITER, Namesakes, Scope, ScopedName, scope_of
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER
 from dscheck.traces.formats.writer_labels import Label, keys_of, label_of, labels_in, normalized, table_key
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -93,8 +93,11 @@ def _pod_on_machine(events: Records, spelling: Mapping[str, str]) -> str | None:
     """Return the key of a pod beside `node_name`. Unless a collector has added it, it must tell the events apart."""
     if MACHINE not in spelling:
         return None
-    pods = (spelling[name] for name in POD_KEYS if name in spelling)
-    return next((key for key in pods if has_pod_labels(spelling) or _tells_apart(events, key)), None)
+    for key in (spelling[name] for name in POD_KEYS if name in spelling):
+        pods = {(str(event.get(key)), scope_of(labels_in(event))) for event in events}
+        if has_pod_labels(spelling) or (len(pods) > 1 and _names(events, key)):
+            return key
+    return None
 
 
 def _tells_apart(events: Records, key: str) -> bool:
@@ -106,6 +109,8 @@ def _tells_apart(events: Records, key: str) -> bool:
 def _scope(record: Mapping[str, Any], key: str) -> Scope:
     """Return what tells apart the writers that have one name under a key."""
     label = label_of(key)
+    if normalized(key) == MACHINE:  # Another file may hold another pod of this machine.
+        return tuple(pair for pair in labels_in(record).items() if pair[0] is Label.POD)
     if label is Label.CONTAINER:
         return scope_of(labels_in(record), Label.INSTANCE, Label.MACHINE)
     if label not in (Label.POD, Label.REPLICA):
@@ -120,32 +125,51 @@ class DistinctNames:
 
     Args:
         first: the records that are known in advance.
-        among_others: another file may have a container of the same name, on another machine.
+        others: the writers in the other files of the run.
+        among_others: another file may be that of an agent on another machine, which logs about the same pods.
 
     Attributes:
         is_needed: the records have labels that could tell two apart.
+        given: the names so far.
     """
 
-    def __init__(self, key: str, first: Records, *, among_others: bool) -> None:
+    def __init__(self, key: str, first: Records, others: Collection[ScopedName], *, among_others: bool) -> None:
         self._key = key
-        self._labels = (key, *filter(label_of, dict.fromkeys(name for record in first for name in record)))
+        named = [record for record in first if key in record]
+        labels = filter(label_of, dict.fromkeys(name for record in named for name in record))
+        self._labels = (key, *(label for label in labels if not _is_subject(label, key, named)))
         self._known: dict[tuple[str, ...], str] = {}  # by the values of those labels
-        distinct = {self._values(record): record for record in first if key in record}
-        writers = [(str(record[key]), _scope(record, key)) for record in distinct.values()]
+        distinct = {self._values(record): record for record in named}
+        writers = list(map(self._writer, distinct.values()))
         self.is_needed = any(scope for _, scope in writers)
         if among_others:
-            writers += [(name, ((Label.MACHINE, ""), (Label.NODE, ""))) for name, _ in writers]
-        self._namesakes = Namesakes(writers)
+            writers += [(name, ((Label.NODE, ""),)) for name, _ in writers]
+        self._namesakes = Namesakes([*writers, *others])
+        self.given = self._namesakes.given
 
     def of(self, record: Mapping[str, Any]) -> str:
         """Return the node of a record that has the key."""
         values = self._values(record)
         if values not in self._known:
-            self._known[values] = self._namesakes.distinct(str(record[self._key]), _scope(record, self._key))
+            self._known[values] = self._namesakes.distinct(*self._writer(record))
         return self._known[values]
+
+    def _writer(self, record: Mapping[str, Any]) -> ScopedName:
+        return str(record[self._key]), _scope({key: record[key] for key in self._labels if key in record}, self._key)
 
     def _values(self, record: Mapping[str, Any]) -> tuple[str, ...]:
         return tuple(map(str, map(record.get, self._labels)))
+
+
+def _is_subject(label: str, key: str, records: Records) -> bool:
+    """Return whether a label says what a line is about, such as the `cluster` that an operator reconciles.
+
+    A collector would have added it to every record that has the key of the node.
+    """
+    is_bare = "." not in label and not label.startswith("@")
+    is_collected = "." in key or key.startswith("@")
+    may_be_subject = normalized(key) == MACHINE or (is_collected and is_bare and label_of(label) in AROUND_WRITER)
+    return may_be_subject and not all(label in record for record in records)
 
 
 def node_candidates(events: Records) -> list[str]:

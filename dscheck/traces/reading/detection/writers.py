@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from dscheck.traces.events.history import OPERATION_KINDS
-from dscheck.traces.formats.origins import AROUND_WRITER
+from dscheck.traces.formats.origins import AROUND_WRITER, ScopedName
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, FILE, HOST, LOGGER, TEXT
 from dscheck.traces.formats.writer_labels import Label, keys_of, label_of, normalized, table_key
 from dscheck.traces.lazy_pattern import lazy_pattern
@@ -40,10 +40,11 @@ _MAX_LOGGERS = 100  # More names than this are those of requests or jobs.
 
 
 class Nodes(NamedTuple):
-    """The node of each writer, and the key that it comes from."""
+    """The node of each writer, the key that it comes from, and the names that labels have given."""
 
     names: list[str]
     keys: list[str]
+    given: dict[ScopedName, str]
 
 
 def writer_keys(keys: Collection[str]) -> tuple[str, ...]:
@@ -72,6 +73,7 @@ def nodes_of(
     writers: Sequence[Writer],
     of_events: Iterable[int],
     file_node: str,
+    others: Collection[ScopedName],
     *,
     among_others: bool,
     reads_first_word: bool,
@@ -82,6 +84,7 @@ def nodes_of(
 
     Args:
         of_events: the indices of the writers that the choice rests on.
+        others: the writers in the other files of the run.
         among_others: another log belongs to the run, so that the file is likely to be one node.
         reads_first_word: the first word of a message is data.
         separates_threads: threads may be nodes, since the built-in checks find conflicts only between nodes.
@@ -93,22 +96,26 @@ def nodes_of(
     host = _varying_host(deciding)
     if host == FILE and any(HOST in record for record in deciding) and has_several_hosts():
         host = HOST
+    distinct = DistinctNames(key, deciding, others, among_others=among_others)
+
+    def name_in(record: Mapping[str, str], own: str) -> str:
+        return distinct.of(record) if own == key and distinct.is_needed else record.get(own, file_node)
+
     # A file or a container that names only one node is that node throughout.
     named: dict[tuple[str | None, ...], dict[str, str]] = {}
     for record in deciding:
         if own := _own_name(record, key):
-            named.setdefault((record.get(CONTAINER), record.get(host)), {})[record[own]] = own
-    nodes = Nodes([], [])
-    distinct = DistinctNames(key, deciding, among_others=among_others)
+            named.setdefault((record.get(CONTAINER), record.get(host)), {})[name_in(record, own)] = own
+    nodes = Nodes([], [], distinct.given)
     for record in records:
         of_source = named.get((record.get(CONTAINER), record.get(host)), {})
         if own := _own_name(record, key):
-            name = record[own]
+            name = name_in(record, own)
         elif len(of_source) == 1 and key not in LOGGER_KEYS:
             ((name, own),) = of_source.items()
         else:
             own = next((one for one in (CONTAINER, key, host) if one in record), FILE)
-            name = distinct.of(record) if own == key != FILE else record.get(own, file_node)
+            name = name_in(record, own)
         nodes.names.append(name)
         nodes.keys.append(own)
     return nodes

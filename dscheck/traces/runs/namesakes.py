@@ -1,0 +1,34 @@
+"""Compares the names that the files of a run have given to their writers. Each file knew only its own."""
+
+from collections.abc import Iterator, Sequence
+
+from dscheck.traces.events.event import Place, Trace
+from dscheck.traces.formats.origins import WRITER, Namesakes, ScopedName
+
+
+def writers_in(traces: Sequence[Trace]) -> frozenset[ScopedName]:
+    """Return the writers that labels name in some traces."""
+    return frozenset(writer for writer, _, _ in _namings(traces))
+
+
+def misnamed_writers(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
+    """Yield the location and the problem wherever two writers have one name, or one writer has two."""
+    together = Namesakes(writers_in(traces))
+    by_given: dict[str, tuple[str, Place]] = {}
+    by_proper: dict[str, tuple[str, Place]] = {}
+    for writer, given, place in _namings(traces):
+        proper = together.distinct(*writer)
+        other, where = by_given.setdefault(given, (proper, place))
+        if other != proper:
+            yield place, f"was read apart from {where}, so {proper} and {other} are both named {given}"
+        other, where = by_proper.setdefault(proper, (given, place))
+        if other != given:
+            yield place, f"was read apart from {where}, so one writer is named both {given} and {other}"
+
+
+def _namings(traces: Sequence[Trace]) -> Iterator[tuple[ScopedName, str, Place]]:
+    for trace in traces:
+        for (noun, naming), (given, place) in trace.spellings.items():
+            if noun == WRITER:
+                yield naming[0], given, place
+        yield from _namings(trace.companions)
