@@ -5,6 +5,7 @@ import json
 import pytest
 
 import dscheck
+from dscheck.traces.conformance.timed import strategy
 from dscheck.traces.runner import program_logs
 from tests.support.fixtures.native import ROOT
 from tests.support.generators.lease_logs import log_line, write_lease_logs
@@ -282,6 +283,14 @@ def test_many_orders_of_hidden_deliveries(beats, suspicion, expected, tmp_path):
     assert verdict(of_log(tmp_path, HEARTBEATS, ", ".join(lines), HEARTBEAT_EVENTS)) == expected
 
 
+@pytest.mark.parametrize(("first", "second"), [(1, 2), (2, 1)])
+def test_convex_hull_keeps_every_order_of_hidden_steps(first, second, tmp_path, monkeypatch):
+    monkeypatch.setattr(strategy, "_STALL_STATES", -100)
+    lines = f"0 leader begins, 500 leader beats, 2500 node{first} suspects, 3400 node{second} suspects"
+    constants = {"N": 2, "timers.suspect": "2s", "network.delay": "0..1s", "faults.pause": 0}
+    assert verdict(of_log(tmp_path, HEARTBEATS, lines, HEARTBEAT_EVENTS, constants=constants)) == "accepted"
+
+
 def of_trace(folder, spec, events, unit="ms", **options):
     (folder / "spec.dsc").write_text(spec)
     header = {"format": "dscheck-trace/1", "clock": {"unit": unit}}
@@ -301,6 +310,7 @@ def delivery(time, msg):
     return {"node": "B", "ts": time, "kind": "recv", "msg": msg}
 
 
+TWO_STEPS = [send(0, "a", step=1), send(900, "b", step=2)]
 OUTAGE = [send(0, "a"), step(10, "cut", "network"), step(9000, "heal", "network")]
 LINKS = "    cut up to 1\n    heal\n"
 
@@ -319,6 +329,8 @@ LINKS = "    cut up to 1\n    heal\n"
         ("", [send(0, "a"), send(900, "b"), delivery(1950, "b"), delivery(2800, "a")], {}, "rejected"),
         ("", [step(0, "ping", step=1), send(1000, "a", step=1)], {}, "accepted"),
         ("", [step(0, "ping", step=1), send(3000, "a", step=1)], {}, "rejected"),
+        ("", [*TWO_STEPS, delivery(1950, "a"), delivery(2800, "b")], {}, "accepted"),
+        ("", [*TWO_STEPS, delivery(1950, "b"), delivery(2800, "a")], {}, "rejected"),
         (LINKS, [*OUTAGE, delivery(10_500, "a")], {}, "accepted"),
         (LINKS, [*OUTAGE, delivery(9000, "a")], {}, "rejected"),
     ],
