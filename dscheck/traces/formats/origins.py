@@ -3,17 +3,31 @@
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from functools import lru_cache
+from itertools import pairwise
 from typing import NamedTuple
 
 from dscheck.traces.formats.file_names import node_of_file
 from dscheck.traces.formats.writer_labels import KUBERNETES_NODES, Label, labels_in, table_key
 
 Scope = tuple[tuple[Label, str], ...]  # the labels that tell a writer from another of its name
-ScopedName = tuple[str, Scope]
+Instant = tuple[int, int]  # the nanoseconds of a record, and its position in its export
 
 WRITER = "writer"  # in `Trace.spellings`: a `ScopedName` with the name that it was given
 AROUND_WRITER = (Label.CLUSTER, Label.NAMESPACE)
 _BEFORE_NAME = (*AROUND_WRITER, Label.MACHINE, Label.SERVICE)
+
+
+class ScopedName(NamedTuple):
+    """A writer, with all that may tell it from another of its name.
+
+    Attributes:
+        lifetime: the first and the last record of its process in one file, if it has a process id.
+    """
+
+    name: str
+    scope: Scope
+    process: str = ""
+    lifetime: tuple[Instant, ...] = ()
 
 
 class Origin(NamedTuple):
@@ -31,10 +45,9 @@ class Origin(NamedTuple):
     process: str = ""
     is_service: bool = False
 
-    @property
-    def scoped_name(self) -> ScopedName:
-        """The name, with a scope that includes the file."""
-        return self.name, (*self.scope, (Label.FILE, self.file))
+    def scoped_name(self, lifetime: tuple[Instant, ...]) -> ScopedName:
+        """Return the name, with a scope that includes the file."""
+        return ScopedName(self.name, (*self.scope, (Label.FILE, self.file)), self.process, lifetime)
 
 
 def scope_of(labels: Mapping[Label, str], *wanted: Label) -> Scope:
@@ -75,23 +88,37 @@ class Namesakes:
 
     def __init__(self, first: Collection[ScopedName]) -> None:
         self.given: dict[ScopedName, str] = {}
-        self._log_of = _logs_of(dict(scope).get(Label.FILE, "") for _, scope in first)
+        self._log_of = _logs_of(dict(writer.scope).get(Label.FILE, "") for writer in first)
         self._values: defaultdict[tuple[str, Label], set[str]] = defaultdict(set)
-        for name, scope in first:
-            for label, value in self._with_log(scope):
-                self._values[name, label].add(value)
+        for writer in first:
+            for label, value in self._with_log(writer.scope):
+                self._values[writer.name, label].add(value)
+        processes: defaultdict[str, dict[str, list[Instant]]] = defaultdict(dict)
+        for writer in first:
+            if writer.lifetime:
+                processes[self._by_labels(writer)].setdefault(writer.process, []).extend(writer.lifetime)
+        self._concurrent = {name for name, own in processes.items() if _overlap(own.values())}
 
-    def distinct(self, name: str, scope: Scope) -> str:
-        """Return the name of a writer."""
-        if (name, scope) not in self.given:
-            own = self._with_log(scope)
-            differing = {label: one for label, one in own if self._values.setdefault((name, label), {one}) != {one}}
-            before = [differing.pop(label, "") for label in _BEFORE_NAME]
-            self.given[name, scope] = joined(*before, name, *differing.values())
-        return self.given[name, scope]
+    def distinct(self, writer: ScopedName) -> str:
+        """Return the name of a writer. Processes that overlap are writers, and successive ones are restarts."""
+        if writer not in self.given:
+            name = self._by_labels(writer)
+            self.given[writer] = joined(name, writer.process) if name in self._concurrent else name
+        return self.given[writer]
+
+    def _by_labels(self, writer: ScopedName) -> str:
+        own = self._with_log(writer.scope)
+        differing = {label: one for label, one in own if self._values.setdefault((writer.name, label), {one}) != {one}}
+        before = [differing.pop(label, "") for label in _BEFORE_NAME]
+        return joined(*before, writer.name, *differing.values())
 
     def _with_log(self, scope: Scope) -> Scope:
         return tuple((label, self._log_of.get(one, "") if label is Label.FILE else one) for label, one in scope)
+
+
+def _overlap(lifetimes: Iterable[Collection[Instant]]) -> bool:
+    ranges = sorted((min(instants), max(instants)) for instants in lifetimes)
+    return any(start < end for (_, end), (start, _) in pairwise(ranges))
 
 
 def _logs_of(files: Iterable[str]) -> dict[str, str]:
@@ -100,7 +127,7 @@ def _logs_of(files: Iterable[str]) -> dict[str, str]:
     return {file: node_of_file(file, distinct) for file in distinct}
 
 
-def writer_names(origins: Collection[Origin], others: Iterable[ScopedName]) -> dict[ScopedName, str]:
+def writer_names(origins: Mapping[Origin, ScopedName], others: Iterable[ScopedName]) -> dict[ScopedName, str]:
     """Name the writers of one export. A single service gets no name, since its lines may tell its replicas apart.
 
     Args:
@@ -108,11 +135,12 @@ def writer_names(origins: Collection[Origin], others: Iterable[ScopedName]) -> d
     """
     log_of = _logs_of(origin.file for origin in origins)
     programs = {(one.name, dict(one.scope).get(Label.UNIT), log_of.get(one.file)) for one in origins}
-    if len(programs) == 1 and all(origin.is_service for origin in origins):
-        return {}
-    writers = sorted({origin.scoped_name for origin in origins})
+    writers = sorted(origins.values())
     namesakes = Namesakes([*writers, *others])
-    return {writer: name for writer in writers if (name := namesakes.distinct(*writer))}
+    names = {writer: name for writer in writers if (name := namesakes.distinct(writer))}
+    is_one_service = len(programs) == 1 and all(origin.is_service for origin in origins)
+    has_several_processes = len({name for writer, name in names.items() if writer.process}) > 1
+    return {} if is_one_service and not has_several_processes else names
 
 
 def joined(*parts: str) -> str:

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import chain, islice, tee
 
 from dscheck.traces.durations import NANOSECONDS
-from dscheck.traces.formats.origins import AROUND_WRITER, Namesakes, Origin, origin_of
+from dscheck.traces.formats.origins import AROUND_WRITER, Namesakes, Origin, ScopedName, origin_of
 from dscheck.traces.formats.readers import read_source
 from dscheck.traces.formats.readers.csv_table import Table, table_in, unless_headerless
 from dscheck.traces.formats.reading import ReadOptions
@@ -75,7 +75,7 @@ def _row_entries(
         columns = sorted(filter(None, table.names), key=lambda name: name.lower() not in _MESSAGE_COLUMNS)
         message = next((name for name in columns if name.lower() in _MESSAGE_COLUMNS), None)
         origins = (_origin(row, labels) for _, row, _ in first)
-        namesakes = Namesakes(options.known_writers | {(origin.name, origin.scope) for origin in origins})
+        namesakes = Namesakes(options.known_writers | {ScopedName(origin.name, origin.scope) for origin in origins})
         skipped.writer_names.append(namesakes.given)
         for line, row, text in chain(first, rows):
             entry = LogEntry(line, text, row)
@@ -84,7 +84,7 @@ def _row_entries(
             if times and all(name in row for name in times):
                 row[TIME] = " ".join(row[name] for name in times)
             if labels and (origin := _origin(row, labels)).name:
-                row[CONTAINER] = namesakes.distinct(origin.name, origin.scope)
+                row[CONTAINER] = namesakes.distinct(ScopedName(origin.name, origin.scope))
             reader.complete(entry)
             if entry.time_key == TIME:
                 entry.time_key = "` and `".join(times)

@@ -17,7 +17,7 @@ def misnamed_writers(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
     by_given: dict[str, tuple[str, Place]] = {}
     by_proper: dict[str, tuple[str, Place]] = {}
     for writer, given, place in _namings(traces):
-        proper = together.distinct(*writer)
+        proper = together.distinct(writer)
         other, where = by_given.setdefault(given, (proper, place))
         if other != proper:
             yield place, f"was read apart from {where}, so {proper} and {other} are both named {given}"

@@ -151,8 +151,9 @@ def test_containers_of_two_files_keep_their_machines(tmp_path):
 
 
 @pytest.mark.parametrize(("pids", "outcome"), [("7788", "accepted"), ("7878", "rejected")])
-def test_successive_processes_are_restarts(pids, outcome, verify):
-    steps = [(at, {"host.name": "h", "process.pid": pid}, "ran job 1") for at, pid in enumerate(pids)]
+@pytest.mark.parametrize("key", ["host.name", "service.name"])
+def test_successive_processes_are_restarts(key, pids, outcome, verify):
+    steps = [(at, {key: "h", "process.pid": pid}, "ran job 1") for at, pid in enumerate(pids)]
     assert verify(otlp(steps), rules=OWNER).outcome == outcome
 
 
@@ -387,3 +388,13 @@ def test_nodes_within_one_pod_keep_their_names(verify):
     lines = [(1, "a", "kind=send msg=m1 peer=b"), (2, "b", "kind=recv msg=m1 peer=a")]
     steps = [(at, {"pod": "test", "node_name": name}, text) for at, name, text in lines]
     assert verify(dotted_log(steps)).outcome == "accepted"
+
+
+@pytest.mark.parametrize(("start", "outcome"), [(6, "accepted"), (2, "rejected")])
+def test_processes_in_two_files_are_nodes_if_they_overlap(start, outcome, tmp_path):
+    logs = {
+        f"web-{pid}.log": [(at, {"host.name": "h", "process.pid": pid}, "ran job 1") for at in times]
+        for pid, times in (("7", (1, 5)), ("8", (start, 9)))
+    }
+    (rules := tmp_path / "rules").write_text(OWNER, "utf-8")
+    assert dscheck.verify(saved(tmp_path, otlp, logs), rules=rules).outcome == outcome

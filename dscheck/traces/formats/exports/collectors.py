@@ -17,7 +17,7 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Ca
 from dscheck.traces.formats.exports.documents import FLUENT_FILE, PRETTY_PRINTED, documents
 from dscheck.traces.formats.exports.record_order import oldest_first
 from dscheck.traces.formats.exports.records import Record, RecordParser
-from dscheck.traces.formats.origins import ScopedName, joined, writer_names
+from dscheck.traces.formats.origins import Instant, Origin, ScopedName, writer_names
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
@@ -30,7 +30,7 @@ from dscheck.traces.formats.service_logs.log_envelopes import (
 )
 from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME
 from dscheck.traces.formats.sources import Source, plain_text
-from dscheck.traces.formats.timestamps import parse_unix_time
+from dscheck.traces.formats.timestamps import parse_time, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
@@ -131,11 +131,11 @@ class Export(Source):
         with gc_paused():
             stored = self._parse(source, keeps_labels=keeps_labels)
         origins = [stream.origin for stream in self._parser.streams]
-        self._given = writer_names({origins[at] for at in self._used_streams}, others)
-        self.names = [self._given.get(origin.scoped_name, "") for origin in origins]
         self._stored, self._unordered = oldest_first(stored, origins)
-        self._processes = [origin.process for origin in origins]
-        self._separate_processes()
+        lifetimes = self._lifetimes(origins)
+        writers = [origin.scoped_name(lifetimes.get(origin, ())) for origin in origins]
+        self._given = writer_names({origins[at]: writers[at] for at in self._used_streams}, others)
+        self.names = [self._given.get(writer, "") for writer in writers]
         self.head = source.head
         self.fits_in_head = source.fits_in_head
         self.doubts = source.doubts
@@ -162,20 +162,19 @@ class Export(Source):
         self._batch_count += 1
         batch.clear()
 
-    def _separate_processes(self) -> None:
-        """Make writers of the processes of one name if they take turns. Successive ones are restarts."""
-        seen: defaultdict[str, dict[str, None]] = defaultdict(dict)
-        shared = set()
-        for record in self._stored:
-            if process := self._processes[record.stream]:
-                name = self.names[record.stream]
-                seen[name].setdefault(process)
-                if process != next(reversed(seen[name])):
-                    shared.add(name)
-        for stream, name in enumerate(self.names):
-            if name in shared:
-                self.names[stream] = joined(name, self._processes[stream])
-                self._processes[stream] = ""
+    def _lifetimes(self, origins: list[Origin]) -> dict[Origin, tuple[Instant, ...]]:
+        """Return the first and the last record of each origin that has a process id."""
+        first: dict[Origin, int] = {}
+        last: dict[Origin, int] = {}
+        for at, record in enumerate(self._stored):
+            if (origin := origins[record.stream]).process:
+                first.setdefault(origin, at)
+                last[origin] = at
+        return {origin: (self._instant(first[origin]), self._instant(last[origin])) for origin in first}
+
+    def _instant(self, at: int) -> Instant:
+        found = parse_time(str(self._stored[at].time))
+        return found.time if found else 0, at
 
     def report_to(self, skipped: SkippedLines) -> None:
         """Pass on what the export as a whole leaves in doubt."""
@@ -231,7 +230,7 @@ class Export(Source):
             envelope |= record.fields
         if name := self.names[record.stream]:
             envelope[CONTAINER] = name
-        if process := self._processes[record.stream]:
+        if process := self._parser.streams[record.stream].origin.process:
             envelope[PID] = process
         if record.time is not None:
             unix_time = parse_unix_time(str(record.time))

@@ -141,9 +141,9 @@ class DistinctNames:
         self._known: dict[tuple[str, ...], str] = {}  # by the values of those labels
         distinct = {self._values(record): record for record in named}
         writers = list(map(self._writer, distinct.values()))
-        self.is_needed = any(scope for _, scope in writers)
+        self.is_needed = any(writer.scope for writer in writers)
         if among_others:
-            writers += [(name, ((Label.NODE, ""),)) for name, _ in writers]
+            writers += [ScopedName(writer.name, ((Label.NODE, ""),)) for writer in writers]
         self._namesakes = Namesakes([*writers, *others])
         self.given = self._namesakes.given
 
@@ -151,11 +151,12 @@ class DistinctNames:
         """Return the node of a record that has the key."""
         values = self._values(record)
         if values not in self._known:
-            self._known[values] = self._namesakes.distinct(*self._writer(record))
+            self._known[values] = self._namesakes.distinct(self._writer(record))
         return self._known[values]
 
     def _writer(self, record: Mapping[str, Any]) -> ScopedName:
-        return str(record[self._key]), _scope({key: record[key] for key in self._labels if key in record}, self._key)
+        labels = {key: record[key] for key in self._labels if key in record}
+        return ScopedName(str(record[self._key]), _scope(labels, self._key))
 
     def _values(self, record: Mapping[str, Any]) -> tuple[str, ...]:
         return tuple(map(str, map(record.get, self._labels)))
