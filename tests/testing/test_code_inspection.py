@@ -26,7 +26,7 @@ def code_of(body):
         ("assert x\n  return 'None'", True, False),
         ("x == 1", False, True),
         ("all(y for y in x)", False, True),
-        ("if not x: raise NotImplementedError", False, True),
+        ("if not x: raise ValueError", False, True),
     ],
 )
 def test_assertions_and_returns_are_recognized(body, asserts, returns_none):
