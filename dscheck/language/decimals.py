@@ -10,7 +10,7 @@ from functools import reduce
 
 from dscheck.language import syntax
 from dscheck.language.formatting.expressions import format_expression
-from dscheck.language.syntax.traversal import substituted, walk
+from dscheck.language.syntax.traversal import children, substituted, walk
 
 
 def constant_definitions(spec: syntax.Spec) -> dict[str, syntax.Expression]:
@@ -24,10 +24,36 @@ def decimal_constants(spec: syntax.Spec) -> set[str]:
     inexact = _computed_from(definitions, lambda part: isinstance(part, syntax.Decimal))
     if any(isinstance(node, syntax.Duration) for node in walk(spec)):
         return inexact - constants_with_units(definitions)
-    # Without units, any integer constant may be a duration.
-    return inexact - _computed_from(
-        definitions, lambda part: isinstance(part, syntax.Name) and part.name not in inexact
-    )
+    # Without units, only its uses tell the duration `0.9 * TTL` from the ratio `0.01 * PERCENT`.
+    ambiguous = _computed_from(definitions, lambda part: isinstance(part, syntax.Name) and part.name not in inexact)
+    constants = set(definitions)
+    decimals = inexact
+    while integers := decimals & ambiguous & _integer_names(with_scaled_products(spec, decimals), decimals, constants):
+        remaining = {name: definitions[name] for name in decimals - integers}
+        decimals = _computed_from(remaining, lambda part: isinstance(part, syntax.Decimal))
+    return decimals
+
+
+def _integer_names(spec: syntax.Spec, decimals: set[str], constants: set[str]) -> set[str]:
+    """Return the names that occur where no decimal is allowed."""
+    names = set()
+    waiting: list[object] = [spec]
+    while waiting:
+        match node := waiting.pop():
+            case syntax.Name(name):
+                names.add(name)
+            case syntax.Clock(offset=offset):
+                waiting.append(offset)
+            case syntax.Scaled(operand, factor) if names_in(factor) <= constants:
+                waiting.append(operand)
+            case _ if not is_never_rounded(node, decimals):
+                waiting += children(node)
+    return names
+
+
+def names_in(expression: syntax.Expression) -> set[str]:
+    """Return the names among the operands of an arithmetic expression."""
+    return {part.name for part in _operands(expression) if isinstance(part, syntax.Name)}
 
 
 def constants_with_units(definitions: Mapping[str, syntax.Expression]) -> set[str]:

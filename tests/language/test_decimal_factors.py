@@ -49,8 +49,17 @@ def timer(lease, ttl="10s", setting=""):
         (timer("TTL / 3", setting="TTL = 30s"), "10s", False),
         (timer("TTL / 3", setting="LEASE = 0.5 * TTL"), "5s", False),
         (timer("TTL / 3", ttl="10"), "3", False),
+        (timer("TTL * PART\nconst PART = PERCENT / 100.0\nconst PERCENT = 90", ttl="10"), "9", False),
+        (timer("TTL * PART\nconst PART = 1 - HOPS * DRIFT\nconst HOPS = 2", ttl="100"), "98", False),
+        (timer("MOST + 2 * PART\nconst MOST = 0.9 * TTL\nconst PART = MOST / 2", ttl="10"), "17", False),
+        (timer("PERCENT / 100 * TTL\nconst PERCENT = 150"), "10s", True),
+        (timer("HALF * TTL", setting="HALF = 3 / 2"), "10s", True),
+        (timer("HALF * TTL", setting="HALF = 2"), "20s", False),
+        (timer("TTL * (1.0 - HALF)"), "10s", True),
+        (timer("TTL", setting="clock.drift = HALF"), "10s", True),
+        (timer("TTL", setting="clock.drift = 1 / 2"), "10s", False),
     ],
-    ids=range(13),
+    ids=range(22),
 )
 def test_a_product_is_rounded_once_and_the_result_says_so(text, value, is_rounded):
     system = system_of(text)
@@ -72,6 +81,11 @@ def test_a_rounded_timer_is_listed_unless_a_setting_replaces_it(setting):
         ("TTL * (3 / 2)", True),
         ("TTL * (1 - 1 / 100)", True),
         ("HALF * TTL", True),
+        ("TTL / (3 / 2)", True),
+        ("TTL * (9 / 10 if true else 1)", True),
+        ("TTL * min(9 / 10, 1)", True),
+        ("TTL * (1.0 - HALF)", True),
+        ("TTL * (1.0 - 1 / 2)", False),
         ("TTL * 9 / 10", False),
         ("4 / 2 * TTL", False),
         ("9.0 / 10 * TTL", False),
@@ -126,6 +140,29 @@ invariant safe: Leader.now - Leader.since < SHARE * 10s implies not Follower.fre
 """
     [result] = check_text(text, CheckOptions(constants={"SHARE": share})).checks
     assert result.outcome.value == ("holds" if is_safe else "violated")
+
+
+@pytest.mark.parametrize(("drift", "warns"), [("1 / 100", True), ("1.0 * HALF", True), ("0.01 + 1 / 100", False)])
+def test_a_rounded_constant_in_a_drift_gets_a_warning(drift, warns):
+    warnings = read_spec(SourceFile("spec.dsc", timer("TTL").replace("0.01", drift))).warnings
+    assert any(one.code == "DS0331" for one in warnings) == warns
+
+
+@pytest.mark.parametrize("ttl", ["10s", "10"])
+def test_a_drift_that_is_computed_from_an_integer_constant_is_exact(ttl):
+    text = timer("TTL", ttl).replace("0.01", "PPM / 1000000.0\nconst PPM = 200")
+    assert system_of(text).settings["DRIFT"] == "0.0002"
+
+
+def test_a_scaled_constant_that_is_divided_by_a_variable_is_an_integer():
+    text = timer("TTL\nconst MOST = 0.95 * TTL", ttl="10")
+    text = text.replace("pass", "choose n in 1..2:\n            start lease for MOST / n")
+    assert system_of(text).settings["MOST"] == "9"
+
+
+def test_a_quotient_that_is_the_duration_of_a_timer_is_no_factor():
+    text = timer("1000 / 3\nconst MISSES = 4", ttl="10").replace("pass", "start lease for MISSES * LEASE")
+    assert all(one.code != "DS0331" for one in read_spec(SourceFile("spec.dsc", text)).warnings)
 
 
 def test_a_rounded_factor_fails_a_strict_check():

@@ -5,6 +5,7 @@ from contextlib import suppress
 
 from dscheck.base.time_units import time_text
 from dscheck.language import syntax
+from dscheck.language.decimals import names_in
 from dscheck.language.formatting.expressions import format_expression
 from dscheck.language.syntax.traversal import children, walk
 from dscheck.model.constants import DecimalValue, NotConstantError, evaluate_constant, evaluate_exact
@@ -16,8 +17,10 @@ def rounding_assumptions(lowering: Lowering) -> list[str]:
     checked = lowering.checked
     configuration = lowering.configuration
     durations = configuration.durations
+    drifts = (value for key, value in durations.written.items() if key[:2] == ("clock", "drift"))
+    sentences = [sentence for drift in drifts for sentence in _rounded_constants(lowering, drift)]
     if not durations.unit and not any(isinstance(node, syntax.Scaled) for node in walk(checked.spec)):
-        return []
+        return list(dict.fromkeys(sentences))
     constants = configuration.constants
     used = (
         *(value for name, value in durations.definitions.items() if not isinstance(constants[name], DecimalValue)),
@@ -28,10 +31,21 @@ def rounding_assumptions(lowering: Lowering) -> list[str]:
         *configuration.formulas,
         checked.final,
     )
-    return list(dict.fromkeys(_rounded_in(lowering, used)))
+    return list(dict.fromkeys((*sentences, *_rounded_in(lowering, used))))
 
 
-def _rounded_in(lowering: Lowering, node: object) -> Iterator[str]:
+def _rounded_constants(lowering: Lowering, factor: syntax.Expression) -> Iterator[str]:
+    """Describe what is rounded in the constants that a drift or a factor names."""
+    definitions = lowering.configuration.durations.definitions
+    for name in sorted(names_in(factor) & definitions.keys()):
+        if isinstance(lowering.configuration.constants[name], DecimalValue):
+            yield from _rounded_constants(lowering, definitions[name])
+        else:
+            yield from _rounded_in(lowering, definitions[name], in_duration=True)
+
+
+def _rounded_in(lowering: Lowering, node: object, *, in_duration: bool = False) -> Iterator[str]:
+    """Describe what is rounded. A plain quotient counts only inside a duration, as in `PERCENT / 100 * TTL`."""
     constants = lowering.configuration.constants
     parts = list(children(node))
     with suppress(NotConstantError):
@@ -44,14 +58,21 @@ def _rounded_in(lowering: Lowering, node: object) -> Iterator[str]:
                 parts = [condition, then if evaluate_constant(condition, constants) else otherwise]
             case syntax.Scaled(operand, factor):
                 parts = [operand]
+                yield from _rounded_constants(lowering, factor)
                 if evaluate_constant(operand, constants) * evaluate_exact(factor, constants) % 1:
                     yield _sentence(lowering, node)
-            case syntax.Binary("/", left, right):
-                has_remainder = evaluate_constant(syntax.Binary("%", left, right), constants)
-                if has_remainder and _unit_of(lowering, node):
+                in_duration = in_duration or bool(_unit_of(lowering, node))
+            case syntax.Name() if in_duration:
+                yield from _rounded_constants(lowering, node)
+            case syntax.Binary("*" | "/" as sign, left, right):
+                first = evaluate_constant(left, constants)
+                second = evaluate_constant(right, constants)
+                has_remainder = sign == "/" and second != 0 and first % second != 0
+                in_duration = in_duration or bool(_unit_of(lowering, node))
+                if has_remainder and in_duration:
                     yield _sentence(lowering, node)
     for part in parts:
-        yield from _rounded_in(lowering, part)
+        yield from _rounded_in(lowering, part, in_duration=in_duration)
 
 
 def _unit_of(lowering: Lowering, node: syntax.Expression) -> str:
