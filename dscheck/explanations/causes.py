@@ -21,7 +21,7 @@ from dscheck.model.physical_time import holds_times
 from dscheck.model.system import System
 from dscheck.results.blame import blamed_steps, blamed_variables, blamed_writes
 from dscheck.results.counterexample import Assignment, Branch, Cause, Counterexample, match_messages
-from dscheck.semantics.data_flow import Decision, Output, flow_of, slots_read
+from dscheck.semantics.data_flow import Decision, Output, flow_of, initial_flow, slots_read
 from dscheck.semantics.evaluate import EvaluationScope, scope_of
 from dscheck.semantics.explain import source_of, values_read
 from dscheck.semantics.replay import Run
@@ -88,9 +88,22 @@ def causes_of(
             causes[link.step] = _with_branches(earlier, branches)
     for step, span in islice(slicer.assignments(), _MAX_ASSIGNMENTS):
         earlier = causes.get(step, Cause(step + 1))
-        assignment = Assignment(system.source.line_of(span), system.source.words(span))
-        causes[step] = replace(earlier, effect="", assignments=(*earlier.assignments, assignment))
+        causes[step] = replace(earlier, effect="", assignments=(*earlier.assignments, _quoted(system, span)))
     return tuple(causes[step] for step in sorted(causes))
+
+
+@explanatory
+def initial_assignments_of(system: System, run: Run, described: Counterexample) -> tuple[Assignment, ...]:
+    """Return the assignments in `on start` to the variables of a safety violation that no step assigns."""
+    if run.initial is None or not (slots := _Slicer(system, run, described).unassigned()):
+        return ()
+    outputs = map(initial_flow(system, run.initial).writes.get, slots)
+    assignments = dict.fromkeys(_quoted(system, output.statement) for output in outputs if output and output.statement)
+    return tuple(sorted(islice(assignments, _MAX_ASSIGNMENTS), key=lambda assignment: assignment.line))
+
+
+def _quoted(system: System, statement: Span) -> Assignment:
+    return Assignment(system.source.line_of(statement), system.source.words(statement))
 
 
 def branch_of(decision: Decision, process: str, with_numbers: EvaluationScope | None = None) -> Branch:
@@ -150,17 +163,25 @@ class _Slicer:
             return sorted(slots_read(self._formula, scope_of(self._system, self._states[-1])))
         return named
 
+    def _offending(self) -> list[int]:
+        """Return the slots that explain a safety violation. Other runs have none."""
+        if self._described.shows or self._described.loop_from is not None:
+            return []
+        steps = self._run.steps
+        refuted = self._flow(len(steps) - 1).refuted if steps and steps[-1].failed else None
+        return self._named() + (sorted(slots_read(*refuted)) if refuted else [])
+
+    def unassigned(self) -> list[int]:
+        """Return the slots of a safety violation that no step assigns."""
+        return [slot for slot in self._offending() if self._last_write(slot) is None]
+
     def assignments(self) -> list[tuple[int, Span]]:
         """Return the step and the location of the last assignment to each variable of a safety violation.
 
         If that left the value as it was, or added only one entry, the assignments that made the value follow.
         """
-        steps = self._run.steps
-        if self._described.shows or self._described.loop_from is not None or not steps:
+        if not (slots := self._offending()):
             return []
-        slots = self._named()
-        if steps[-1].failed and (refuted := self._flow(len(steps) - 1).refuted):
-            slots += sorted(slots_read(*refuted))
         writes = [(step, slot) for slot in slots if (step := self._last_write(slot)) is not None]
         writes += [(step, self._slots[change.variable]) for step, change in blamed_writes(self._described)]
         outputs = ((step, self._flow(step).writes.get(slot)) for step, slot in writes)

@@ -72,6 +72,8 @@ def _variables(reasons: Iterable[Reason], within: str, run: Counterexample) -> I
 
 def cause_reasons(run: Counterexample) -> Iterator[Reason]:
     """Quote the header of each action or handler that caused the violation, with its conditions and assignments."""
+    for assignment in run.initial_assignments:
+        yield Reason(f":{assignment.line} {assignment.text} (on start)", "")
     causes = run.causes
     if not causes and not run.shows and run.loop_from is None:  # Reports of older versions have no causes.
         causes = tuple(Cause(number + 1) for number in blamed_steps(run))

@@ -291,6 +291,7 @@ class Counterexample:
         expiries: the timers with a duration that run initially, each with the time at which it will expire.
         time_unit: the unit of the times of steps and timers: `ms`, `us` or `ns`. Empty if the spec has no units.
         readings: what each clock shows at the start and where it matters, in the order of the steps.
+        initial_assignments: the statements of `on start` that gave variables of the explanation their values.
     """
 
     property: str
@@ -314,6 +315,7 @@ class Counterexample:
     expiries: Mapping[str, str] = field(default_factory=dict)
     time_unit: str = ""
     readings: tuple[ClockReading, ...] = ()
+    initial_assignments: tuple[Assignment, ...] = ()
 
     @builtins.property  # The field `property` shadows the built-in.
     def length(self) -> int:

@@ -120,10 +120,10 @@ def flow_of(system: System, before: State, transition: Transition) -> Flow:
     return tracer.flow
 
 
-def initial_flow(system: System, failed: Failed) -> Flow:
-    """Return the dependences of an initialisation that ends in this failure."""
+def initial_flow(system: System, end: Failed | State) -> Flow:
+    """Return the dependences of an initialisation that ends in this failure or unnormalised state."""
     undefined: State = (None,) * len(layout_of(system).slots)
-    tracer = _Tracer(undefined, [binding.value for binding in initial_choices(system, failed)])
+    tracer = _Tracer(undefined, [binding.value for binding in initial_choices(system, end)])
     with suppress(StepFailed, _Stopped):
         tracer.run(system.initial, _Block(scope_of(system, undefined), {}, ()))
     return tracer.flow

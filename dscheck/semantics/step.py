@@ -116,11 +116,11 @@ def _initial_states(system: System) -> tuple[list[State], list[Failed]]:
     return list(states), failures
 
 
-def initial_choices(system: System, failed: Failed) -> tuple[Binding, ...]:
-    """Return the choices with which the initialisation first runs into this failure."""
+def initial_choices(system: System, end: Failed | State) -> tuple[Binding, ...]:
+    """Return the choices with which the initialisation first ends in this failure or unnormalised state."""
     undefined: State = (None,) * len(layout_of(system).slots)
     paths = _run(system.initial, _Path(undefined), scope_of(system, undefined))
-    return next(path.choices for path in paths if path.failed == failed)
+    return next(path.choices for path in paths if (path.failed or path.state) == end)
 
 
 def initial_notes(system: System) -> Iterator[tuple[State, tuple[EvaluatedNote, ...]]]:

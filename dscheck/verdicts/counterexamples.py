@@ -74,11 +74,12 @@ def counterexample_of(
         with explaining():
             explained = replace(explained, history=timeline_of(system, origin, run))
     if not is_brief:
-        from dscheck.explanations.causes import causes_of
+        from dscheck.explanations.causes import causes_of, initial_assignments_of
 
         explained = replace(
             explained,
             causes=causes_of(system, run, explained, obstacles.omissions, obstacles.slots),
+            initial_assignments=initial_assignments_of(system, run, explained),
             open_with="" if opener is None else opener.command(system, run, explained.loop_from),
         )
     if system.timing is None:

@@ -28,7 +28,10 @@ INVARIANT = "invariant safe: Ledger.refunded <= Ledger.paid"
 
 def quoted(body, rest, clock=""):
     [run] = check_text(LEDGER.format(body=body, rest=rest, clock=clock), CheckOptions()).checks[0].counterexamples
-    return {part.text.partition(" ")[2] for cause in cause_reasons(run) for part in cause.because}
+    causes = list(cause_reasons(run))
+    texts = [cause.text.removesuffix(" (on start)") for cause in causes if cause.text.endswith(" (on start)")]
+    texts += (part.text for cause in causes for part in cause.because)
+    return {text.partition(" ")[2] for text in texts}
 
 
 @pytest.mark.parametrize(
@@ -51,3 +54,16 @@ def test_an_assigned_time_is_quoted():
     clock = "clock physical\n    var due: time? = none"
     rest = "invariant early: Ledger.due == none or Ledger.now < Ledger.due"
     assert "due = now + 5" in quoted("due = now + 5", rest, clock)
+
+
+@pytest.mark.parametrize("clock", ["", "clock physical\n    var due: time? = none"])
+@pytest.mark.parametrize(
+    ("start", "body", "rest", "expected"),
+    [
+        ("book(3)", "pass", INVARIANT, {COMPUTED}),
+        ("choose n in {0, 3}:\n            book(n)", "assert refunded <= paid", "", {"paid = 2", COMPUTED}),
+        ("book(0)", "refunded = 3", INVARIANT, {"paid = 2", "refunded = 3"}),
+    ],
+)
+def test_an_assignment_in_on_start_is_quoted_unless_a_step_replaces_it(start, body, rest, expected, clock):
+    assert quoted(body, f"    on start:\n        {start}\n{rest}", clock) == expected
