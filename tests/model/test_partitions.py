@@ -14,6 +14,7 @@ from dscheck.language.formatting.formatter import format_spec
 from dscheck.pipeline.files import check_text
 from tests.support.fixtures.manual import ROOT
 from tests.support.fixtures.sweeps import seed_blocks
+from tests.support.generators.lease_logs import log_line
 from tests.support.generators.protocols import EVERYTHING, random_spec
 from tests.support.generators.protocols.partitions import with_dropping_cuts
 from tests.support.oracles.agreement import agrees_with_oracle, system_of
@@ -127,6 +128,73 @@ def test_a_trace_may_deliver_across_a_cut_only_if_messages_wait(on_cut, sent_at,
     assert report.exit_code() == int(on_cut == "drop" and sent_at < 2), str(report)
 
 
+RETRY = """protocol Retry
+message Req, Ack
+process Client:
+    var done: bool = false
+    var asked: bool = false
+    timer retry = 1s
+    action ask when not asked:
+        asked = true
+        send Req to Server
+        start retry
+    on timeout retry:
+        send Req to Server
+        start retry
+    on Ack:
+        done = true
+        stop retry
+process Server:
+    on Req:
+        send Ack to Client
+network:
+    order fifo
+    delay 0..100ms
+    cut up to 1 drop
+    heal up to 1
+final: Client.done
+"""
+EVENTS = """optional event s = "{node} sends {m} to {p}" as "kind=send message={m} peer={p}"
+optional event r = "{node} got {m} from {p}" as "kind=recv message={m} peer={p}"
+"""
+ROUND = (
+    "Client sends Req to Server",
+    "Server got Req from Client",
+    "Server sends Ack to Client",
+    "Client got Ack from Server",
+)
+
+
+@pytest.mark.parametrize(
+    ("spec", "lines_per_round", "is_accepted"),
+    [
+        (RETRY, (1, 1, 4), True),
+        (RETRY + "progress answered: linked(Client, Server) ~> Client.done\n", (3, 4), True),
+        (RETRY, (1, 3, 4), False),  # This needs a second cut.
+        (RETRY, (1, 3), False),
+        (
+            RETRY + "progress soon: Client.asked ~> Client.done or not linked(Client, Server) within 1s\n",
+            (1, 1, 4),
+            False,
+        ),
+        (RETRY.replace("Client.done", "Client.done or not linked(Client, Server)"), (1, 1), False),
+    ],
+    ids=range(6),
+)
+def test_a_log_need_not_record_the_cuts_that_lose_its_messages(spec, lines_per_round, is_accepted, tmp_path):
+    lines = (
+        log_line(1000 * second + 10 * at, text)
+        for second, count in enumerate(lines_per_round)
+        for at, text in enumerate(ROUND[:count])
+    )
+    for name, text in {"run.log": "".join(lines), "spec.dsc": spec, "events.dsc": EVENTS}.items():
+        (tmp_path / name).write_text(text, "utf-8")
+    report = dscheck.verify(
+        tmp_path / "run.log", spec=tmp_path / "spec.dsc", rules=tmp_path / "events.dsc", durations=True, finished=True
+    )
+    assert report.exit_code() == int(not is_accepted), str(report)
+
+
 @pytest.mark.second_tier
 def test_a_proof_for_every_size_finds_the_gap_that_a_cut_leaves_in_a_queue():
     text = """protocol Gap
@@ -170,3 +238,15 @@ def test_generated_protocols_agree_with_the_oracle(seeds):
 def test_reductions_keep_the_verdicts(reduce):
     for text in islice(with_dropping_cuts(random_protocol, 0), 20):
         compared(system_of(text), reduce, 20_000)
+
+
+def test_no_repair_is_invented_for_a_recorded_cut(tmp_path):
+    events = (
+        {"format": "dscheck-trace/1", "order": "total"},
+        {"node": "network", "action": "cut", "args": {"a": "Origin", "b": "Cache"}},
+        {"node": "Origin", "action": "change", "kind": "send", "peer": "Cache", "message": "Invalidate"},
+        {"node": "Cache", "kind": "recv", "peer": "Origin", "message": "Invalidate"},
+    )
+    (tmp_path / "run.jsonl").write_text("".join(f"{json.dumps(event)}\n" for event in events), "utf-8")
+    (tmp_path / "spec.dsc").write_text(DROPPING, "utf-8")
+    assert dscheck.verify(tmp_path / "run.jsonl", spec=tmp_path / "spec.dsc").exit_code() == 1

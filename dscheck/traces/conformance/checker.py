@@ -17,6 +17,7 @@ from dscheck.base.record import record
 from dscheck.base.wording import counted
 from dscheck.host.interpreter import gc_paused
 from dscheck.language.rules.templates import Template
+from dscheck.model.analysis.read_sets import read_by
 from dscheck.model.layout import State
 from dscheck.model.system import UNOBSERVED_KINDS, System
 from dscheck.semantics.step import initial_states
@@ -291,6 +292,7 @@ def _validate(problem: _Problem, translator: EventTranslator, unread: Sequence[s
     tallies = unmarked_tallies(trace, problem.steps)
     grouped = group_steps(problem.classes, translator, problem.chosen, send_of, tallies, ungrouped=problem.sends_only)
     hidden = _hidden_rules(trace, system, problem.hidden, problem.distinct, problem.words)
+    hidden |= _unrecorded_cuts(system, grouped, problem.time)
     if problem.sends_only:
         hidden |= {index for index, rule in enumerate(system.rules) if rule.kind in _HANDLER_KINDS and not rule.torn}
     if problem.habits.interleaves_sends and problem.time is None:
@@ -551,6 +553,25 @@ def _may_be_anyone(system: System, events: Sequence[Event], nodes: Mapping[str, 
     if EVERYWHERE in nodes or EVERYWHERE in map(str.lower, system.processes) or sum(system.processes.values()) < 2:
         return False
     return all(event.kind == "internal" for event in events if EVERYWHERE in (event.node, event.peer))
+
+
+def _unrecorded_cuts(system: System, grouped: GroupedSteps, time: TimeSettings | None) -> frozenset[int]:
+    """Return the rules that cut and heal links, if a cut is only a loss of messages, which no process can observe.
+
+    An invented cut must not satisfy a property, such as `linked(a, b) implies a.term == b.term`.
+    """
+    if system.settings.get("network.on_cut") != "drop":
+        return frozenset()
+    rules = frozenset(at for at, rule in enumerate(system.rules) if rule.kind in ("cut", "heal"))
+    deadlines = [one for one in system.properties if time and one.name in time.durations.within]
+    formulas = (
+        *(one.condition for one in system.properties if one.text and not one.instances),
+        *(side for one in deadlines for instance in one.instances for side in (instance.left, instance.right)),
+    )
+    read = read_by(system, formulas)
+    is_observed = any(one.role == "cut" and one.name in read for one in system.variables)
+    is_recorded = any(rules & step.rules for step in grouped.steps.values())
+    return frozenset() if is_observed or is_recorded else rules
 
 
 def _hidden_rules(
