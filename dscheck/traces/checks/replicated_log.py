@@ -172,7 +172,10 @@ def check(trace: Trace, options: VerifyOptions) -> TraceFinding:
         return unequal
     if not any(log.shared for log in logs):
         problem = "No index is applied by two nodes, so there is nothing to compare."
-        doubt = Doubt(Cause.VACUOUS, problem, "Pass the logs of all replicas together.")
+        remedy = "Pass the logs of all replicas together."
+        doubt = Doubt(Cause.VACUOUS, problem, remedy)
+        if is_finished:
+            doubt = Doubt(Cause.INCOMPLETE, problem, f"{remedy} If the others apply nothing, that is the bug.")
         return unknown(CHECK, "one node", doubt, counts=counts)
     return _acceptance(logs, counts, is_finished=is_finished)
 

@@ -14,6 +14,7 @@ from dscheck.traces.finding import MISSING_FIELD, TraceFinding, TraceOutcome, un
 from dscheck.traces.formats.sources import open_source
 from dscheck.traces.verdict import TraceResult
 
+IDLE = "this run gives it nothing to examine"  # why a check of the other runs of a log is skipped
 _GO_TEST = "=== RUN"
 _SEVERAL_FILES = Doubt(
     Cause.GROUPING,
@@ -39,6 +40,8 @@ def without_idle_checks(results: Sequence[TraceResult], parts: Collection[str]) 
             yield result
             continue
         findings = tuple(_skipped_if_idle(finding, checks) for finding in result.findings)
+        not_started = sorted(checks - {finding.check for finding in findings})
+        findings += tuple(TraceFinding(check, TraceOutcome.NOT_ASKED, IDLE) for check in not_started)
         reviewed = replace(result, findings=findings, asked=tuple(one for one in result.asked if one not in checks))
         if reviewed.answered:
             yield reviewed
@@ -52,7 +55,7 @@ def _has_examined(finding: TraceFinding) -> bool:
 def _skipped_if_idle(finding: TraceFinding, examined: Collection[str]) -> TraceFinding:
     no_check_applies = (finding.check, finding.kind) == (INPUT, MISSING_FIELD)
     if finding.cause is Cause.VACUOUS and (finding.check in examined or no_check_applies):
-        return TraceFinding(finding.check, TraceOutcome.NOT_ASKED, "this run gives it nothing to examine")
+        return TraceFinding(finding.check, TraceOutcome.NOT_ASKED, IDLE)
     return finding
 
 

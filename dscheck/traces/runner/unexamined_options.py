@@ -6,6 +6,7 @@ from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.checks import CONFORMANCE, replicated_log
 from dscheck.traces.checks.evidence import INPUT
 from dscheck.traces.finding import TraceOutcome, unknown
+from dscheck.traces.runner.delimited_runs import IDLE
 from dscheck.traces.verdict import TraceResult
 
 _EXAMINE_THE_END = (CONFORMANCE, replicated_log.CHECK)
@@ -15,6 +16,8 @@ def unless_end_is_unexamined(result: TraceResult) -> TraceResult:
     """Make an accepted trace unknown if none of its checks looks at how the run ends."""
     if result.outcome is not TraceOutcome.ACCEPTED or any(one.check in _EXAMINE_THE_END for one in result.answered):
         return result
+    if any((one.check, one.reason) == (replicated_log.CHECK, IDLE) for one in result.findings):
+        return result  # No replica applies an entry, as in a test of elections, so all end at the same one.
     problem = "--finished asks how the run ends, but none of these checks examines that."
     remedy = "Pass --spec with a spec that has `final`, or replace --finished by --complete."
     finding = unknown(INPUT, "end not checked", Doubt(Cause.VACUOUS, problem, remedy))

@@ -13,6 +13,7 @@ APPLIES = 'event applies = "{node} applies {c}" as "entry={c}"\n'
 ORDERS = 'event pays = "pays {id}"\nevent ships = "ships {id}"\n'
 PAID = ORDERS + "rule paid: forall s in ships: s.id > 0 implies exists p in pays: p.id == s.id\n"
 SHIPPED = ORDERS + "rule shipped: forall p in pays: remaining(p) < 5s or (exists s in ships: p.id == s.id)\n"
+POSITIVE = ORDERS + "rule paid: forall p in pays: p.id > 0\nrule shipped: forall s in ships: s.id > 0\n"
 LAYOUTS = {
     "text": ("2025-04-02T08:00:01Z INFO elected node=%s role=leader term=%d", {}),
     "compose": ("%s-1  | 2025-04-02T08:00:01Z INFO elected role=leader term=%d", {}),
@@ -68,6 +69,20 @@ def test_runs_are_checked_separately_and_keep_their_line_numbers(tmp_path, layou
 )
 def test_each_template_and_rule_must_apply_to_some_run(tmp_path, rules, log, expected):
     assert outcomes(verified(tmp_path, log, rules)) == expected
+
+
+@pytest.mark.parametrize(
+    ("rules", "log", "expected"),
+    [
+        (APPLIES, "RUN; a applies x; b applies x; RUN; a applies x", "accepted unknown"),
+        (LEADS + APPLIES, "RUN; a leads 1; b leads 2; RUN; a applies x; b applies x", "accepted accepted"),
+        (APPLIES + 'event up = "{node} is up"\n', "RUN; a is up; RUN; a applies x; b applies x", "accepted"),
+        (LEADS, "RUN; a leads 1; b leads 2; RUN; a leads 1; b leads 2", "unknown unknown"),
+        (POSITIVE, "RUN; pays 1; RUN; ships 1", "unknown unknown"),
+    ],
+)
+def test_ends_of_finished_runs_are_examined(tmp_path, rules, log, expected):
+    assert outcomes(verified(tmp_path, log, rules, finished=True)) == expected
 
 
 def test_delimiter_may_be_an_event(tmp_path):
