@@ -9,13 +9,17 @@
 # The membership must be fixed. Sections and figures are those of D. Ongaro, J. Ousterhout: In search of an
 # understandable consensus algorithm. USENIX ATC 2014.
 
-# A server starts or restarts. Without such a line, replace the event and its two definitions by:
+# A server starts or restarts. Include enough words that other lines, such as `starts an election`, do not match.
+# Without such a line, replace the event and the definitions below it by:
 #     def size() = 3  # your number of servers
-#     def starts_once(server) = true
+#     def has_started(server) = true
+#     def follows_restart(v) = false
 event started = "server {node} starts"
 
 def size() = len({e.node for e in started})
-def starts_once(server) = count(e in started if e.node == server) == 1
+def has_started(server) = exists e in started: e.node == server
+def is_candidacy(e) = e.message != none and (exists s in stands: s.message == e.message)
+def follows_restart(v) = count(e in started if e.node == v.node and e -> v and not is_candidacy(e)) > 1
 
 # A server has raised its term, and asks for votes. Without it, delete `own_vote`, `elected` and `complete_leader`.
 event stands = "server {node} stands in term {term}"
@@ -50,21 +54,20 @@ def lacks(v, c) = c.term < v.term and is_first(c) and (v.last_term < c.term or v
 def shows_log(v) = v.last_term != none and v.last_index != none
 
 # Majorities are those of the whole cluster. A killed server of the previous test may still time out.
-rule cluster_size: len({e.node for e in events if e.action != "stands" or starts_once(e.node)}) <= size()
+rule cluster_size: len({e.node for e in events if e.action != "stands" or has_started(e.node)}) <= size()
 
 # A server votes for one candidate per term (5.2). It may repeat that vote, and keeps it in a restart (figure 2).
 rule one_vote: forall a, b in voted: a.node == b.node and a.term == b.term implies a.candidate == b.candidate
 
 # A candidate has voted for itself (5.2). A server that is killed may print a candidacy that it never saves, and
 # continue in a lower term. Then only a vote for that server shows that it stood.
-def votes_below(s) = exists v in voted: v.node == s.node and v.term < s.term and s -> v
-def stands_below(s) = exists r in stands: r.node == s.node and r.term < s.term and s -> r
+def falls_back(s, v) = exists e in events: e.node == s.node and e.term != none and e.term < s.term and s -> e and e -> v
 def has_voter(s) = exists v in voted: v.candidate == s.node and v.term == s.term and v.node != s.node
-def is_saved(s) = has_voter(s) or starts_once(s.node) and not (votes_below(s) or stands_below(s))
+def binds(s, v) = has_voter(s) or not (follows_restart(v) or falls_back(s, v))
 
 rule own_vote:
     forall v in voted: v.candidate != v.node implies (
-        not exists s in stands: s.node == v.node and s.term == v.term and is_saved(s)
+        not exists s in stands: s.node == v.node and s.term == v.term and binds(s, v)
     )
 
 # A candidate counts only votes that were granted to it in this term (5.1, 5.2).

@@ -80,7 +80,7 @@ class TemplateMatcher:
             if "=" in template.text and TEXT in entry.record and entry.text not in texts:
                 texts = [*texts, _own_pairs(entry.text, template)]
             if match := next(filter(None, map(template.exact.search, texts)), None):
-                captures: dict[str, Any] = template.captures(match)
+                captures: dict[str, Any] = template.captures(_unescaped(match, entry))
                 if self._has_fields:
                     captures = declared_captures(template, captures, entry.fields(), process_id(entry.record))
                 for part in self._shadowed:
@@ -152,6 +152,15 @@ class TemplateMatcher:
             block.irregular.update(seen.intersection(own.indices))
             seen.update(own.indices)
         return found
+
+
+def _unescaped(match: re.Match[str], entry: LogEntry) -> re.Match[str]:
+    r"""Repeat a match with escapes in the decoded strings of its record, as for `{"Output": "wins term 2\n"}`."""
+    is_in_raw_record = match.string is entry.text and TEXT not in entry.record
+    if not is_in_raw_record or "\\" not in match[0]:
+        return match
+    strings = (value for value in entry.record.values() if isinstance(value, str))
+    return next(filter(None, map(match.re.search, strings)), match)
 
 
 def _own_pairs(line: str, template: Template) -> str:

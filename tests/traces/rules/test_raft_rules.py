@@ -1,5 +1,6 @@
 """The ready-made rules for Raft, on the logs of the example program and of a simulated cluster."""
 
+import json
 import re
 from pathlib import Path
 
@@ -19,11 +20,18 @@ def failures(folder: Path, log: str, rules: str = RULES) -> set[str]:
     """Return the rules that reject some test, and the unknown ones with a question mark."""
     (folder / "test.log").write_text(log, "utf-8")
     (folder / "rules.dsc").write_text(rules, "utf-8")
-    report = dscheck.verify(folder / "test.log", rules=folder / "rules.dsc", delimiter="^=== RUN", order="total")
+    report = dscheck.verify(folder / "test.log", rules=folder / "rules.dsc", delimiter="=== RUN", order="total")
     assert not report.errors, str(report)
     failed = [one for result in report.traces for one in result.answered if one.outcome != "accepted"]
     assert report.ok == (not failed)
     return {one.check + "?" * (one.outcome != "rejected") for one in failed}
+
+
+def with_last_test(lines: str) -> str:
+    """Return the healthy log, followed by a test of three servers in which `; ` separates the lines."""
+    text = "".join(f"server {line}\n" for line in f"0 starts; 1 starts; 2 starts; {lines}".split("; "))
+    text = re.sub(r"votes for .*", r"\g<0>, last entry 0 of term 0", text)
+    return f"{HEALTHY}=== RUN   TestLast\n{text}"
 
 
 @pytest.mark.parametrize("rules", [RULES, WITHOUT_TERM], ids=["as shipped", "wins without a term"])
@@ -72,6 +80,12 @@ def test_planted_bug_is_rejected(tmp_path, bug, rule):
         ("1 stands in term 2; 1 starts; 0 stands in term 2; 1 votes for 0 in term 2", set()),
         ("1 stands in term 2; 2 votes for 1 in term 2; 1 starts; 1 votes for 0 in term 2", {"own_vote"}),
         ("1 stands in term 2; 1 votes for 0 in term 1; 1 votes for 0 in term 2", set()),
+        ("1 stands in term 2; 1 stands in term 1; 1 votes for 0 in term 2", set()),
+        ("1 stands in term 2; 1 stores up to 0 in term 1; 1 votes for 0 in term 2", set()),
+        ("1 stores up to 0 in term 1; 1 stands in term 2; 1 votes for 0 in term 2", {"own_vote"}),
+        ("1 stands in term 2; 2 stores up to 0 in term 1; 2 starts; 1 votes for 0 in term 2", {"own_vote"}),
+        ("1 stands in term 2; 1 votes for 0 in term 2; 1 starts", {"own_vote"}),
+        ("1 stands in term 2; 1 votes for 0 in term 2; 1 stands in term 1", {"own_vote"}),
         ("6 stands in term 9", set()),
         ("6 votes for 0 in term 1", {"cluster_size"}),
         ("0 wins term 1", {"elected"}),
@@ -81,9 +95,20 @@ def test_planted_bug_is_rejected(tmp_path, bug, rule):
     ],
 )
 def test_short_run_after_healthy_tests(tmp_path, lines, expected):
-    text = "".join(f"server {line}\n" for line in f"0 starts; 1 starts; 2 starts; {lines}".split("; "))
-    text = re.sub(r"votes for .*", r"\g<0>, last entry 0 of term 0", text)
-    assert failures(tmp_path, f"{HEALTHY}=== RUN   TestLast\n{text}") == expected
+    assert failures(tmp_path, with_last_test(lines)) == expected
+
+
+def test_candidacy_with_the_words_of_a_start_is_no_restart(tmp_path):
+    log = with_last_test("1 stands in term 2; 1 votes for 0 in term 2")
+    reworded = [text.replace("stands in term", "starts an election in term") for text in (log, RULES)]
+    assert failures(tmp_path, *reworded) == {"own_vote"}
+
+
+@pytest.mark.parametrize(("name", "expected"), [("healthy", set()), ("double_vote", {"one_vote"})])
+def test_json_output_of_go_test(tmp_path, name, expected):
+    lines = (LOGS / f"{name}.log").read_text("utf-8").splitlines(keepends=True)
+    log = "".join(json.dumps({"Action": "output", "Output": line}) + "\n" for line in lines)
+    assert failures(tmp_path, log) == expected
 
 
 @pytest.mark.second_tier
@@ -99,7 +124,7 @@ def test_event_can_be_deleted_with_the_rules_that_its_comment_names(tmp_path, ev
 
 @pytest.mark.parametrize(("log", "expected"), [(HEALTHY, {"cluster_size"}), (HEALTHY.split("=== RUN")[-1], set())])
 def test_stated_size_fails_only_for_larger_runs(tmp_path, log, expected):
-    rules = re.sub(r"event started .*\n\n.*\n.*\n", "", RULES).replace("#     def", "def")
+    rules = re.sub(r"event started .*\n\n(?:.+\n)+", "", RULES).replace("#     def", "def")
     assert failures(tmp_path, log, rules) == expected
 
 
