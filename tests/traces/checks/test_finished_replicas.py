@@ -22,6 +22,8 @@ AHEAD = "n1 applies 1; n1 applies 2; n2 applies 1"
         (f"{AHEAD}; n2 does crash; n2 does recover", "unknown"),
         (f"{AHEAD}; n2 does crash; n2 does recover; n2 applies 1", "rejected"),
         (f"{AHEAD}; n2 applies 2; n2 does crash; n2 does recover", "accepted"),
+        (f"n2 does crash; {AHEAD}", "rejected"),
+        (f"{AHEAD}; n2 applies 2; n3 does crash; n3 does recover", "unknown"),
         (f"{AHEAD}; n2 applies 2; n3 does work", "unknown"),
         (f"{AHEAD}; n2 applies 2; n3 is ready", "unknown"),
         (f"{AHEAD}; n2 applies 2; spare follows", "unknown"),
@@ -36,3 +38,11 @@ def test_live_replicas_end_at_the_same_entry(tmp_path, log, outcome):
             tmp_path / "run.log", rules=tmp_path / "events.dsc", checks=["replicated-log"], finished=finished
         )
         assert report.outcome == expected, str(report)
+
+
+@pytest.mark.parametrize(("group", "outcome"), [("a", "accepted"), ("b", "rejected")])
+def test_crash_excuses_only_its_group(tmp_path, group, outcome):
+    events = EVENTS.replace("index={i}", "index={i} group=a").replace("action={a}", f"action={{a}} group={group}")
+    (tmp_path / "events.dsc").write_text(events, "utf-8")
+    (tmp_path / "run.log").write_text(AHEAD.replace("; ", "\n") + "\nn2 does crash\n", "utf-8")
+    assert dscheck.verify(tmp_path / "run.log", rules=tmp_path / "events.dsc", finished=True).outcome == outcome

@@ -88,6 +88,18 @@ def test_multicast_covers_copies_that_differ_in_an_unrecorded_field(tmp_path, lo
     assert finding_of(tmp_path, SHIPS, log, FAN_OUT).outcome == outcome
 
 
+def test_multicast_does_not_cover_copies_that_differ_in_a_recorded_field(tmp_path):
+    rules = SHIPS + 'event aims = "{node} aims at {t}" as "kind=send message=Update args.target={t} peer=*"\n'
+    log = "0 aims at 1; 0 ships Done; 1 gets Update; 2 gets Update; 3 gets Update"
+    assert finding_of(tmp_path, rules, log, FAN_OUT).outcome == "rejected"
+
+
+def test_multicast_does_not_cover_messages_of_another_kind(tmp_path):
+    spec = FAN_OUT.replace("q > self", "q < self").replace("to others", "to {q for q in others if q > self}")
+    rules = 'event ships = "{node} ships" as "kind=send peer=*"\n'
+    assert finding_of(tmp_path, rules, "0 ships; 1 ships; 1 ships", spec).outcome == "accepted"
+
+
 def test_only_a_rejection_for_overtaking_mentions_fifo(tmp_path):
     log = "0 ships Update; 0 ships Done; 2 gets Update; 1 gets Done"
     assert "FIFO" in finding_of(tmp_path, SHIPS, log, FAN_OUT).reason
@@ -101,6 +113,12 @@ def test_only_a_rejection_for_overtaking_mentions_fifo(tmp_path):
 def test_unprinted_quorum_step_leads_to_an_observed_state(tmp_path, order, leader, outcome):
     log = f"2 stands; 0 stands; 1 votes 0; {leader} leads"
     assert finding_of(tmp_path, VOTES, log, f"{BALLOT}network:\n    order {order}\n").outcome == outcome
+
+
+def test_unprinted_quorum_step_invents_no_vote(tmp_path):
+    log = "0 stands; 1 votes 0; 0 leads; 2 leads"
+    assert finding_of(tmp_path, VOTES, log, BALLOT.replace("on 2", "on 3")).outcome != "accepted"
+    assert finding_of(tmp_path, VOTES, log, BALLOT.replace("on 2", "on 1")).outcome == "rejected"
 
 
 @pytest.mark.parametrize(
