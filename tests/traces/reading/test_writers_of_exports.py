@@ -398,3 +398,34 @@ def test_processes_in_two_files_are_nodes_if_they_overlap(start, outcome, tmp_pa
     }
     (rules := tmp_path / "rules").write_text(OWNER, "utf-8")
     assert dscheck.verify(saved(tmp_path, otlp, logs), rules=rules).outcome == outcome
+
+
+@pytest.mark.parametrize(
+    ("form", "shared", "key"),
+    [
+        (dotted_log, {"pod": "db"}, "namespace"),
+        (dotted_log, {"pod": "db"}, "node_name"),
+        (fluent_bit, {"pod": "db", "host": "h"}, "namespace"),
+    ],
+)
+def test_bare_pods_are_separated_by_a_label_that_one_line_lacks(form, shared, key, verify):
+    steps = [(1, {"pod": "web"}, "role=follower term=2"), *((2, shared | {key: value}, LEADS) for value in "ab")]
+    assert verify(form(steps)).outcome == "rejected"
+
+
+def test_replicas_of_one_job_are_separated_by_their_units(verify):
+    assert verify(loki([(at, {"job": "journal", "unit": f"web@{at}"}, LEADS) for at in (1, 2)])).outcome == "rejected"
+
+
+def test_tie_is_not_separated_by_equal_times_in_its_lines(verify):
+    steps = [
+        (at, {"host.name": "a"}, f"{date(at)} INFO {text}") for at, text in ((2, "paid"), (2, "shipped"), (1, "up"))
+    ]
+    assert [trace.outcome for trace in verify(elasticsearch(steps), rules=ORDER).traces] == ["unknown"]
+
+
+@pytest.mark.parametrize(("action", "outcome"), [("", "accepted"), (" action=enter", "unknown")])
+def test_tie_is_separated_by_locks_unless_it_has_actions(action, outcome, verify):
+    holds = [(1, "a", "true"), (2, "a", "false"), (3, "b", "true"), (4, "b", "false")]
+    steps = [(at, host, f"lock={lock} hold={hold}{action}") for at, host, hold in holds for lock in "LM"]
+    assert verify(hits(steps, is_descending=True, has_offsets=False)).outcome == outcome
