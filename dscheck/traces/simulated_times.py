@@ -13,11 +13,12 @@ from dscheck.semantics.step import Transition, rule_transitions
 from dscheck.timing.runs.constraints import RunConstraints
 from dscheck.timing.runs.history import TimedRun, timed_run
 from dscheck.timing.runs.times import MAX_ROUNDED_STEPS, times_of
+from dscheck.traces.formats.timestamps import TimeUnit
 
 _START = 1_767_225_600 * UNITS["s"]  # 2026-01-01 in Unix time. A date shows its unit, whereas a small number does not.
 
 
-def timestamps(system: System, initial: State, steps: Sequence[Transition]) -> tuple[str, list[int]]:
+def timestamps(system: System, initial: State, steps: Sequence[Transition]) -> tuple[TimeUnit, list[int]]:
     """Return a unit, and the Unix time of each step in it."""
     run = timed_run(system, Run(initial, tuple(_with_timing(system, initial, steps))))
     times = [time * UNITS[run.timing.durations.unit] for time in _real_times(run)[1:]]
