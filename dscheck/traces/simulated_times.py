@@ -4,6 +4,7 @@ from collections import deque
 from collections.abc import Sequence
 from fractions import Fraction
 from math import floor
+from typing import cast
 
 from dscheck.base.time_units import RESOLUTIONS, UNITS
 from dscheck.model.layout import State
@@ -23,7 +24,7 @@ def timestamps(system: System, initial: State, steps: Sequence[Transition]) -> t
     run = timed_run(system, Run(initial, tuple(_with_timing(system, initial, steps))))
     times = [time * UNITS[run.timing.durations.unit] for time in _real_times(run)[1:]]
     unit = next((unit for unit in RESOLUTIONS if all(time % UNITS[unit] == 0 for time in times)), "ns")
-    return unit, [floor(_START + time) // UNITS[unit] for time in times]
+    return cast("TimeUnit", unit), [floor(_START + time) // UNITS[unit] for time in times]
 
 
 def _with_timing(system: System, state: State, steps: Sequence[Transition]) -> list[Transition]:

@@ -56,7 +56,7 @@ def _arrows(execution: Execution, rows: Mapping[int, int]) -> Iterator[Arrow]:
     else:
         flights = list(_oldest_first(execution))
     for message, start, end in flights:
-        if start in rows and end in rows:
+        if end is not None and start in rows and end in rows:
             yield Arrow(message, rows[start] - 1, rows[end] - 1)
 
 

@@ -49,10 +49,12 @@ def run_searches(search: TimedSearch, initial: list[State], limit: int) -> tuple
         SearchLimitExceeded: that search has more than `limit` states.
     """
     roots = list(search.roots(initial))
-    for is_greedy in (False, True):
-        stalled = _UntilStalled(search)
-        with suppress(_Stalled):
-            return best_first(search, roots, stalled, limit, dives=True, is_greedy=is_greedy), stalled
+    stalled = _UntilStalled(search)
+    with suppress(_Stalled):
+        return best_first(search, roots, stalled, limit, dives=True), stalled
+    stalled = _UntilStalled(search)
+    with suppress(_Stalled):
+        return best_first(search, roots, stalled, limit, dives=True, is_greedy=True), stalled
     if _is_refuted(search, roots, limit):
         return stalled.result(), stalled
     visited = VisitedZones(search.system)
