@@ -202,7 +202,7 @@ def test_serial_dates_are_not_compared_with_a_logged_duration(verify):
     assert verify(rows, "a.csv", JOBS + "rule r: forall a in began, b in ended: a.ts < b.ts").outcome == "accepted"
 
 
-@pytest.mark.parametrize("day", ["2025-03-14", "14-Mar-25", '"March 14, 2025"'])
+@pytest.mark.parametrize("day", ["2025-03-14", "20250314", "14-Mar-25", '"March 14, 2025"'])
 def test_first_row_is_data_although_the_next_has_no_date(day, verify):
     assert verify([f"a,{day},charged 1", "b,,charged 2", f"c,{day},charged 1"], "a.csv", ONCE).outcome == "rejected"
 

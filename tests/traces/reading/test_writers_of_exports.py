@@ -429,3 +429,10 @@ def test_tie_is_separated_by_locks_unless_it_has_actions(action, outcome, verify
     holds = [(1, "a", "true"), (2, "a", "false"), (3, "b", "true"), (4, "b", "false")]
     steps = [(at, host, f"lock={lock} hold={hold}{action}") for at, host, hold in holds for lock in "LM"]
     assert verify(hits(steps, is_descending=True, has_offsets=False)).outcome == outcome
+
+
+@pytest.mark.parametrize(("printed", "outcome"), [("unit", "accepted"), ("step", "rejected")])
+def test_unit_that_was_parsed_from_the_line_is_no_writer(printed, outcome, verify):
+    steps = [(1, {"host.name": "b"}, "INFO role=follower term=2")]
+    steps += [(2, {"host.name": "a", "unit": value}, f"INFO {LEADS} {printed}={value}") for value in "xy"]
+    assert verify(elasticsearch(steps)).outcome == outcome

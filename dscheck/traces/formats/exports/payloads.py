@@ -6,7 +6,7 @@ from typing import Any
 
 from dscheck.traces.formats.origins import AROUND_WRITER
 from dscheck.traces.formats.service_logs.log_lines import LEVEL, LogRecord, leading_time
-from dscheck.traces.formats.writer_labels import Label, label_of, normalized
+from dscheck.traces.formats.writer_labels import Label, flattened, label_of, labels_in, normalized
 from dscheck.traces.lazy_pattern import lazy_pattern
 from dscheck.traces.reading.custom_fields import field_of_key
 from dscheck.traces.reading.detection.log_fields import (
@@ -113,6 +113,14 @@ def added_scope(document: Mapping[str, Any]) -> dict[str, Any]:
     if not line.startswith('{"') and "log_processed" not in document:
         return {}
     return {key: value for key, value in document.items() if label_of(key) in AROUND_WRITER and f'"{key}"' not in line}
+
+
+def without_pairs_of_line(labels: dict[str, Any], line: str) -> dict[str, Any]:
+    """Omit a `unit` or `cluster` beside a host if Logstash's `kv` has parsed it from `took=3 unit=ms`."""
+    parsed = [key for key in ("unit", "cluster") if key in labels and f"{key}=" in line]
+    if not parsed or Label.POD in labels_in(dict(flattened(labels))):
+        return labels
+    return {key: value for key, value in labels.items() if key not in parsed}
 
 
 def may_be_parsed(key: str, labels: Mapping[str, str]) -> bool:

@@ -14,6 +14,7 @@ from dscheck.traces.formats.exports.payloads import (
     may_name_writer,
     shipped_payload,
     source_keys,
+    without_pairs_of_line,
     writer_fields,
 )
 from dscheck.traces.formats.json_text import object_or_none, repeated_keys
@@ -215,6 +216,8 @@ class RecordParser:
         is_line = isinstance(payload, str)
         keys = source_keys(tuple(document), wraps_text=is_line and not payload.startswith("{"))
         labels = dict(outer_labels) | {key: document[key] for key in keys} | added_scope(document)
+        if is_line:
+            labels = without_pairs_of_line(labels, payload)
         if path := _object(_object(document, "log"), "file").get("path"):
             labels["log.file.path"] = path
         return Record(

@@ -43,6 +43,7 @@ _UNIT = lazy_pattern(r"\s*(\([^()]*\)|\[[^\[\]]*\])\Z")  # Start (ms)
 _TIME_UNIT = lazy_pattern(r"[(\[](?:in )?([nuµμm]?|nano|micro|milli)(?:s|secs?|seconds?)[)\]]\Z", re.IGNORECASE)
 _LONG_UNIT = lazy_pattern(r"[(\[](?:in )?(?:(min)(?:ute)?s?|(h)(?:(?:ou)?rs?)?|(d)(?:ays?)?)[)\]]\Z", re.IGNORECASE)
 _DAY = lazy_pattern(r"\d{1,4}([-/.])\d\d?\1\d{2,4}(?![\d.])|[345]\d{4}[.,]\d++\Z")  # or the serial number of one
+_BASIC_DAY = lazy_pattern(r"20\d\d[01]\d[0-3]\d\Z")  # 20250314, the basic format of ISO 8601
 _MONTH = rf"(?i:{'|'.join(MONTH_NAMES)})[a-z]*"
 _NAMED_DAY = lazy_pattern(rf"(?:\d\d?[ -]{_MONTH}|{_MONTH} \d\d?),?[ -]\d\d")  # 14-Mar-25 or March 14, 2025
 _PREFIXES = {"nano": "n", "micro": "u", "µ": "u", "μ": "u", "milli": "m"}  # with the micro sign, and the Greek letter
@@ -128,7 +129,9 @@ def unless_headerless(table: Table, lines: Sequence[str]) -> Table:
 
 
 def _is_date(cell: str) -> bool:
-    return any(map(str.isdecimal, cell)) and bool(_DAY.match(cell) or _NAMED_DAY.match(cell) or parse_time(cell))
+    if not any(map(str.isdecimal, cell)):
+        return False
+    return any(day.match(cell) for day in (_DAY, _BASIC_DAY, _NAMED_DAY)) or bool(parse_time(cell))
 
 
 def _table_of(head: str) -> Table:
