@@ -55,9 +55,9 @@ class PendingSends:
         self._system = system
         self._steps = steps
         self._has_deliveries = bool(deliveries)
-        # More deliveries than sends show that some wording of the send is not declared.
-        partial = {way[2] for way, times in deliveries.items() if times > self._count(way, after=-1)}
-        self._complete = {(sender[0], kind) for sender, _, kind in self._sends if sender and kind not in partial}
+        # More deliveries than sends show that some wording of the send is not declared, or that the log is cut.
+        self._partial = {way[2] for way, times in deliveries.items() if times > self._count(way, after=-1)}
+        self._complete = {(sender[0], kind) for sender, _, kind in self._sends if sender and kind not in self._partial}
 
     def _count(self, way: _Way, *, after: int) -> int:
         """Count the send events beyond a position that may record a message."""
@@ -83,7 +83,7 @@ class PendingSends:
         kept = []
         for one in reversed(earlier):
             way = _way_of(one)
-            limit = _MAX_ATTEMPTS if way in self._logged_attempts else 1
+            limit = _MAX_ATTEMPTS if way in self._logged_attempts or one.message[0] in self._partial else 1
             if one.is_required or (one.message[0] in self._recorded and newer[way] < limit):
                 kept.append(one if one.is_overtaken else replace(one, is_overtaken=True))
             newer[way] += 1
