@@ -38,7 +38,8 @@ from dscheck.traces.conformance.coverage import (
 )
 from dscheck.traces.conformance.endings.check import MAX_NOTE_STEPS, EndCheck
 from dscheck.traces.conformance.endings.ending import FINAL, Ending, final_of
-from dscheck.traces.conformance.endings.recordable import Recordable
+from dscheck.traces.conformance.endings.explanation import MID_STEP, OPEN
+from dscheck.traces.conformance.endings.recordable import Recordable, is_bare_hold
 from dscheck.traces.conformance.endings.settling import Settling
 from dscheck.traces.conformance.event_classes import EventClasses, flat_value
 from dscheck.traces.conformance.event_translation import EventTranslator
@@ -58,6 +59,7 @@ from dscheck.traces.conformance.name_matching import (
 )
 from dscheck.traces.conformance.properties import Properties
 from dscheck.traces.conformance.quorum_deliveries import readings, unmarked_tallies, unrecorded_counting
+from dscheck.traces.conformance.search import TOO_MANY
 from dscheck.traces.conformance.step_matcher import NO_MULTICASTS, StepMatcher
 from dscheck.traces.conformance.steps import Steps, channels_of, messages_between
 from dscheck.traces.conformance.timed.settings import TimeSettings
@@ -84,6 +86,7 @@ from dscheck.traces.formats.header_fields import RECORDER, REPLICATED_LOG, has_m
 
 EFFORT = 50_000
 _UNPRINTED_EFFORT = 10_000  # Hidden steps make each state dearer.
+_UNSEEN_EFFORT = 3_000
 _ALWAYS_HIDDEN = {"loss", "duplicate", "discard", *UNOBSERVED_KINDS}  # no process can observe these
 _HANDLER_KINDS = {"arrival", "quorum"}
 _DECLARED_ROLES = ("variable", "shared")
@@ -98,6 +101,7 @@ class _Problem:
     Attributes:
         chosen: their indices, in program order.
         distinct: the first event of each of their classes.
+        hides_unseen: each delivery, timeout and fair action that would leave no line may happen at any time.
     """
 
     trace: Trace
@@ -113,8 +117,10 @@ class _Problem:
     distinct: list[Event]
     habits: Habits
     ignored: Collection[str]
+    declarations: Sequence[Template]
     ending: Ending | None
     time: TimeSettings | None
+    hides_unseen: bool = False
 
     @property
     def is_finished(self) -> bool:
@@ -137,6 +143,7 @@ def conforms(
     effort: int = EFFORT,
     unapplied: Sequence[str] = (),
     habits: Habits = NO_HABITS,
+    declarations: Sequence[Template] = (),
     ending: Ending | None = None,
     time: TimeSettings | None = None,
 ) -> TraceFinding:
@@ -155,6 +162,7 @@ def conforms(
         effort: the number of search states per 1,000 recorded steps after which the result is unknown.
         unapplied: descriptions of the settings that the trace asks for and `system` lacks, for the note.
         habits: the ways in which a program's log may depart from the steps of the spec.
+        declarations: the templates that have an `as`.
         ending: how to examine the end of the run; None to skip that.
         time: how to compare the timestamps with the durations, for a system that notes them; None to ignore time.
     """
@@ -176,13 +184,41 @@ def conforms(
         steps = FreeClockSteps(steps.system)
     problem = _Problem(
         trace, steps, nodes or {}, words or {}, hidden, sends_only, invariants,
-        effort, classes, chosen, list(distinct.values()), habits, ignored, ending, time,
+        effort, classes, chosen, list(distinct.values()), habits, ignored, declarations, ending, time,
     )  # fmt: skip
     unread = [*unapplied, *unread_fields(classes, system, ignored, is_declared=Fact.DECLARED in trace.edges.facts)]
     try:
-        return _with_unprinted_steps(problem, unread)
+        return _with_unseen_deliveries(problem, unread)
     except UnknownName as error:
         return unknown(NAME, "unknown node", error.doubt)
+
+
+def _with_unseen_deliveries(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
+    """Validate a trace. If it is rejected and no delivery is declared, allow all steps that would leave no line.
+
+    A server that logs only its sends shows the requests that it grants, but not those that it queues.
+    """
+    finding = _with_unprinted_steps(problem, unread)
+    is_refused = finding.outcome is TraceOutcome.REJECTED and ("event" in finding.data or finding.kind == STUCK)
+    if not is_refused or not _lacks_deliveries(problem):
+        return finding
+    widened = replace(problem, hides_unseen=True, effort=min(problem.effort, _UNSEEN_EFFORT))
+    wider = _with_unprinted_steps(widened, unread)
+    if wider.kind != TOO_MANY:
+        return wider
+    if finding.kind == STUCK:  # Every line is explained, and the same steps after the last one do not help.
+        return finding
+    if OPEN in wider.data:
+        return wider
+    cause = "No delivery is declared, and there are too many orders of them to check all."
+    return unconfirmed(finding, TOO_MANY, Doubt(Cause.UNFINISHED, cause, "Log the deliveries, and declare them."))
+
+
+def _lacks_deliveries(problem: _Problem) -> bool:
+    if not problem.habits.omits_steps or problem.time is not None:
+        return False
+    has_handlers = any(rule.kind == "arrival" for rule in problem.steps.system.rules)
+    return has_handlers and all(event.kind != "recv" for event in problem.distinct)
 
 
 def _with_unprinted_steps(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
@@ -220,7 +256,27 @@ def _without_events_of_other_checks(problem: _Problem, unread: Sequence[str]) ->
     as_steps = _with_flat_fields(problem, unread)
     if as_steps.outcome is not TraceOutcome.REJECTED:
         return as_steps
+    # A last `hold=false` that is taken for a new request also leaves a step unfinished.
+    may_be_misread = as_steps.kind != STUCK or as_steps.data[MID_STEP]
+    if may_be_misread and finding.kind == STUCK:
+        return _unless_holds_settle(finding, named, unread)
+    if may_be_misread and as_steps.kind == STUCK and UNPRINTED in finding.data:
+        return finding
     return max(finding, as_steps, key=lambda rejection: (rejection.kind == STUCK, rejection.data.get("event", 0)))
+
+
+def _unless_holds_settle(stuck: TraceFinding, problem: _Problem, unread: Sequence[str]) -> TraceFinding:
+    """Doubt a stuck end if it lacks only actions for which the skipped `hold` lines may stand.
+
+    They match no step if, for example, a program prints `hold=false` after its deferred replies.
+    """
+    others = [one for one in problem.declarations if not is_bare_hold(one)]
+    finding = _with_flat_fields(replace(problem, declarations=others), unread)
+    if finding.outcome is TraceOutcome.REJECTED:
+        return finding
+    cause = "The lines with `hold` match no steps of the spec, so it is open whether the last actions took place."
+    remedy = "Add `action=NAME` to their declarations, or pass --hidden NAME for those actions."
+    return unconfirmed(stuck, "assumption", Doubt(Cause.AMBIGUOUS, cause, remedy))
 
 
 def _with_flat_fields(problem: _Problem, unread: Sequence[str]) -> TraceFinding:
@@ -393,7 +449,7 @@ def _validate_steps(
         reason = f"no run of {system.protocol} starts with the header's initial values: {shown}"
         return replace(rejected("initial", reason), counts=counts)
     properties = Properties(system if problem.invariants else replace(system, properties=()))
-    if unseen := _forced_by_time(problem, matcher, grouped, hidden):
+    if unseen := _unseen_steps(problem, matcher, grouped, hidden):
         hidden |= unseen.rules
     moves = Moves(
         problem.steps, matcher, hidden, grouped, sends_only=problem.sends_only, habits=problem.habits, unseen=unseen
@@ -432,27 +488,28 @@ def _validate_steps(
     return accepted(NAME, tested, *of_search, *assumptions, counts=finding.counts, data=data)
 
 
-def _recordable(
-    problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, declarations: Sequence[Template]
-) -> Recordable:
-    recordable = Recordable(matcher, grouped.steps.values(), declarations, problem.words, problem.ignored)
+def _recordable(problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps) -> Recordable:
+    recordable = Recordable(matcher, grouped.steps.values(), problem.declarations, problem.words, problem.ignored)
     if problem.sends_only:
         recordable.skip_deliveries()
     return recordable
 
 
-def _forced_by_time(
+def _unseen_steps(
     problem: _Problem, matcher: StepMatcher, grouped: GroupedSteps, hidden: frozenset[int]
 ) -> UnseenSteps | None:
-    """Return the timeouts and handlers that no declaration can record. Time forces them, so they must be hidden."""
-    if problem.time is None:
+    """Return the steps that are hidden since no declaration can record them. Time forces timeouts and handlers."""
+    if problem.time is None and not problem.hides_unseen:
         return None
-    recordable = _recordable(problem, matcher, grouped, problem.time.declarations)
+    recordable = _recordable(problem, matcher, grouped)
     rules = matcher.system.rules
-    forced = (at for at in recordable.unrecorded_rules() if rules[at].kind != "action" and not rules[at].is_fault)
+    unrecorded = frozenset(at for at in recordable.unrecorded_rules() - hidden if not rules[at].is_fault)
+    if problem.time is None:
+        return UnseenSteps(unrecorded, recordable.leaves_event, frozenset())
+    forced = frozenset(at for at in unrecorded if rules[at].kind != "action")
     are_pauses_visible = problem.time.observes_pauses or problem.time.observes_expiries
     only_timed = frozenset(at for at in hidden if rules[at].kind == "pause" and not are_pauses_visible)
-    return UnseenSteps(frozenset(forced) - hidden, recordable.leaves_event, only_timed)
+    return UnseenSteps(forced, recordable.leaves_event, only_timed)
 
 
 def _end_check(
@@ -464,7 +521,7 @@ def _end_check(
         return None
     if not ending.is_finished and len(grouped.steps) > MAX_NOTE_STEPS:
         return None
-    recordable = _recordable(problem, moves.matcher, grouped, ending.declarations)
+    recordable = _recordable(problem, moves.matcher, grouped)
     settling = partial(Settling, moves, final, recordable, properties)
     return EndCheck(grouped, initial, settling, is_finished=ending.is_finished)
 

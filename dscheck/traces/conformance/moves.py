@@ -58,7 +58,7 @@ NO_HABITS = Habits()
 
 @record
 class UnseenSteps:
-    """The hidden steps that a search with time adds.
+    """The hidden steps that a search adds for time, or for a log without deliveries.
 
     Attributes:
         rules: those that no event can name.

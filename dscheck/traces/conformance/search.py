@@ -292,7 +292,6 @@ class ConformanceSearch:
 
     def roots(self, initial: list[State]) -> list[Configuration]:
         """Return the configurations of some initial states."""
-        """Return the initial configurations."""
         firsts: dict[Actor, bool] = {}
         for lane in self.step_order.lanes:
             for step in {id(step): step for step in lane.steps}.values():

@@ -53,7 +53,11 @@ class UnprintedSteps:
             sources = [one.configuration for one in ends]
             if refused.first.event.kind == "recv":
                 sources += self._before_sender_moved(refused, ends[0])
-            if needed := self._needed_by(refused, sources) or self._deliveries_for(refused):
+            if (
+                needed := self._needed_by(refused, sources)
+                or self._deliveries_for(refused)
+                or self._requests_for(refused)
+            ):
                 return needed
         return []
 
@@ -112,17 +116,26 @@ class UnprintedSteps:
         """Name the messages on which the guard of a refused step depends, if the trace records no delivery at all."""
         if any(step.first.event.kind == "recv" for step in self._steps):
             return []
-        return sorted({rule.about for rule in self._enabling_handlers(refused)})
+        return sorted({rule.about for rule in self._enabling(refused, "arrival")})
 
     def _deliveries_for(self, refused: RecordedStep) -> list[str]:
         """Name the handlers that may enable a step. A reduced search can stop before their messages are sent."""
         taken = self._recorded | self._moves.hidden
         sent = {kind for at, kinds in enumerate(kinds_sent(self._system)) if at in taken for kind in kinds}
-        return sorted({rule.name for rule in self._enabling_handlers(refused) if rule.about in sent})
+        return sorted({rule.name for rule in self._enabling(refused, "arrival") if rule.about in sent})
 
-    def _enabling_handlers(self, refused: RecordedStep) -> list[Rule]:
+    def _requests_for(self, refused: RecordedStep) -> list[str]:
+        """Name the actions that may enable a step by asking other nodes, if the trace records no message."""
+        if any(step.first.message for step in self._steps):
+            return []
+        if self.awaited_messages(refused):  # No recorded step answers: with only `enter`, any log would match.
+            return []
+        sending = {rule.name for rule, kinds in zip(self._system.rules, kinds_sent(self._system), strict=True) if kinds}
+        return sorted(sending.intersection(rule.name for rule in self._enabling(refused, "action")))
+
+    def _enabling(self, refused: RecordedStep, kind: str) -> list[Rule]:
         system = self._system
         read = read_by(system, tuple(system.rules[at].guard for at in self._recorded_by(refused)))
         read &= {one.name for one in system.variables if one.role == "variable"}
         unprinted = (system.rules[at] for at in self._rules - self._moves.hidden)
-        return [rule for rule in unprinted if rule.kind == "arrival" and read & written_by(rule.body)]
+        return [rule for rule in unprinted if rule.kind == kind and read & written_by(rule.body)]

@@ -98,12 +98,12 @@ class TraceSpecs:
             return validate_finished(
                 trace,
                 self._steps_of(self._path_of(trace, file), trace, file).system,
-                as_finished=partial(validate, Ending(is_finished=True, declarations=self._declarations)),
+                as_finished=partial(validate, Ending(is_finished=True)),
                 as_prefix=partial(validate, None),
             )
         if trace.header.gaps or not notes_end:
             return validate(None)
-        return validate(Ending(is_finished=False, declarations=self._declarations))
+        return validate(Ending(is_finished=False))
 
     def _path_of(self, trace: Trace, file: str) -> str:
         return self._options.spec or resolve_spec_path(file, trace.header.spec or "")
@@ -131,6 +131,7 @@ class TraceSpecs:
             hidden=(*of_spec("hidden", ()), *options.hidden),
             sends_only=sends_only,
             ignored=ignored,
+            declarations=self._declarations,
             ending=ending,
             unapplied=tuple(self._unapplied_settings(path, trace, file, steps.system)),
         )

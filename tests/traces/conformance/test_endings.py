@@ -77,6 +77,9 @@ EVENTS = {
     "wins": '"{node} wins" as "kind=send message=Coordinator peer=*"',
     "hears": '"{node} hears {q}" as "kind=recv message=Coordinator peer={q}"',
     "follows": '"{node} follows {q}" as "observes=true vars.leader={q}"',
+    "wants": '"{node} wants" as "action=request"',
+    "enters": '"{node} enters" as "action=enter"',
+    "leaves": '"{node} leaves" as "action=leave"',
     "holds": '"{node} holds {it}" as "lock=L hold={it}"',
 }
 BULLY, RICART_AGRAWALA = ((SPECS / f"{name}.dsc").read_text("utf-8") for name in ("bully", "ricart_agrawala"))
@@ -110,7 +113,29 @@ def conformance(report):
 
 WORKER = {"hidden": ["on Job", "finish"]}
 TWO = {"spec": RICART_AGRAWALA, "constants": {"N": 2}}
+RING, LOCK, REPLICAS = (
+    {**TWO, "spec": (SPECS / f"{name}.dsc").read_text("utf-8")}
+    for name in ("chang_roberts", "centralized_lock", "primary_backup")
+)
+
+
+def delivered(messages):
+    """Return the lines of some messages, each given as its sender, its kind and its receiver."""
+    parts = map(str.split, messages.split(", "))
+    return "; ".join(f"{p} sends {kind} to {q}; {q} got {kind} from {p}" for p, kind, q in parts)
+
+
+ELECTED = delivered("1 Elect 0, 0 Elect 1, 1 Elected 0, 0 Elected 1")
+WRITTEN = delivered("Client Operation 0, 0 Update 1, 1 Ack 0, 0 Done Client")
+QUEUED = (
+    "client0 sends Request to Server; client1 sends Request to Server; Server sends Grant to client0; "
+    "client0 sends Release to Server"
+)
 SETTLED = {
+    "live winner": ("out got dies", f"{ELECTED}; 0 dies", RING),
+    "answered operations": ("out got", f"{WRITTEN}; {WRITTEN}", REPLICAS),
+    "only sends": ("out", f"{QUEUED}; Server sends Grant to client1; client1 sends Release to Server", LOCK),
+    "only sections": ("enters leaves", "0 enters; 0 leaves; 1 enters; 1 leaves", TWO),
     "unrecorded steps": ("asks", "Boss asks", {}),
     "recorded steps": ("asks job_in finishes", "Boss asks; Worker takes; Worker finishes", {}),
     "hidden action": ("asks finishes", "Boss asks", {"hidden": ["finish"]}),
@@ -127,6 +152,10 @@ SETTLED = {
     "lock released": ("out got holds", f"{GRANTED}; 0 holds true; 0 holds false", TWO),
 }
 STUCK = {
+    "dead winner": ("out got dies", f"{ELECTED}; 1 dies", RING),
+    "dropped operation": ("out got", f"{WRITTEN}; {delivered('Client Operation 0')}", REPLICAS),
+    "only sends": ("out", QUEUED, LOCK),
+    "only sections": ("wants enters leaves", "0 wants; 1 wants; 0 enters; 0 leaves", TWO),
     "declared action": ("asks finishes", "Boss asks", {}),
     "any action": ("does job_in", "Boss does ask; Worker takes", {}),
     "declared delivery": ("asks job_in", "Boss asks", {}),
@@ -167,6 +196,33 @@ def test_stuck_run_is_rejected_only_if_finished(verify, events, log, options):
     stopped = conformance(verify(events, log, finished=False, **options))
     assert stopped.outcome == "accepted", stopped.reason
     assert "--finished" in stopped.reason or "holds" in events
+
+
+@pytest.mark.parametrize(
+    ("events", "log", "options"),
+    [
+        ("out", f"{QUEUED}; Server sends Grant to client0", LOCK),
+        ("enters leaves", "0 enters; 1 enters; 0 leaves; 1 leaves", TWO),
+    ],
+)
+def test_unseen_deliveries_excuse_no_wrong_step(verify, events, log, options):
+    assert verify(events, log, finished=False, **options).outcome == "rejected"
+
+
+def test_hold_lines_that_match_no_steps_do_not_prove_a_deadlock(verify):
+    waiting = f"{GRANTED}; 0 holds true; {delivered('1 Request 0')}; 0 sends Reply to 1; 0 holds false"
+    assert verify("out got holds", waiting, **TWO).outcome == "rejected"
+    served = f"{waiting}; 1 got Reply from 0; 1 holds true; 1 holds false"
+    assert verify("out got holds", served, **TWO).outcome != "rejected"
+    alone = verify("wants holds", "client0 wants; client0 holds true; client0 holds false", **LOCK)
+    assert conformance(alone).outcome == "unknown"
+
+
+def test_log_cut_before_a_late_send_keeps_its_earlier_answers(verify):
+    asked = delivered("1 Election 2")
+    log = f"{asked}; {asked}; {delivered('2 Answer 1, 2 Answer 1')}; {asked}; 1 got Answer from 2"
+    assert verify("out got", log, BULLY, finished=False).ok
+    assert verify("out got", f"{log}; 1 got Answer from 2", BULLY, finished=False).outcome == "rejected"
 
 
 def test_rejection_marks_the_waiting_node_and_names_the_crash_that_would_accept(verify):

@@ -1,9 +1,6 @@
 """What is known about the end of a run, and what its spec requires there."""
 
-from collections.abc import Sequence
-
 from dscheck.base.record import record
-from dscheck.language.rules.templates import Template
 from dscheck.model.analysis.folding import constant_truth
 from dscheck.model.system import Property, System
 
@@ -16,11 +13,9 @@ class Ending:
 
     Attributes:
         is_finished: the run came to rest, so an invalid end rejects it. Otherwise that only adds a note.
-        declarations: the templates that have an `as`.
     """
 
     is_finished: bool
-    declarations: Sequence[Template] = ()
 
 
 def final_of(system: System) -> Property | None:

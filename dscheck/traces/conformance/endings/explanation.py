@@ -25,6 +25,7 @@ from dscheck.traces.events.event import Event, Place
 from dscheck.traces.finding import STUCK, TraceFinding, Witness
 
 OPEN = "open"  # in the data of the rejection: what is left undone, the most telling first
+MID_STEP = "mid_step"  # also there: whether the sends of some step are missing
 _MAX_ENDS = 200  # explanations that are compared
 _MAX_NODES = 6
 _MAX_OPEN = 5
@@ -104,7 +105,11 @@ class StuckRun:
         if crashed := self._crashes_that_settle():
             lines.append(crash_advice(map(self._node, crashed)))
         core = _first_at_each_place(core) or [witness(self._events[-1], "the last event")]
-        data = {"nodes": list(map(self._node, self._concerned)), OPEN: [one.text for one in undone]}
+        data = {
+            "nodes": list(map(self._node, self._concerned)),
+            OPEN: [one.text for one in undone],
+            MID_STEP: bool(self._owed),
+        }
         return replace(rejected(STUCK, joined(lines), core, **data), core=tuple(core))
 
     def _broken_final(self) -> Iterator[str]:

@@ -56,10 +56,9 @@ class Recordable:
         self.observed: defaultdict[Actor, set[int]] = defaultdict(set)
         self._announced: defaultdict[Actor, list[tuple[int, DeclaredField]]] = defaultdict(list)
         self._logging: set[str] = set()  # the process sets that have events
-        declared = [{field.key: field for field in template.fields} for template in declarations]
-        for fields in declared:
-            self._declare(fields)
-        if _has_unnamed_sections(declared):
+        for template in declarations:
+            self._declare({field.key: field for field in template.fields})
+        if _has_unnamed_sections(declarations):
             self._named_rules.update(at for at, rule in enumerate(self._system.rules) if rule.kind == "action")
         for step in {step.index: step for step in steps}.values():
             self._record(step)
@@ -167,7 +166,13 @@ class Recordable:
                     self._announced[process, indices[0]].append((slot, names.get(name) or names["vars"]))
 
 
-def _has_unnamed_sections(declared: Iterable[_Fields]) -> bool:
+def is_bare_hold(template: Template) -> bool:
+    """Return whether a declaration has `hold`, but names no action or message."""
+    keys = {field.key for field in template.fields}
+    return "hold" in keys and keys.isdisjoint(("action", "kind"))
+
+
+def _has_unnamed_sections(declarations: Iterable[Template]) -> bool:
     """Return whether `hold=true` and `hold=false` are all that some lines say. They may record any actions."""
-    holds = [fields["hold"] for fields in declared if "hold" in fields and fields.keys().isdisjoint(("action", "kind"))]
+    holds = [field for one in filter(is_bare_hold, declarations) for field in one.fields if field.key == "hold"]
     return any(one.holes for one in holds) or len({one.parts for one in holds}) > 1
