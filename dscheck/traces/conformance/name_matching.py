@@ -129,6 +129,17 @@ def match_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str] |
     return replace(_naming(system, actors, named), by_position=by_position, guessed=guessed)
 
 
+def match_silent_nodes(system: System, names: Naming, writers: Collection[str]) -> dict[str, Actor]:
+    """Return the processes of writers without events, if their names leave no doubt: `follower2`, but not `proxy2`."""
+    implied = {name: actor for actor, ids in names.ids.items() for name in ids if not name.isdecimal()}
+    free = names.ids.keys() - names.actors.values()
+    actors: dict[str, Actor] = {}
+    _, guessed = _by_number(system, [name for name in writers if not name.isdecimal()], actors)
+    actors = {name: actor for name, actor in actors.items() if name not in guessed}
+    actors |= {name: implied[name] for name in writers if name in implied}
+    return {name: actor for name, actor in actors.items() if actor in free and name not in names.actors}
+
+
 def numbered_nodes(system: System, nodes: Sequence[str], given: Mapping[str, str]) -> dict[str, str]:
     """Assign the numbered nodes of a program in the order of their numbers, and let `3` stand for the node `P3`.
 

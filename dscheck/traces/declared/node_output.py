@@ -2,6 +2,7 @@
 
 import re
 import sys
+from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cached_property
@@ -81,10 +82,20 @@ class NodeOutput:
         return list(self._by_node)
 
     def last_lines(self) -> LastLines:
-        """Return the last line with a timestamp of each node."""
+        """Return the last line with a timestamp of each node, and the last before each of its crashes and restarts."""
+        return {node: list(self._last_lines_of(node)) for node in self.names()}
+
+    def _last_lines_of(self, node: str) -> Iterator[tuple[int, Place]]:
         unit = NANOSECONDS[self._trace.header.unit]
-        lines = ((node, line) for node in self.names() for line in self.lines_of(node))
-        return {node: (line.time * unit, line.place) for node, line in lines if line.time is not None}
+        crashes = sorted(event.time for event in self._crashes if event.node == node and event.time is not None)
+        lives = self.lives_of(node)
+        for number, life in enumerate(lives):
+            # `starting` and `replaying the log` lead up to a declared `recovered`.
+            is_start_up = 0 < number < len(lives) - 1 and not any(line.is_declared for line in life)
+            dated = ((line.time, line.place) for line in life if line.time is not None)
+            last_before_crash = {bisect_right(crashes, time): (time * unit, place) for time, place in dated}
+            if not is_start_up:
+                yield from last_before_crash.values()
 
     def lines_of(self, node: str) -> list[Line]:
         """Return the lines of a node, oldest first."""
@@ -141,7 +152,9 @@ class NodeOutput:
 
     def _is_shared(self, source: str) -> bool:
         """Return whether several nodes may write to a file or container."""
-        return len(self._nodes_of_sources[source]) > 1 or len(self._nodes_of_sources) == 1
+        nodes = self._nodes_of_sources[source]
+        is_named_after_node = nodes == {source}  # as `client.log` is
+        return len(nodes) > 1 or (len(self._nodes_of_sources) == 1 and not is_named_after_node)
 
     @cached_property
     def _printed(self) -> dict[str, PrintedLines]:
@@ -177,6 +190,10 @@ class NodeOutput:
             if event.other[ORIGIN].match.template.event != OTHER_LINE:
                 events[event.place].append(event)
         return dict(events)
+
+    @cached_property
+    def _crashes(self) -> list[Event]:
+        return [event for event in self._trace.events if event.action == "crash"]
 
     @cached_property
     def _reports(self) -> set[Place]:

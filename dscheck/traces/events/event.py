@@ -248,7 +248,7 @@ class Naming:
     begins_unnamed: bool
 
 
-LastLines = Mapping[str, tuple[int, Place]]  # by node, the time in nanoseconds and the place of its last line
+LastLines = Mapping[str, Sequence[tuple[int, Place]]]  # by node, the last line of each life; times in nanoseconds
 
 
 @record

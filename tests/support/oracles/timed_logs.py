@@ -24,6 +24,7 @@ class _State(NamedTuple):
     fuel: tuple = (FUEL, FUEL)
     running: tuple = ()
     has_fault: bool = True
+    has_stopped: tuple = (False, False)
 
 
 def fits(table, lines, declared, slack, skew):
@@ -116,7 +117,7 @@ class _Encoding:
         return any(item[:2] == ("pause", process) for item in state.running)
 
     def _accepts(self, state, process, kind):
-        row = self.table.rows.get((process, kind))
+        row = None if _of(state.has_stopped, process) else self.table.rows.get((process, kind))
         return row is not None and row.blocked_at != _of(state.x, process) and not self._is_paused(state, process)
 
     def _is_enabled(self, state, at):
@@ -128,7 +129,9 @@ class _Encoding:
         kind, process = state.running[at][:2]
         if kind == "within":
             return True
-        is_bound = self._next_line(state, process) if self.logs[process] else (process, kind) not in self.declared
+        if _of(state.has_stopped, process):
+            return False
+        is_bound = self._next_line(state, process) or (process, kind) not in self.declared
         return is_bound and (kind == "pause" or self._is_enabled(state, at))
 
     def _moves(self, state):
@@ -141,6 +144,8 @@ class _Encoding:
                 yield *self._step(state, running, process, "act"), None, process
             if self._may_read(state, process, OTHER_LINE) and not self._is_paused(state, process):
                 yield state, running, None, process
+            if self.logs[process] and not self._next_line(state, process) and not _of(state.has_stopped, process):
+                yield state._replace(has_stopped=_with(state.has_stopped, process, True)), running, None, None
             if state.has_fault and table.fault == process:
                 yield spent, [*running, (("pause", process, 0, *table.pause), None)], None, None
         for at, (kind, process, *_) in enumerate(state.running):

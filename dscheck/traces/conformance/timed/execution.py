@@ -47,7 +47,7 @@ class Execution:
     def __init__(self, search: TimedSearch, end: TimedExplanation) -> None:
         self.search = search
         self.path = cast("list[TimedExplanation]", end.path())
-        actors = search.untimed.moves.matcher.names.actors
+        actors = search.timestamps.actors
         self._nodes = {actor: node for node, actor in reversed(list(actors.items()))}
 
     def name(self, actor: Actor) -> str:

@@ -58,6 +58,7 @@ class TimedExplanation(Explanation):
         intervals: those that are running. Their starts are the last variables of the zone.
         zone: the times just after the last move.
         unread: the positions in `Timestamps.last_lines` of the lines that are still ahead.
+        stopped: the processes that have stopped after their last line. They have no deadlines and take no hidden steps.
         during: the times at the last move, in the variables of the previous state.
         sources: for each variable of `zone`, the one of `during` that it continues.
         line: the index of the recorded step that the last move has matched.
@@ -67,6 +68,7 @@ class TimedExplanation(Explanation):
     intervals: tuple[Interval, ...] = ()
     zone: Rows = field(default_factory=list)
     unread: frozenset[int] = frozenset()
+    stopped: frozenset[Actor] = frozenset()
     during: Rows = field(default_factory=list)
     sources: tuple[int, ...] = ()
     line: int = NO_LINE
@@ -116,7 +118,7 @@ class VisitedZones:
 
     def _key(self, explanation: TimedExplanation) -> tuple[Hashable, list[int]]:
         number, budgets = self._split(explanation.configuration)
-        return (explanation.read, explanation.unread, number, explanation.intervals), budgets
+        return (explanation.read, explanation.unread, explanation.stopped, number, explanation.intervals), budgets
 
     def _without_budgets(self, one: Configuration) -> tuple[int, list[int]]:
         state = list(one.state)
@@ -184,21 +186,21 @@ class TimedSearch:
             for item, index, beyond in self._following(source.read):
                 if (zone := self.timestamps.windows[index].reached(waited)) is not None:
                     yield from self._after_recorded(source, zone, item, index, beyond)
-            for at in source.unread:
-                line = self.timestamps.last_lines[at]
-                zone = line.window.reached(waited)
-                if zone is None or line.actor in self.untimed.step_order.upcoming(source.read):
-                    continue
-                if not self._is_presumed_paused(line.actor, source):
+            for actor, at in self.timestamps.next_last_lines(source.read, source.unread).items():
+                zone = self.timestamps.last_lines[at].window.reached(waited)
+                if zone is not None and not self._is_presumed_paused(actor, source):
                     for after in self.after(source, zone, (source.configuration, ())):
                         yield replace(after, unread=source.unread - {at}, lines_read=source.lines_read + 1)
 
     def unrecorded_successors(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
-        """Yield the states after a hidden step, a silent crash, the action of a later send, or the start of a pause."""
+        """Yield the states after a stop, a hidden step, a silent crash, the action of a later send, or a pause."""
+        yield from self._stopping(source)
         untimed = self.untimed
         allows = untimed.goal.step_filter(source) if untimed.goal else None
         hidden = [
-            move for actor, move in self._hidden_in(source.configuration) if not allows or allows(actor, move[1][0])
+            move
+            for actor, move in self._hidden_in(source.configuration)
+            if actor not in source.stopped and (not allows or allows(actor, move[1][0]))
         ]
         crashes: list[Move] = []
         if self._moves.silent_crashes:
@@ -211,7 +213,8 @@ class TimedSearch:
             for send in untimed.early_sends(source):
                 yield from self._anticipating(source, zone, send)
             for actor in self._pausable:
-                yield from self._pausing(source, zone, actor)
+                if actor not in source.stopped:
+                    yield from self._pausing(source, zone, actor)
 
     def waited(self, source: TimedExplanation) -> list[Rows]:
         """Return the zones of the times at which the next move may happen."""
@@ -247,7 +250,7 @@ class TimedSearch:
         if subject.kind == "within":
             return source.progress < self.length
         is_hidden = self._enabled(source.configuration, subject.owner).get(subject)
-        if is_hidden is None:
+        if is_hidden is None or subject.owner in source.stopped:
             return False
         return self.timestamps.has_deadline(subject.owner, source.read, source.unread, is_hidden=is_hidden)
 
@@ -272,11 +275,21 @@ class TimedSearch:
                 intervals=tuple([interval for interval, _ in change.running]),
                 zone=_renamed(during, sources),
                 unread=source.unread,
+                stopped=source.stopped,
                 during=during,
                 sources=sources,
                 line=line,
                 lines_read=source.lines_read,
             )
+
+    def _stopping(self, source: TimedExplanation) -> Iterator[TimedExplanation]:
+        """Stop a process whose lines have ended. That is needed only if one of its deadlines holds time back."""
+        for interval, start in source.running:
+            owner = interval.subject.owner
+            if owner and self.timestamps.may_have_stopped(owner, source.read, source.unread):
+                zone = self.unhurried(source)
+                if zone and zone[NOW][start] > self.deadline(interval) and self.is_enforced(source, interval):
+                    yield replace(source, stopped=source.stopped | {owner})
 
     def _before_next_lines(self, source: TimedExplanation, zone: Rows) -> Rows | None:
         horizon = self.timestamps.horizon(source.read, source.unread)
@@ -297,6 +310,7 @@ class TimedSearch:
             if move[1] or not self._is_presumed_paused(item.actor, source):  # A paused process prints nothing.
                 for after in self.after(source, zone, move, line=index):
                     after.read = beyond
+                    after.stopped -= {item.actor}
                     after.lines_read += 1
                     yield after
 
@@ -304,9 +318,9 @@ class TimedSearch:
         return bool(self._pauses) and self.intervals.is_paused(actor, source.state)
 
     def _upcoming(self, source: TimedExplanation) -> Mapping[Actor, RecordedStep | None]:
-        """Return the next step of each process, or None for one that only has lines without events ahead."""
-        printing = dict.fromkeys(self.timestamps.last_lines[at].actor for at in source.unread)
-        return {**printing, **self.untimed.step_order.upcoming(source.read)}
+        """Return the next step of each process, or None for one that first prints a line without an event."""
+        printing = dict.fromkeys(self.timestamps.next_last_lines(source.read, source.unread))
+        return {**self.untimed.step_order.upcoming(source.read), **printing}
 
     def _anticipating(self, source: TimedExplanation, zone: Rows, send: RecordedStep) -> Iterator[TimedExplanation]:
         """Take the action of a later send, at the time of the line that has overtaken it."""

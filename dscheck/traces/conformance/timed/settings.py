@@ -27,7 +27,7 @@ class TimeSettings:
         durations: those of the spec that are checked.
         slack: in nanoseconds.
         declarations: the templates that have an `as`.
-        last_lines: the time in nanoseconds and the place of the last line of some nodes, which need not be an event.
+        last_lines: those of some nodes, which need not be events.
         is_finished: every process has deadlines until the run ends.
         has_stated_unit: an option gives the unit of the timestamps.
         observes_pauses: the spec calls `paused`, so a pause can matter even if nothing is late.

@@ -90,7 +90,7 @@ class _Hulls:
 
     def join(self, states: Iterable[TimedExplanation]) -> None:
         for state in states:
-            key = (state.read, state.unread, state.configuration, state.intervals)
+            key = (state.read, state.unread, state.stopped, state.configuration, state.intervals)
             if (known := self.states.get(key)) is None:
                 self.states[key] = replace(state, before=None)
                 self._queue.append(key)

@@ -1,6 +1,8 @@
 """When each recorded step may have happened, and until when each process has deadlines."""
 
-from collections.abc import Mapping
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Iterator, Mapping
 from functools import cache
 from math import inf
 from typing import NamedTuple
@@ -13,12 +15,13 @@ from dscheck.traces.causality.time_intervals import has_known_unit, truncations
 from dscheck.traces.conformance.absences import fault_of
 from dscheck.traces.conformance.grouping import GroupedSteps
 from dscheck.traces.conformance.moves import Moves
+from dscheck.traces.conformance.name_matching import match_silent_nodes
 from dscheck.traces.conformance.step_order import Cut, StepOrder
 from dscheck.traces.conformance.steps import Actor
 from dscheck.traces.conformance.timed.intervals import NOW
 from dscheck.traces.conformance.timed.settings import TimeSettings
 from dscheck.traces.events.arrays import np
-from dscheck.traces.events.event import Trace
+from dscheck.traces.events.event import LastLines, Trace
 from dscheck.traces.events.packed_events import column_of, marks_of, times_of
 from dscheck.traces.finding import Witness
 
@@ -39,7 +42,7 @@ class Window(NamedTuple):
 
 
 class LastLine(NamedTuple):
-    """A line that shows its node alive after its last recorded step."""
+    """A line that shows its node alive after its last recorded step, or after the last before a crash."""
 
     actor: Actor
     witness: Witness
@@ -69,6 +72,7 @@ class Timestamps:
 
     Attributes:
         windows: that of each recorded step, by its index.
+        actors: the process of each node, including those that print no event.
         last_lines: in the order of their times.
         resolution: that of the coarsest timestamp.
     """
@@ -90,10 +94,13 @@ class Timestamps:
         self._origins: dict[str, int] = {}
         self.resolution: int = max(self._truncations)
         self.windows = {index: self._of_step(*group) for index, group in grouped.groups.items()}
-        self.last_lines = sorted(self._last_lines(), key=lambda line: line.window.logged)
+        names = moves.matcher.names
+        self.actors = {**names.actors, **match_silent_nodes(moves.steps.system, names, settings.last_lines)}
+        self.last_lines = sorted(self._last_lines(grouped), key=lambda line: line.window.logged)
         self._logging = {*order.upcoming(order.start), *(line.actor for line in self.last_lines)}
         self._is_one_log = settings.is_finished or any(step.of_anyone for step in grouped.steps.values())
         self.horizon = cache(self._horizon)
+        self.next_last_lines = cache(self._next_last_lines)
         self._alive = cache(self._with_lines_ahead)
 
     def initial_zone(self) -> Rows:
@@ -105,27 +112,34 @@ class Timestamps:
         ]
 
     def has_deadline(self, actor: Actor, cut: Cut, unread: frozenset[int], *, is_hidden: bool) -> bool:
-        """Return whether a process must take a step in time.
+        """Return whether a process must take a step in time, unless it has stopped.
 
         Args:
             unread: the positions in `last_lines` of the lines that are still ahead.
             is_hidden: the step needs no event.
         """
         alive = self._alive(cut, unread)
-        if actor in alive:
-            return alive[actor]
-        if self._is_one_log:
-            return is_hidden or bool(alive)
-        return is_hidden and actor not in self._logging  # A server that logs nothing is never known to have stopped.
+        return is_hidden or alive.get(actor, self._is_one_log and bool(alive))
+
+    def may_have_stopped(self, actor: Actor, cut: Cut, unread: frozenset[int]) -> bool:
+        """Return whether the lines of a process have ended. A server that logs nothing is taken to run on."""
+        runs_on = self._is_one_log or actor not in self._logging
+        return not self._alive(cut, unread).get(actor, runs_on)
+
+    def _next_last_lines(self, cut: Cut, unread: frozenset[int]) -> Mapping[Actor, int]:
+        """Return for some processes the position of a last line that precedes all their further steps."""
+        steps = {self.actors[self._nodes[index]]: self.windows[index].logged for index in self._order.heads(cut)}
+        lines = ((at, self.last_lines[at]) for at in sorted(unread, reverse=True))
+        return {line.actor: at for at, line in lines if line.window.logged < steps.get(line.actor, inf)}
 
     def _with_lines_ahead(self, cut: Cut, unread: frozenset[int]) -> Mapping[Actor, bool]:
         """Return the processes that have further lines, and whether those show that they are still running."""
-        alive = dict.fromkeys((self.last_lines[at].actor for at in unread), True)
+        alive = {}
         for actor, step in self._order.upcoming(cut).items():
             # `node 2 is down` is printed by whoever notices, some time after the crash.
             is_report = self._moves.habits.omits_crashes and fault_of(self._moves.steps.system, step) == "crash"
             alive[actor] = not is_report
-        return alive
+        return alive | dict.fromkeys(self.next_last_lines(cut, unread), True)
 
     def _horizon(self, cut: Cut, unread: frozenset[int]) -> Mapping[int, float]:
         """Return for each origin the time by which another line must have been read."""
@@ -155,20 +169,32 @@ class Timestamps:
         last_send = max(self._of_event(index).earliest for index in sends)
         return window._replace(earliest=max(window.earliest, last_send - longest))
 
-    def _last_lines(self) -> list[LastLine]:
+    def _last_lines(self, grouped: GroupedSteps) -> Iterator[LastLine]:
+        """Yield the lines that show a node alive for longer than its recorded steps do."""
+        system = self._moves.steps.system
+        printed = self._printed_last()
+        steps: defaultdict[Actor, list[int]] = defaultdict(list)
+        for index in sorted(grouped.steps, key=self._times.__getitem__):
+            steps[grouped.steps[index].actor].append(index)
+        error = max(self._errors)
+        for node, actor in self.actors.items():
+            own = steps[actor]
+            lines: dict[int, LastLine] = {}  # the latest before each step
+            for time, place in sorted(printed.get(node, ()), key=lambda line: line[0]):
+                at = bisect_right(own, time, key=self._times.__getitem__)
+                is_step = at > 0 and self._times[own[at - 1]] == time
+                ends_life = at == len(own) or fault_of(system, grouped.steps[own[at]])
+                if actor and ends_life and not is_step:
+                    witness = Witness(place, f"{node} prints its last line")
+                    lines[at] = LastLine(actor, witness, self._window(node, time, self.resolution, error))
+            yield from lines.values()
+
+    def _printed_last(self) -> LastLines:
+        """Add the last event of each node, which need not be a step, to the last lines of the log."""
         is_dated = marks_of(self._trace.events, "time").tolist()
         by_time = sorted((at for at, dated in enumerate(is_dated) if dated), key=self._times.__getitem__)
         last_events = {self._nodes[index]: index for index in by_time}
-        last_steps = {self._nodes[index]: self._times[index] for index in by_time if index in self.windows}
-        error = max(self._errors)
-        lines = []
-        for node, actor in self._moves.matcher.names.actors.items():
-            candidates = [self._settings.last_lines[node]] if node in self._settings.last_lines else []
-            if node in last_events:
-                candidates.append((self._times[last_events[node]], self._trace.events[last_events[node]].place))
-            if actor and candidates:
-                time, place = max(candidates, key=lambda line: line[0])
-                if time > last_steps.get(node, -inf):
-                    witness = Witness(place, f"{node} prints its last line")
-                    lines.append(LastLine(actor, witness, self._window(node, time, self.resolution, error)))
-        return lines
+        printed = dict(self._settings.last_lines)
+        for node, index in last_events.items():
+            printed[node] = [*printed.get(node, ()), (self._times[index], self._trace.events[index].place)]
+        return printed

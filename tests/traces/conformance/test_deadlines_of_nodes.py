@@ -1,0 +1,95 @@
+"""`--durations`: a node keeps its deadlines for as long as anything shows that it runs."""
+
+import pytest
+
+from tests.support.generators.lease_logs import log_line
+from tests.traces.conformance.test_durations import CRASH, PING, conformance, of_log, verdict
+
+RESTART = f"{CRASH}    recover up to 1 of A\n"
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ("0 A did arm, 5000 A is alive, 9000 A did crash", "A.t long"),
+        ("0 A did arm, 1000 A is alive, 9000 A did crash", "accepted"),
+        ("0 A did arm, 1000 A is alive, 9000 A did crash, 9500 A did recover, 20000 A is alive", "accepted"),
+        ("0 A did arm, 5000 A is alive, 9000 A did recover", "A.t long"),
+        ("0 A did arm, 1000 A is alive, 8900 A loads its config, 9000 A did recover", "accepted"),
+        ("0 A is starting up, 10 A did arm, 4000 A is starting up, 5000 A replays, 9000 A did recover", "accepted"),
+        ("0 A did arm, 9000 A did recover, 20000 A is alive", "accepted"),
+    ],
+)
+def test_lines_before_a_crash(lines, expected, tmp_path):
+    assert verdict(of_log(tmp_path, PING + RESTART, lines)) == expected
+
+
+JOBS = """
+protocol Jobs
+message Request, Reply
+process Client:
+    timer patience = 20s
+    action ask:
+        send Request to Server
+        start patience
+    on timeout patience:
+        pass
+    on Reply:
+        stop patience
+process Server[1]:
+    timer job = 4s
+    action listen:
+        pass
+    on Request:
+        start job
+    on timeout job:
+        send Reply to Client
+network:
+    delay 0..100ms
+faults:
+    crash up to 1 of Server
+    recover up to 1 of Server
+"""
+EVENTS = """
+event ask = "asking" as "action=ask"
+optional event listen = "listening" as "action=listen"
+optional event quit = "giving up" as "action=patience"
+optional event reply = "answered" as "kind=recv message=Reply"
+optional event down = "terminated" as "action=crash"
+optional event back = "back again" as "action=recover"
+"""
+JOB = 'optional event job = "job done" as "action=job"\n'
+
+
+@pytest.mark.parametrize(
+    ("more", "logs", "expected"),
+    [
+        (JOB, {"client": "10 asking, 15000 waiting"}, "accepted"),
+        (JOB, {"client": "10 asking, 25000 waiting"}, "Client.patience long"),
+        # After its last line, a node may stop, but may not be late.
+        ("", {"client": "10 asking, 4100 answered", "server1": "0 listening"}, "accepted"),
+        ("", {"client": "10 asking, 9100 answered", "server1": "0 listening"}, "Server.job long"),
+        ("", {"client": "10 asking, 20010 giving up", "server1": "0 listening, 30000 terminated"}, "accepted"),
+        ("", {"client": "10 asking, 9100 answered", "server1": "0 listening, 30000 terminated"}, "Server.job long"),
+        (
+            "",
+            {"client": "10 asking, 11000 asking, 15100 answered", "server1": "9000 terminated, 9500 back again"},
+            "accepted",
+        ),
+        # A node needs no event to have deadlines.
+        (JOB, {"client": "10 asking", "server1": "3000 cache is warm"}, "accepted"),
+        (JOB, {"client": "10 asking", "server1": "9000 cache is warm"}, "Server.job long"),
+        (JOB, {"client": "10 asking", "proxy1": "9000 cache is warm"}, "accepted"),
+        (JOB, {"client": "10 asking", "harness": "9000 cache is warm"}, "accepted"),
+    ],
+)
+def test_one_file_for_each_node(more, logs, expected, tmp_path):
+    has_faults = "terminated" in str(logs)
+    (tmp_path / "spec.dsc").write_text(JOBS if has_faults else JOBS.partition("faults:")[0])
+    (tmp_path / "events.dsc").write_text(EVENTS + more)
+    (tmp_path / "run").mkdir()
+    for node, lines in logs.items():
+        parts = (line.split(" ", 1) for line in lines.split(", "))
+        (tmp_path / "run" / f"{node}.log").write_text("".join(log_line(int(time), text) for time, text in parts))
+    finding = conformance(tmp_path / "run", spec=tmp_path / "spec.dsc", rules=tmp_path / "events.dsc")
+    assert verdict(finding) == expected, finding.reason
