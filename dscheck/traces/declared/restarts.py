@@ -81,7 +81,8 @@ def _starts_process(line: Line, usual_start_ups: Collection[str]) -> bool:
     """A node that has opened with `Starting server` does not restart with `Starting worker 2`."""
     if not usual_start_ups:
         return bool(line.start_up)
-    return line.start_up in usual_start_ups or "restart" in line.start_up
+    is_of_task = "worker" in line.start_up and not any("worker" in usual for usual in usual_start_ups)
+    return line.start_up in usual_start_ups or ("restart" in line.start_up and not is_of_task)
 
 
 def _start_of_banner(life: Sequence[Line], start_up: Line, opening: Sequence[Line], banner_time: float) -> int:

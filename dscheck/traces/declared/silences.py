@@ -6,14 +6,15 @@ A node that prints after its reported crash may only have been paused. A leader 
 from bisect import bisect_left
 from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import replace
+from pathlib import Path
 
 from dscheck.traces.account import Cause, Doubt
 from dscheck.traces.causality.columns import columns_of
 from dscheck.traces.causality.late_sends import max_lag
 from dscheck.traces.declared.crashes import with_crash_effects
-from dscheck.traces.declared.node_output import NodeOutput, direction_of, is_later
+from dscheck.traces.declared.node_output import NodeOutput, direction_of, is_later, is_report
 from dscheck.traces.declared.restarts import Line
-from dscheck.traces.declared.subjects import with_inserted
+from dscheck.traces.declared.subjects import with_inserted, writers_in
 from dscheck.traces.events.event import CRASH, Event, Trace
 from dscheck.traces.events.packed_events import packed
 from dscheck.traces.finding import TraceFinding, TraceOutcome, doubted, unconfirmed
@@ -39,8 +40,12 @@ def unless_node_was_paused(
     for event in events.events_at(columns_of(trace).index.tolist()):
         if event.node in of_node:
             of_node[event.node].append(event)
-    output = output.after([next(event for event in own if event.action == CRASH) for own in of_node.values()])
-    outlived = [pair for own in of_node.values() for pair in _outlived_crashes(trace, own, output)]
+    other_logs = {node: _other_logs(trace, own, output) for node, own in of_node.items()}
+    firsts = [next(event for event in own if event.action == CRASH) for own in of_node.values()]
+    output = output.after([replace(one, node=name) for one in firsts for name in (one.node, *other_logs[one.node])])
+    outlived = [
+        pair for node, own in of_node.items() for pair in _outlived_crashes(trace, own, output, other_logs[node])
+    ]
 
     def needs_one_of_first(count: int) -> bool:
         return check_without([crash for crash, _ in outlived[:count]]).outcome is not TraceOutcome.ACCEPTED
@@ -59,7 +64,22 @@ def unless_node_was_paused(
     return doubted(acceptance, "paused node", Doubt(Cause.AMBIGUOUS, problem, remedy, line.place))
 
 
-def _outlived_crashes(trace: Trace, events: Sequence[Event], output: NodeOutput) -> Iterator[tuple[Event, Line]]:
+def _other_logs(trace: Trace, events: Sequence[Event], output: NodeOutput) -> list[str]:
+    """Name the logs without events, such as `n1/orders.log`, in a folder that has one node and is named like it."""
+    node = events[0].node
+    folders = {Path(file).parent for file in {event.place.file for event in events if not is_report(event)}}
+    folders = {folder for folder in folders if folder.name == node.partition("/")[0]}
+    if not folders:
+        return []
+    read = output.already_read
+    others = (name for name in read.names() if name != node)
+    names = [name for name in others if all(Path(line.place.file).parent in folders for line in read.lines_of(name))]
+    return names if writers_in(trace).isdisjoint(names) else []
+
+
+def _outlived_crashes(
+    trace: Trace, events: Sequence[Event], output: NodeOutput, other_logs: Sequence[str]
+) -> Iterator[tuple[Event, Line]]:
     """Yield each crash among the events of one node that a line of the same process follows, with that line."""
     confirmed = set(_crashes_before_reacquisition(events))
     places = {event.place for event in events if event.action == CRASH}
@@ -79,8 +99,16 @@ def _outlived_crashes(trace: Trace, events: Sequence[Event], output: NodeOutput)
             elif lines[at].place in starts and previous is not None:
                 has_restarted |= not _follows_election(lines[at], previous, output)
             at += 1
-        if at < len(lines) and not (has_restarted or lines[at].place in starts or crash.seq in confirmed):
-            yield crash, lines[at]
+        if has_restarted or crash.seq in confirmed:
+            continue
+        following = lines[at] if at < len(lines) else None
+        if following and following.place not in starts:
+            yield crash, following
+        elif is_report(crash):
+            later = (line for name in other_logs for line in output.lines_of(name) if is_later(trace, line, crash))
+            before_restart = (line for line in later if not (following and output.is_soon_after(following, line)))
+            if sign := next(before_restart, None):
+                yield crash, sign
 
 
 def _follows_election(start: Line, previous: Line, output: NodeOutput) -> bool:

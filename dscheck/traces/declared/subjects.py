@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from dscheck.traces.declared.node_names import nodes_by_number
+from dscheck.traces.declared.node_names import nodes_by_folder, nodes_by_number
 from dscheck.traces.declared.node_output import is_later, is_report
 from dscheck.traces.declared.translation import ORIGIN
 from dscheck.traces.events.event import Event, Trace
@@ -20,8 +20,9 @@ def writers_in(trace: Trace) -> set[str]:
 
 def with_resolved_subjects(trace: Trace) -> Trace:
     """Make `leader 3 is down` an event of the node `node3`. Only the whole run shows which nodes there are."""
-    by_number = nodes_by_number(writers_in(trace))
-    names = {node: by_number[node] for node in nodes_in(trace.events) if by_number.get(node, node) != node}
+    writers = writers_in(trace)
+    known = nodes_by_number(writers) | nodes_by_folder(writers)
+    names = {node: known[node] for node in nodes_in(trace.events) if known.get(node, node) != node}
     if not names:
         return trace
     events = list(trace.events)

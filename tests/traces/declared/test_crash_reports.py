@@ -26,6 +26,7 @@ HANDOVER = "n2.log: @4 n1 is down, @5 enters, @6 leaves | n1.log: @1 enters"
 UNREPORTED = "n2.log: @10 wins | n1.log: @1 wins"
 SLOW_START = "n1.log: @0 loading, @4 listening on 80, @5 wins, @6 commits"
 LATE_TAKEOVER = "n2.log: @14 n1 is down, @15 wins"
+IN_FOLDERS = "n2/el.log: @4 n1 is down, @5 wins | n2/db.log: @7 commits | n1/db.log: @2 commits{} | n1/el.log: @1 wins"
 
 # `@7` is a timestamp at second 7.
 FOLDERS = {
@@ -72,6 +73,15 @@ FOLDERS = {
     "worker before the report": (f"{LATE_TAKEOVER} | {SLOW_START}, @9 Starting worker 2, @18 commits", "unknown"),
     "worker after the report": (f"{LATE_TAKEOVER} | {SLOW_START}, @17 Starting worker 2, @18 commits", "unknown"),
     "restart in other words": (f"{LATE_TAKEOVER} | {SLOW_START}, @17 server restarted, @18 yields", "accepted"),
+    "restart of a worker": (f"{LATE_TAKEOVER} | {SLOW_START}, @17 restarting worker 2, @18 commits", "unknown"),
+    "node is a worker": (f"{LATE_TAKEOVER} | n1.log: @0 worker started, @1 wins, @17 worker restarted", "accepted"),
+    "subject by its folder": (IN_FOLDERS.format(""), "accepted"),
+    "folder of two nodes": (IN_FOLDERS.format("") + " | n1/ab.log: @1 yields | n2/ab.log: @1 yields", "rejected"),
+    "later line in its folder": (IN_FOLDERS.format(", @3 a, @3 b, @8 commits"), "unknown"),
+    "later line in a numbered folder": (IN_FOLDERS.format(", @8 commits").replace("n1 is", "1 is"), "unknown"),
+    "second log of one folder": (TAKEOVER.replace(".log", "/el.log") + " | n1/db.log: @2 a, @8 commits", "unknown"),
+    "folder after a restart": (IN_FOLDERS.format(", @19 opens, @22 commits") + ", @20 Starting server", "accepted"),
+    "folder before a restart": (IN_FOLDERS.format(", @8 commits") + ", @20 Starting server", "unknown"),
     "slow restart": (f"{LATE_TAKEOVER} | {SLOW_START}, @20 loading, @24 listening on 81", "accepted"),
     "slow restart without a report": (f"n2.log: @15 wins | {SLOW_START}, @20 loading, @24 listening on 80", "unknown"),
     "work before a slow restart": (
