@@ -9,6 +9,8 @@ from dscheck.language.rules.event_fields import REST, DeclaredField
 from dscheck.language.rules.template_patterns import DISCARD, SKIP, VALUE_HOLE, Translator, segments_of
 
 HOLE = re.compile(r"(\{[A-Za-z_]\w*\}|\.\.\.)", re.ASCII)
+# `{}` or `{id:d}` of a format string, but not `{Granted:true}`, which Go prints for a struct.
+_MISTAKEN_HOLE = re.compile(r"\{(?:[\w.-]*|\w*[:!](?!(?:true|false|<nil>)\})[<>.\w]+)\}")
 _REST_OF_PHRASE = re.compile(r":? [^\n,;(\[|]+")
 _QUERY = re.compile(r"[^?]*+\?[^=]*+=")  # a URL, up to the value of a parameter
 _FORM_VALUE = re.compile(r"[^?/=&]++&[\w.\[\]-]++=")  # the rest of a query without a URL, as in `order=31&try=2`
@@ -75,8 +77,9 @@ def problem_of(text: str) -> tuple[str, str] | None:
         return f"the template captures `{repeated[0]}` twice", "rename one of them, or discard it with `{_}`"
     if any(not parts[at] and SKIP not in (parts[at - 1], parts[at + 1]) for at in range(2, len(parts) - 1, 2)):
         return "nothing separates two values of the template", "capture them as one, or write the text between them"
-    if hole := re.search(r"\{(?:[\w.-]*|\w*[:!][<>.\w]+)\}", " ".join(parts[::2])):
-        return f"`{hole[0]}` is not a capture", "write a plain name such as `{id}`, or `{_}` to discard the value"
+    if hole := _MISTAKEN_HOLE.search(" ".join(parts[::2])):
+        remedy = "write a plain name such as `{id}`, or `{_}` to discard the value"
+        return f"`{hole[0]}` is not a capture", f"{remedy}; if the line has these braces, write `{SKIP}{hole[0][1:]}`"
     return None
 
 

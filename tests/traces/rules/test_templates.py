@@ -75,3 +75,16 @@ def test_matches_agree_with_full_backtracking() -> None:
             message = "".join(chance.choices("--==a ", k=16))
             matches = plain.search(message), template.exact.search(message)
             assert len({match and match.groups() for match in matches}) == 1, (text, message)
+
+
+@pytest.mark.parametrize("struct", ["{Granted:true}", "{ok:false}", "{Err:<nil>}"])
+def test_struct_of_go_is_literal_text(struct: str) -> None:
+    assert not problem_of(f"reply {struct}")
+    assert template_of("e", f"reply {struct}", 1).exact.search(f"got reply {struct}")
+
+
+@pytest.mark.parametrize("struct", ["{Term:3}", "{Err:OK}", "{id:d}", "{1}"])
+def test_remedy_for_other_braces_matches_them(struct: str) -> None:
+    text = f"reply {problem_of(f'reply {struct}')[1].split('`')[-2]} sent"
+    assert not problem_of(text)
+    assert template_of("e", text, 1).exact.search(f"reply {struct} sent")
