@@ -1,7 +1,7 @@
 """Finds the strings of a rule that their field never equals, since they may be misspelt."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from dscheck.base.wording import listed
 from dscheck.language.rules.terms import Field, Operation, Quantified, Term, Value, subterms
@@ -15,8 +15,12 @@ from dscheck.traces.rules.values import MISSING, used_codes
 _MAX_VALUES = 8
 
 
-def absent_strings(log: Log, violation: Term, *, is_accepted: bool) -> Iterator[Assumption]:
-    """Yield a note for each field. An acceptance does not depend on the strings that the rule merely permits."""
+def absent_strings(log: Log, violation: Term, events: Collection[str], *, is_accepted: bool) -> Iterator[Assumption]:
+    """Yield a note for each field. An acceptance does not depend on the strings that the rule merely permits.
+
+    Args:
+        events: the declared names, which are known to be spelt correctly as an `action`.
+    """
     absent: defaultdict[Field, list[str]] = defaultdict(list)
     for term in _contributing(violation, is_negated=False) if is_accepted else subterms(violation):
         match term:
@@ -27,7 +31,8 @@ def absent_strings(log: Log, violation: Term, *, is_accepted: bool) -> Iterator[
             case Operation("==", (Field() as field, Value() as value) | (Value() as value, Field() as field)):
                 codes = log.field_codes(field)
                 is_string = value.text is not None and not value.is_number
-                if is_string and codes.any() and log.values[value.text] not in codes:
+                names_event = field.name == "action" and value.text in events
+                if is_string and not names_event and codes.any() and log.values[value.text] not in codes:
                     absent[field].append(f'"{value.text}"')
     for field, strings in absent.items():
         texts = (log.values.texts[code] for code in used_codes(log.field_codes(field)).tolist() if code != MISSING)

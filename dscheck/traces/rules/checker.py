@@ -282,7 +282,9 @@ class _ClaimCheck:
             problem = f"The quantifier `{term.variable.name} in {term.variable.over}` has too many combinations to try."
             remedy = "Relate its events to the others by a field, as in `a.id == b.id`, or record their order."
             return unknown(self._name, "too much work", Doubt(Cause.UNFINISHED, problem, remedy))
-        absent = absent_strings(self._log, self._claim.violation, is_accepted=finding.outcome is TraceOutcome.ACCEPTED)
+        events = {template.event for template in self._rules.templates}
+        is_accepted = finding.outcome is TraceOutcome.ACCEPTED
+        absent = absent_strings(self._log, self._claim.violation, events, is_accepted=is_accepted)
         return assuming(finding, *self._assumptions(), *absent)
 
     def _decided(self) -> TraceFinding:

@@ -133,3 +133,9 @@ def test_several_delimited_files_must_be_declared_separate(tmp_path, last, alone
 def test_run_whose_events_lack_a_node_is_not_skipped(tmp_path):
     pattern = r"(?:(?<node>\w+): )?(?<role>\w+) (?<term>\d+)"
     assert not verified(tmp_path, "a: leader 1; b: leader 2; RUN; leader 1; leader 1", pattern=pattern).ok
+
+
+@pytest.mark.parametrize(("name", "has_note"), [("ships", False), ("shipz", True)])
+def test_event_of_another_run_is_no_misspelt_action(tmp_path, name, has_note):
+    rules = f'{ORDERS}rule few: count(e in events if e.action != "{name}") < 5\n'
+    assert ("is never" in str(verified(tmp_path, "RUN; pays 1; RUN; pays 1; ships 1", rules))) == has_note
