@@ -35,7 +35,21 @@ def multicasts(system: System) -> Multicasts:
                     to_sets.add((at, kind))
                 case ForEach(over=over, body=body) if isinstance(element_of(over.domain), Id):
                     in_loops.update((at, kind) for kind, _ in _messages_sent(replace(rule, body=body)))
-    return Multicasts(to_sets, to_sets | in_loops)
+    of_one_kind = to_sets | in_loops
+    unconditional = {(at, kind) for at, kind in of_one_kind if _always_multicasts(system.rules[at], kind)}
+    return Multicasts(to_sets, of_one_kind, unconditional)
+
+
+def _always_multicasts(rule: Rule, kind: str) -> bool:
+    """Return whether a rule has a loop that sends only one kind of message, and that no `if` can skip."""
+    for effect in rule.body:
+        match effect:
+            case LetIn(_, Apply("message"), (ForEach(),)) | ForEach():
+                if {sent for sent, _ in _messages_sent(replace(rule, body=(effect,)))} == {kind}:
+                    return True
+            case LetIn(body=body) | Choose(body=body) if _always_multicasts(replace(rule, body=body), kind):
+                return True
+    return False
 
 
 def _messages_sent(rule: Rule) -> Iterator[tuple[str, tuple[Expression, ...]]]:

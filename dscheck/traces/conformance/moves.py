@@ -413,6 +413,9 @@ class Moves:
     def _paired(self, item: RecordedStep, sent: _Sent, tags: Tags) -> Collection[tuple[_Sent, Tags]]:
         if not sent and item.first.is_broadcast:  # The matcher has accepted a multicast to an empty set.
             return [((), tags)]
+        if self.matcher.reaches_nobody(item.first, sent):
+            has_begun = self.pending is not None and not self.habits.delays_first_send
+            return [(tuple(replace(one, is_remaining=has_begun) for one in sent), tags)]
         if len(sent) == len(item.sends) == 1 and item.links:
             # The common case leaves no choice: the one send event has been compared with the one message.
             named = self.tags.named(tags, sent, item.links[1])

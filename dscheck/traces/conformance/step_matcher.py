@@ -43,10 +43,12 @@ class Multicasts(NamedTuple):
     Attributes:
         of_one_message: as in `send Reply to deferred`.
         of_one_kind: those, and loops such as `for q in live: send Update(q) to q`.
+        unconditional: those of them that every step of the rule executes, if only for an empty set.
     """
 
     of_one_message: Collection[tuple[int, str]] = ()
     of_one_kind: Collection[tuple[int, str]] = ()
+    unconditional: Collection[tuple[int, str]] = ()
 
 
 NO_MULTICASTS = Multicasts()
@@ -210,6 +212,13 @@ class StepMatcher:
         is_complete |= (sent.rule, sent.message[0]) in multicasts
         return is_complete or self.is_torn(sent)
 
+    def reaches_nobody(self, constraint: EventConstraint, sent: Sequence[SentMessage]) -> bool:
+        """Return whether an event records a multicast to an empty set, in a step that has `sent` other messages."""
+        kinds = constraint.message.kinds if constraint.is_broadcast and constraint.message else None
+        if not (kinds and sent) or any(one.message[0] in kinds for one in sent):
+            return False
+        return any((sent[0].rule, kind) in self._multicasts.unconditional for kind in kinds)
+
     def is_sent(self, constraint: EventConstraint, sent: SentMessage) -> bool:
         """Return whether a send event matches a sent message, and the choices of the step that sent it."""
         pattern = constraint.message
@@ -284,6 +293,8 @@ class StepMatcher:
                 return []
             absent = f"absent (the step {'sends' if pattern.is_send else 'receives'} nothing)"
             return [Mismatch("the message", self.text.pattern(constraint), absent)]
+        if constraint.is_broadcast and self.reaches_nobody(constraint, self.sent(step)):
+            return []
         choices = list(self._choices(step, pattern.fields))
         return min((list(self._with_choices(pattern, choices, *transfer)) for transfer in transfers), key=len)
 

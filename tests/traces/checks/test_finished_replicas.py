@@ -8,6 +8,12 @@ EVENTS = """event applies = "{node} applies {i}" as "entry=x{i} index={i}"
 optional event fault = "{node} does {a}" as "action={a}"
 optional event follows = "{node} follows" as "role=follower term=1"
 """
+FLAG = """protocol Flag
+process Store:
+    var raised: bool = false
+    action flip:
+        raised = not raised
+"""
 AHEAD = "n1 applies 1; n1 applies 2; n2 applies 1"
 
 
@@ -46,3 +52,14 @@ def test_crash_excuses_only_its_group(tmp_path, group, outcome):
     (tmp_path / "events.dsc").write_text(events, "utf-8")
     (tmp_path / "run.log").write_text(AHEAD.replace("; ", "\n") + "\nn2 does crash\n", "utf-8")
     assert dscheck.verify(tmp_path / "run.log", rules=tmp_path / "events.dsc", finished=True).outcome == outcome
+
+
+@pytest.mark.parametrize(("log", "outcome"), [(AHEAD, "rejected"), (f"{AHEAD}; n2 applies 2", "accepted")])
+def test_model_of_a_history_leaves_the_ends_to_be_examined(tmp_path, log, outcome):
+    (spec := tmp_path / "flag.dsc").write_text(FLAG, "utf-8")
+    (tmp_path / "events.dsc").write_text(EVENTS + 'event call = "{node} flip {k}" as "kind={k} f=flip"\n', "utf-8")
+    (tmp_path / "run.log").write_text(f"c flip invoke; c flip ok; {log}; ".replace("; ", "\n"), "utf-8")
+    report = dscheck.verify(
+        tmp_path / "run.log", spec=spec, rules=tmp_path / "events.dsc", finished=True, order="total"
+    )
+    assert {one.check: one.outcome for one in report.traces[0].findings}["replicated-log"] == outcome, str(report)

@@ -1,5 +1,7 @@
 """What a program's lines leave open: fields of a multicast, unprinted steps, and the owners of ids and entries."""
 
+import re
+import textwrap
 from pathlib import Path
 
 import pytest
@@ -22,6 +24,17 @@ process Node[4] ordered:
         pass
 network:
     order fifo
+"""
+TWO_ROUNDS = """protocol TwoRounds
+message Update(target: Node)
+process Node[3] ordered:
+    var shipped: 0..2 = 0
+    action ship when shipped < 2:
+        shipped += 1
+        for q in {q for q in others if (q < self) == (shipped == 1)}:
+            send Update(q) to q
+    on Update(target):
+        pass
 """
 SHIPS = """event ships = "{node} ships {m}" as "kind=send message={m} peer=*"
 event gets = "{node} gets {m}" as "kind=recv message={m}"
@@ -80,6 +93,9 @@ def finding_of(folder: Path, rules: str, log: str, spec: str | None = None, **op
         ("0 ships Update; 0 ships Done; 1 gets Update; 2 gets Update; 3 gets Update", "accepted"),
         ("1 ships Update; 1 ships Done; 0 gets Done; 2 gets Update; 3 gets Update", "accepted"),
         ("1 ships Update; 1 ships Done; 0 gets Update", "rejected"),
+        ("3 ships Update; 3 ships Done; 0 gets Done", "accepted"),
+        ("3 ships Update; 3 ships Done; 0 gets Update", "rejected"),
+        ("3 ships Update; 3 ships Update; 3 ships Done; 0 gets Done", "rejected"),
         ("0 ships Update; 0 ships Update; 0 ships Update; 0 ships Done; 1 gets Update", "rejected"),
         ("0 ships Update; 0 ships Done; 1 gets Update; 1 gets Update", "rejected"),
     ],
@@ -98,6 +114,21 @@ def test_multicast_does_not_cover_messages_of_another_kind(tmp_path):
     spec = FAN_OUT.replace("q > self", "q < self").replace("to others", "to {q for q in others if q > self}")
     rules = 'event ships = "{node} ships" as "kind=send peer=*"\n'
     assert finding_of(tmp_path, rules, "0 ships; 1 ships; 1 ships", spec).outcome == "accepted"
+
+
+def test_multicast_in_another_branch_is_not_one_to_an_empty_set(tmp_path):
+    branches = "if shipped:\n            send Done to others\n        else:\n            send Update(self) to others\n"
+    spec = re.sub(r"for q in .*\n.*\n.*\n", branches, FAN_OUT)
+    assert finding_of(tmp_path, SHIPS, "0 ships Done; 1 gets Done", spec).outcome == "accepted"
+    assert finding_of(tmp_path, SHIPS, "0 ships Update; 0 ships Done; 1 gets Done", spec).outcome == "rejected"
+    in_loop = re.sub(r"send Update.*\n.*\n", textwrap.indent(branches, "    ").lstrip().replace("others", "q"), FAN_OUT)
+    assert finding_of(tmp_path, SHIPS, "0 ships Update; 0 ships Done; 1 gets Done", in_loop).outcome == "rejected"
+
+
+def test_multicast_does_not_cover_messages_of_another_step(tmp_path):
+    rules = SHIPS + 'event plans = "{node} plans" as "action=ship"\n'
+    log = "1 plans; 1 plans; 1 ships Update; 1 ships Update; 0 gets Update; 2 gets Update"
+    assert finding_of(tmp_path, rules, log, TWO_ROUNDS).outcome == "accepted"
 
 
 def test_only_a_rejection_for_overtaking_mentions_fifo(tmp_path):
@@ -127,6 +158,12 @@ def test_unprinted_quorum_step_invents_no_vote(tmp_path):
 def test_unmatched_optional_event_casts_doubt_only_on_its_own_step(tmp_path, action, outcome):
     rules = f'event saves = "saved" as "action=save"\noptional event late = "retried" as "action={action}"\n'
     assert finding_of(tmp_path, rules, "saved", STAGES, words={"Rank": "sort"}).outcome == outcome
+
+
+def test_step_that_another_node_prints_is_not_hidden(tmp_path):
+    rules = 'event loads = "{node} loads" as "action=load"\nevent sorts = "{node} sorts" as "action=sort"\n'
+    spec = STAGES.replace("Node:", "Node[2]:")
+    assert finding_of(tmp_path, rules, "0 loads; 0 sorts; 1 sorts", spec).outcome == "rejected"
 
 
 def test_remedy_names_all_hidden_steps(tmp_path):
