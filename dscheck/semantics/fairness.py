@@ -135,9 +135,19 @@ class _Copy(NamedTuple):
     times: tuple[Value, ...]
 
 
+class _Turn(NamedTuple):
+    """What one step of a cycle does to the copies. `insisting` are those that a strongly fair handler could take."""
+
+    deliverable: set[_Copy]
+    insisting: set[_Copy]
+    taken: set[_Copy]
+    renamed: dict[Value, Value]
+
+
 def starved_message(system: System, states: Sequence[State], steps: Sequence[Transition]) -> str | None:
     """Return the kind of a message that stays deliverable forever on a cycle, while others overtake it.
 
+    For a strongly fair handler, it is enough that the message is deliverable in every round.
     Messages that differ only in their times share an obligation, so each is followed through the renumbering here.
     """
     obligations = system.obligations
@@ -151,20 +161,39 @@ def starved_message(system: System, states: Sequence[State], steps: Sequence[Tra
         of_network = obligations_of(system, state, step, numbers)[0]
         return {_Copy(message.value[0], identity(obligations, of_network), times)}
 
-    def deliverable(state: State) -> set[_Copy]:
-        deliveries = (step for step in transitions(system, state) if not system.rules[step.rule].is_fault)
-        return {copy for step in deliveries for copy in copies(state, step)}
-
     if not steps or not any(map(takes_message_with_times, system.rules)):
         return None
-    passed = [deliverable(state) - copies(state, step) for state, step in zip(states, steps, strict=False)]
-    waiting = passed[0]
-    for _ in range(len(waiting) + 1):  # A copy that survives this many rounds has had the same numbers twice.
-        for step, left in zip(steps, passed, strict=True):
-            changes = map(ZoneChange._make, step.timing)
-            renamed = {one.key: one.after[0] for one in changes if one.operation == Operation.RENAME and not one.high}
-            waiting = {copy._replace(times=tuple(map(renamed.get, copy.times))) for copy in waiting & left}
-    return min((copy.kind for copy in waiting), default=None)
+    cycle = []
+    for state, step in zip(states, steps, strict=False):
+        deliveries = [one for one in transitions(system, state) if not system.rules[one.rule].is_fault]
+        strong = [one for one in deliveries if system.rules[one.rule].fairness == "strong fair"]
+        changes = map(ZoneChange._make, step.timing)
+        cycle.append(
+            _Turn(
+                deliverable={copy for one in deliveries for copy in copies(state, one)},
+                insisting={copy for one in strong for copy in copies(state, one)},
+                taken=copies(state, step),
+                renamed={
+                    one.key: one.after[0] for one in changes if one.operation == Operation.RENAME and not one.high
+                },
+            )
+        )
+    starved = _never_taken(cycle[0].deliverable, cycle, stays_deliverable=True)
+    for place, turn in enumerate(cycle):
+        starved |= _never_taken(turn.insisting, cycle[place:] + cycle[:place], stays_deliverable=False)
+    return min((copy.kind for copy in starved), default=None)
+
+
+def _never_taken(candidates: set[_Copy], cycle: Sequence[_Turn], *, stays_deliverable: bool) -> set[_Copy]:
+    """Return the copies that no step takes, and that are among the candidates at the start of every round."""
+    waiting = set(candidates)
+    for _ in candidates:  # A copy that survives this many rounds has had the same numbers twice.
+        for turn in cycle:
+            if stays_deliverable:
+                waiting &= turn.deliverable
+            waiting = {copy._replace(times=tuple(map(turn.renamed.get, copy.times))) for copy in waiting - turn.taken}
+        waiting &= candidates
+    return waiting
 
 
 def obligation_statuses(

@@ -227,9 +227,7 @@ class _PhysicalClocks:
                 )
                 self._refuse(rule.guard, "the condition under which a handler runs", advice, rule.span)
             elif rule.fairness and lowering.checks_liveness:
-                # A zone may enable it for only some of its times, so fairness would exclude real runs.
-                where = f"the condition under which the fair action `{rule.name}` is enabled, in a check of liveness"
-                self._refuse(rule.guard, where, _TIMER_FOR_ACTION, rule.span)
+                self._validate_fair_action(rule)
         atoms = {prop.name: _atoms(prop) for prop in system.properties}
         for prop in system.properties:
             self._refuse(atoms[prop.name], f"`{prop.name}`", _TIMER_FOR_PROPERTY, prop.span)
@@ -246,6 +244,16 @@ class _PhysicalClocks:
             invocations += {part for part in parts_of(body) if isinstance(part, Invoke)}.difference(invocations)
             where = "an action on which `quiet` or `enabled` depends"
             self._refuse((body, *invocation.arguments), where, "compare them in an `if` instead")
+
+    def _validate_fair_action(self, rule: Rule) -> None:
+        # A zone may enable it for only some of its times, so fairness would exclude real runs.
+        where = f"the condition under which the fair action `{rule.name}` is enabled, in a check of liveness"
+        self._refuse(rule.guard, where, _TIMER_FOR_ACTION, rule.span)
+        # Fairness applies to each value of the parameters, but each step renumbers the times.
+        if any(holds_times(parameter.domain) for parameter in rule.parameters):
+            message = f"a parameter of the fair action `{rule.name}` cannot hold a time, in a check of liveness"
+            advice = "let the parameter be the position or the key of the entry, and look its time up in the body"
+            raise self._lowering.refuse("DS0513", message, rule.span, advice)
 
     def _refuse(self, tree: Tree, where: str, advice: str, span: Span | None = None) -> None:
         if comparison := next(filter(is_comparison, parts_of(tree)), None):
