@@ -1,6 +1,6 @@
 """Runs one check, from its lowered system to its result. Start reading at `run_check`.
 
-search -> follow-up searches -> confirm in real time -> compare with expectation -> replay -> CheckResult
+search -> confirm in real time -> follow-up searches -> compare with expectation -> replay -> CheckResult
 """
 
 import time
@@ -39,7 +39,7 @@ from dscheck.verdicts.expectations import (
 )
 from dscheck.verdicts.ignored_drift import without_ignored_drift
 from dscheck.verdicts.running_check import RunningCheck
-from dscheck.verdicts.vacuity.follow_up_searches import with_restart_assumptions
+from dscheck.verdicts.vacuity.follow_up_searches import with_initial_tightness
 from dscheck.verdicts.vacuity.passes import with_follow_up_searches
 
 if TYPE_CHECKING:
@@ -148,16 +148,17 @@ def _check_by_search(check: RunningCheck) -> CheckResult:
     if check.system.timing is not None and any(prop.instances for prop in check.system.properties):
         from dscheck.pipeline.generous_deadlines import search_trying_deadlines
 
-        check, exploration = search_trying_deadlines(check, search, lower_plan)
+        remaining, exploration = search_trying_deadlines(check, search, lower_plan)
     else:
-        exploration = search(check)
-    searched = constrained(check.system)
+        remaining, exploration = check, search(check)
+    searched = constrained(remaining.system)
     if exploration.has_unproven_lengths:
         from dscheck.explanations.shortening import with_shortened_runs
 
         exploration = with_shortened_runs(searched, exploration, check.remaining_limits())
     routine = exploration.notes  # An engine qualifies its result by outcomes and assumptions, never by notes.
-    exploration = _in_real_time(check, with_follow_up_searches(check, exploration), check.search_again)
+    exploration = _in_real_time(remaining, with_initial_tightness(remaining, exploration), remaining.search_again)
+    exploration = with_follow_up_searches(remaining, exploration)
     result = _compare_with_expectation(check, searched, exploration, routine)
     return _with_chances(check, result, recorder)
 
@@ -171,9 +172,7 @@ def _in_real_time(
     from dscheck.verdicts.clock_searches import with_confirmed_runs
 
     with check.finding_times():
-        result = with_confirmed_runs(check.system, exploration, check.stops_at(), search, lambda: _without_drift(check))
-    # With clocks, a liveness property may only now be known to hold.
-    return with_restart_assumptions(check, result) if check.system.timing.clocks else result
+        return with_confirmed_runs(check.system, exploration, check.stops_at(), search, lambda: _without_drift(check))
 
 
 def _without_drift(check: RunningCheck) -> System | None:

@@ -1,9 +1,11 @@
 """Liveness, deadlines and polling with clocks."""
 
+from contextlib import nullcontext
 from dataclasses import replace
 
 import pytest
 
+from dscheck.base.diagnostics import SpecError
 from dscheck.base.limits import SearchEnd
 from dscheck.base.options import CheckOptions, Limits
 from dscheck.engines.strategy import explore_system
@@ -19,7 +21,7 @@ from tests.support.oracles.agreement import system_of
 from tests.support.oracles.clock_liveness import compare_many
 
 CASES = {path.stem: path.read_text("utf-8") for path in sorted((ROOT / "tests" / "cases" / "clocks").glob("*.dsc"))}
-UNFAIR = ("stamped_oldest", "strong")
+UNFAIR = ("stamped_oldest", "strong", "strong_oldest")
 
 
 def first_check(text, **options):
@@ -35,6 +37,71 @@ def test_expectations_are_met(case):
 @pytest.mark.parametrize("case", UNFAIR)
 def test_unfair_cycle_is_not_reported(case):
     assert first_check(CASES[case]).outcome is Outcome.UNKNOWN
+
+
+@pytest.mark.parametrize(("old", "new"), [("strong fair on", "on"), ("at == began", "at < began")])
+def test_cycle_that_starves_no_strongly_fair_handler_is_reported(old, new):
+    assert first_check(CASES["strong_oldest"].replace(old, new)).outcome is Outcome.VIOLATED
+
+
+@pytest.mark.parametrize(
+    ("action", "claim", "is_refused"),
+    [
+        ("fair action flush(entry in queue)", "eventually", True),
+        ("fair action flush(entry in queue)", "reachable", False),
+        ("action flush(entry in queue)", "eventually", False),
+        ("fair action flush(place in 0..1)", "eventually", False),
+    ],
+)
+def test_fairness_for_each_time_is_refused(action, claim, is_refused):
+    text = f"""
+protocol Flush
+process Node:
+    clock physical
+    var queue: list[time, 1] = []
+    var flushed: bool = false
+    action write:
+        queue = [now]
+    {action}:
+        flushed = true
+{claim} p: Node.flushed
+"""
+    with pytest.raises(SpecError, match="parameter") if is_refused else nullcontext():
+        system_of(text)
+
+
+@pytest.mark.parametrize(
+    ("premise", "is_vacuous"), [("always (not Generator.issued)", True), ("eventually Generator.issued", False)]
+)
+def test_premise_that_stops_time_is_vacuous(premise, is_vacuous):
+    claim = f"progress p: ({premise}) implies eventually Generator.issued"
+    check = first_check(CASES["spin"].replace("eventually issues: Generator.issued", claim))
+    assert check.met
+    assert any(warning.kind == "vacuity" for warning in check.warnings) == is_vacuous
+
+
+def test_more_precise_search_keeps_the_warnings_about_vacuity():
+    check = first_check("""
+protocol Polls
+process Client:
+    clock monotonic drift 0.01
+    var began: time? = none
+    var tries: 0..5 = 0
+    timer poll = 1s
+    on start:
+        began = now
+        start poll
+    on timeout poll:
+        tries += 1
+        if now - began < 3s:
+            start poll
+network:
+    loss up to 1
+final: Client.tries == 3
+step stays: old(Client.tries == 5) implies Client.tries == 5
+""")
+    assert check.met
+    assert [warning.kind for warning in check.warnings] == ["vacuity", "vacuity"]
 
 
 def test_cycle_that_delivers_in_order_is_found_without_more_precision(monkeypatch):
@@ -155,11 +222,15 @@ def test_generous_deadline_keeps_the_verdict(claims, outcome, budget, monkeypatc
     assert first_check(LATE_BUG + claims).outcome is outcome
 
 
-def test_generous_deadline_keeps_the_warning_about_vacuity(monkeypatch):
-    text = f"{LATE_BUG}progress p: Node.ticks == 1 and not Node.odd ~> Node.ticks == 0"
+@pytest.mark.parametrize(
+    ("claim", "is_vacuous"),
+    [("progress p: Node.ticks == 1 and not Node.odd ~> Node.ticks == 0", True), ("eventually p: Node.odd", False)],
+)
+def test_generous_deadline_keeps_the_warnings(claim, is_vacuous, monkeypatch):
+    text = LATE_BUG + claim
     warnings = first_check(text).warnings
     monkeypatch.setattr(generous_deadlines, "LARGE", 2)
-    assert warnings
+    assert any(warning.kind == "vacuity" for warning in warnings) == is_vacuous
     assert first_check(text).warnings == warnings
 
 

@@ -129,16 +129,27 @@ def with_vacuous_premises(check: RunningCheck, exploration: Exploration) -> Expl
     }
     if not denials:
         return exploration
-    result = check.inquire(replace(system, properties=tuple(denials.values())))
+    result = _search_for_cycles(check, replace(system, properties=tuple(denials.values())))
     for (name, text, parts), denial in denials.items():
         if _is_reported(exploration, name, parts):  # Single premises come before their combinations.
             continue
         if result.outcomes[denial.name] is Outcome.HOLDS:
             exploration = replace(exploration, unexercised=(*exploration.unexercised, (name, text)))
-        elif result.outcomes[denial.name] is Outcome.UNKNOWN:
+        elif result.outcomes[denial.name] is Outcome.UNKNOWN and denial.name not in result.unconfirmed:
             note = f"not checked: vacuity, as a limit stopped the search for a run that satisfies `{text}` of {name}"
             exploration = replace(exploration, notes=(*exploration.notes, note))
     return exploration
+
+
+def _search_for_cycles(check: RunningCheck, variant: System) -> Exploration:
+    """Search a variant for its liveness properties. With clocks, cycles that stop time do not count."""
+    result = check.inquire(variant)
+    if not result.violations or variant.timing is None or not variant.timing.clocks:
+        return result
+    from dscheck.verdicts.clock_searches import with_confirmed_runs
+
+    with check.finding_times():
+        return with_confirmed_runs(variant, result, lambda _: False, check.inquire)
 
 
 def _is_reported(exploration: Exploration, name: str, premises: tuple[str, ...]) -> bool:
@@ -218,11 +229,7 @@ def with_restart_assumptions(check: RunningCheck, exploration: Exploration) -> E
     def outcomes_without(postponed: list[str]) -> dict[str, Outcome]:
         """Return the outcomes of the properties that do not hold if `start` postpones these timers."""
         variant = replace(system, rules=tuple(with_starts_discharging(system.rules, postponed)), properties=properties)
-        result = check.inquire(variant)
-        if result.violations and system.timing is not None and system.timing.clocks:  # Its cycles may stop time.
-            from dscheck.verdicts.clock_searches import with_confirmed_runs
-
-            result = with_confirmed_runs(variant, result, lambda _: False, check.inquire)
+        result = _search_for_cycles(check, variant)
         outcomes = {prop.name: result.outcomes[prop.name] for prop in properties}
         return {name: outcome for name, outcome in outcomes.items() if outcome is not Outcome.HOLDS}
 
@@ -235,7 +242,7 @@ def with_restart_assumptions(check: RunningCheck, exploration: Exploration) -> E
         needed = [timer for timer in timers if name in alone[timer]]
         subjects = [f"timer {timer}" for timer in needed] or [f"one of the timers {', '.join(timers)}"]
         texts += [_restart_text(subject, name, outcome) for subject in subjects]
-    return replace(exploration, assumptions=tuple(dict.fromkeys((*exploration.assumptions, *texts))))
+    return replace(exploration, assumptions=(*exploration.assumptions, *texts))
 
 
 def _restart_text(subject: str, name: str, outcome: Outcome) -> str:

@@ -9,7 +9,6 @@ from dscheck.verdicts.running_check import RunningCheck
 from dscheck.verdicts.vacuity.follow_up_searches import (
     with_closest_counts,
     with_hidden_branches,
-    with_initial_tightness,
     with_restart_assumptions,
     with_vacuous_premises,
     with_vacuous_step_properties,
@@ -27,7 +26,7 @@ def _with_assumed_timeouts(check: RunningCheck, exploration: Exploration) -> Exp
     return with_suppressed_timeouts(check, with_late_releases(check, exploration))
 
 
-_AFTER_EVERY_SEARCH: tuple[Pass, ...] = (with_initial_tightness, with_restart_assumptions, _with_assumed_timeouts)
+_AFTER_EVERY_SEARCH: tuple[Pass, ...] = (with_restart_assumptions, _with_assumed_timeouts)
 # Only a complete search of a check that expects everything to hold can show that something never happens.
 _AFTER_A_COMPLETE_SEARCH: tuple[Pass, ...] = (
     with_closest_counts,
