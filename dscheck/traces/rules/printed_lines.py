@@ -50,6 +50,10 @@ class WantedLines(NamedTuple):
     numbers: range
     pattern: re.Pattern[str]
 
+    def has(self, number: int, text: str) -> bool:
+        """Return whether a line is one of these."""
+        return number in self.numbers and self.pattern.search(text) is not None
+
 
 class PrintedLines:
     """The lines of one file.
@@ -102,7 +106,7 @@ class PrintedLines:
         def is_selected(number: int, text: str) -> bool:
             if wanted is None or number in known:
                 return True
-            return any(number in one.numbers and one.pattern.search(text) for one in wanted)
+            return any(one.has(number, text) for one in wanted)
 
         return lambda blocks: (line for block in blocks for line in block.lines() if is_selected(*line))
 

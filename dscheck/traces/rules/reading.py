@@ -108,7 +108,7 @@ class RuleReader:
         printed = self._printed[file]
         if run in self._line_numbers:  # One reading serves all runs of the file.
             wanted = None
-        if file in self._partly_printed and (wanted is None or wanted):
+        if file in self._partly_printed and (wanted is None or _lacks_any(printed, file, wanted)):
             form, options = self._partly_printed[file]
             matcher = TemplateMatcher(self._rules)
             found = Extraction(open_source(file), form, options, self._rules, matcher, keeps_all=True)
@@ -299,6 +299,15 @@ def _node_logs(found: Extraction, trace: Trace, nodes: Mapping[int, str], servic
         own = {node for _, node in writers}
         trace = replace(trace, events=packed([event for event in trace.events if event.node in own]))
     return found.node_logs.of_declared(trace, writers, service)
+
+
+def _lacks_any(printed: PrintedLines, file: str, wanted: Sequence[WantedLines]) -> bool:
+    """Return whether a file has a wanted line that is not parsed yet. Searching is much faster than parsing."""
+    if not wanted:
+        return False
+    known = {line.number for line in printed.lines}
+    lines = open_source(file).lines("backslashreplace")
+    return any(one.has(number, text) for number, text in lines if number not in known for one in wanted)
 
 
 def _has_several_hosts(files: tuple[str, ...]) -> bool:
