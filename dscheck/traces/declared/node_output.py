@@ -153,8 +153,14 @@ class NodeOutput:
     def _is_shared(self, source: str) -> bool:
         """Return whether several nodes may write to a file or container."""
         nodes = self._nodes_of_sources[source]
-        is_named_after_node = nodes == {source}  # as `client.log` is
+        is_named_after_node = nodes == {source} and not self._templates_name_nodes  # as `client.log` is
         return len(nodes) > 1 or (len(self._nodes_of_sources) == 1 and not is_named_after_node)
+
+    @cached_property
+    def _templates_name_nodes(self) -> bool:
+        events = (event for events in self._events.values() for event in events)
+        templates = (event.other[ORIGIN].match.template for event in events)
+        return any("node" in (*one.exact.groupindex, *(field.key for field in one.fields)) for one in templates)
 
     @cached_property
     def _printed(self) -> dict[str, PrintedLines]:
