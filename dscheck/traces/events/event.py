@@ -261,6 +261,7 @@ class NodeLog:
         restarts: its start-up lines, and the first event of each further process.
         service: the name that its container or file shares with its replicas, if it has one.
         wordings: the keys and words of its first line with each role.
+        end: the time in nanoseconds and the place of its last line that was read and is no event.
     """
 
     first_line: Place
@@ -268,6 +269,7 @@ class NodeLog:
     restarts: tuple[Place, ...] = ()
     service: str = ""
     wordings: tuple[frozenset[str], ...] = ()
+    end: tuple[int, Place] | None = field(default=None, compare=False)
 
 
 @record

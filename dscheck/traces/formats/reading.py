@@ -34,6 +34,7 @@ class ReadOptions:
         omitted_writers: the containers of an export that belong to other parts of its stack.
         unread: event attributes that no check will read, unless the header names a spec.
         reads_entries: the key `entry` of a service log is what a replica applies, even without a mapping rule.
+        needs_last_lines: the last line of each node matters, so no line of a long log may be passed over.
         keeps_streams: an event whose node comes from a collector keeps the labels of its stream, for rules.
         prefers_line_times: the logger's time wins over a field such as `ts=`, unless a mapping names the time.
     """
@@ -58,6 +59,7 @@ class ReadOptions:
     omitted_writers: frozenset[str] = frozenset()
     keeps_streams: bool = False
     known_writers: frozenset[ScopedName] = frozenset()
+    needs_last_lines: bool = False
 
 
 NO_OPTIONS = ReadOptions()

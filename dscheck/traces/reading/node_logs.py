@@ -1,4 +1,4 @@
-"""Finds where the log of each node begins, and where its process restarts.
+"""Finds where the log of each node begins and ends, and where its process restarts.
 
 `--since` and `--tail` cut each container at another time, so the checks must not take the silence before a node's first
 line for evidence. A line belongs to the nodes of its container, to the node that it names, or to the only node of its
@@ -148,7 +148,8 @@ class NodeLogs:
         for writer in (self._file_writer, *named):
             if writer in self._first_lines or len(self._first_lines) < _MAX_WRITERS:
                 self._first_lines[writer].setdefault(len(str(time)), (place, time))
-                self._last_lines[writer] = (place, time)
+                if time or writer not in self._last_lines:
+                    self._last_lines[writer] = (place, time)
             if is_start_up:
                 self._start_ups[writer].append(place)
 
@@ -189,8 +190,11 @@ class NodeLogs:
                 elif len(first_events) == 1:
                     writers.append(self._file_writer)
                     first = replace(first, service=file_service)
-                lines = self._lines_of(writers, trace, trace.time_bases.get(node, TimeBase()), first.start)
+                base = trace.time_bases.get(node, TimeBase())
+                lines = self._lines_of(writers, trace, base, first.start)
                 log = replace(min((first, *lines), key=_age), wordings=tuple(self._wordings[node].values()))
+                own = self._lines_of(self._unshared(writers, node, keys), trace, base, first.start)
+                log = replace(log, end=_latest((one.start, one.first_line) for one in own if one.start is not None))
                 parts[node].append(replace(log, restarts=self._restarts(node, writers), service=first.service))
         logs = {node: _joined(several) for node, several in parts.items()}
         if not first_events and (dated := self._dated_lines_of_file()):
@@ -247,6 +251,13 @@ class NodeLogs:
                 quiet[name] = min(lines, key=_age)
         return quiet
 
+    def _unshared(self, writers: Sequence[_Writer], node: str, keys: Sequence[str]) -> Sequence[_Writer]:
+        """Return the writers whose lines are all those of one node. A file with `node=b` is not that of `a`."""
+        named = [(key, node) for key in keys]
+        has_others = any(key in keys and name != node for key, name in self._first_lines)
+        shares_container = any(len(self.containers.get(name, ())) > 1 for key, name in writers if key == CONTAINER)
+        return named if has_others or shares_container else writers
+
     def _restarts(self, node: str, writers: Iterable[_Writer]) -> tuple[Place, ...]:
         start_ups = (place for writer in writers for place in self._start_ups.get(writer, ()))
         return self._processes.restarts(node, start_ups)
@@ -254,7 +265,7 @@ class NodeLogs:
     def _lines_of(
         self, writers: Iterable[_Writer], trace: Trace, base: TimeBase, near: int | None
     ) -> Iterator[NodeLog]:
-        """Yield the possible first lines of some writers. `near` is the time of an event, in nanoseconds."""
+        """Yield the possible first and last lines of some writers. `near` is the time of an event, in nanoseconds."""
         for writer in filter(self._first_lines.__contains__, writers):
             for place, written in (*self._first_lines[writer].values(), self._last_lines[writer]):
                 if near is None:
@@ -328,12 +339,17 @@ def _age(log: NodeLog) -> tuple[float, int]:
     return inf if log.start is None else log.start, log.first_line.line
 
 
+def _latest(lines: Iterable[tuple[int, Place]]) -> tuple[int, Place] | None:
+    return max(lines, key=lambda line: line[0], default=None)
+
+
 def _joined(parts: Sequence[NodeLog]) -> NodeLog:
     restarts = tuple(place for part in parts for place in part.restarts)
     services = {part.service for part in parts}
     service = services.pop() if len(services) == 1 else ""
     wordings = tuple(dict.fromkeys(wording for part in parts for wording in part.wordings))
-    return replace(min(parts, key=_age), restarts=restarts, service=service, wordings=wordings)
+    end = _latest(part.end for part in parts if part.end)
+    return replace(min(parts, key=_age), restarts=restarts, service=service, wordings=wordings, end=end)
 
 
 def joined_node_logs(traces: Sequence[Trace], *, rotated: bool) -> dict[str, NodeLog]:
@@ -361,6 +377,7 @@ def header_with_node_logs(header: TraceHeader, logs: Mapping[str, NodeLog]) -> T
             log.service,
             list(map(sorted, log.wordings)),
             *([place.file, place.line] for place in (log.first_line, *log.restarts)),
+            *([[log.end[1].file, log.end[1].line, log.end[0]]] if log.end else []),
         ]
         for node, log in logs.items()
     }
@@ -379,9 +396,16 @@ def with_declared_node_logs(trace: Trace, file: str) -> Trace:
     logs = {}
     try:
         for node, (start, service, words, *lines) in other.pop(NODE_LOGS).items():
+            end = None
+            match lines:
+                case [*_, [last_file, last_line, time]]:
+                    end = int(time), Place(str(last_file), int(last_line))
+                    lines.pop()
             first, *restarts = (Place(str(name), int(line)) for name, line in lines)
             wordings = tuple(map(frozenset, words))
-            logs[node] = NodeLog(first, None if start is None else int(start), tuple(restarts), str(service), wordings)
+            logs[node] = NodeLog(
+                first, None if start is None else int(start), tuple(restarts), str(service), wordings, end
+            )
     except (AttributeError, TypeError, ValueError):
         message = f"`{NODE_LOGS}` of the header is not what `dscheck convert` writes"
         raise TraceError(Place(file, 1), message, "remove it, or convert the log again") from None

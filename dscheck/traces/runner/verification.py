@@ -175,7 +175,7 @@ class _Verification:
         unread = frozenset[str]() if CONFORMANCE in options.checks or options.spec is not None else _CONFORMANCE_FIELDS
         reading = replace(options.reading, unread=unread if options.rules is None else frozenset())
         reading = replace(reading, reads_entries=replicated_log.CHECK in options.checks)
-        reading = replace(reading, separates_systems=options.rules is None)
+        reading = replace(reading, separates_systems=options.rules is None, needs_last_lines=options.check_durations)
         runs = Runs(reading, len(sources), self._report_unreadable)
         try:
             self._load_named_spec()

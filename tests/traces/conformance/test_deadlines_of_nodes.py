@@ -2,6 +2,8 @@
 
 import pytest
 
+from dscheck.cli.commands import run
+from dscheck.traces.reading.thresholds import THRESHOLDS
 from tests.support.generators.lease_logs import log_line
 from tests.traces.conformance.test_durations import CRASH, PING, conformance, of_log, verdict
 
@@ -17,6 +19,7 @@ RESTART = f"{CRASH}    recover up to 1 of A\n"
         ("0 A did arm, 5000 A is alive, 9000 A did recover", "A.t long"),
         ("0 A did arm, 1000 A is alive, 8900 A loads its config, 9000 A did recover", "accepted"),
         ("0 A is starting up, 10 A did arm, 4000 A is starting up, 5000 A replays, 9000 A did recover", "accepted"),
+        ("0 A did arm, 9000 harness is alive", "accepted"),
         ("0 A did arm, 9000 A did recover, 20000 A is alive", "accepted"),
     ],
 )
@@ -93,3 +96,39 @@ def test_one_file_for_each_node(more, logs, expected, tmp_path):
         (tmp_path / "run" / f"{node}.log").write_text("".join(log_line(int(time), text) for time, text in parts))
     finding = conformance(tmp_path / "run", spec=tmp_path / "spec.dsc", rules=tmp_path / "events.dsc")
     assert verdict(finding) == expected, finding.reason
+
+
+def write_service_log(folder, node, time):
+    """`A` starts its timer. The other lines are no events."""
+    lines = [(10, "node=A action=arm")]
+    lines += [(at, f'node={name} msg="cache is warm"') for at, name in ((15, "A"), (time, node))]
+    (folder / "spec.dsc").write_text(PING)
+    (folder / "run.log").write_text("".join(log_line(*line) for line in lines))
+    return folder / "run.log"
+
+
+@pytest.mark.parametrize(
+    ("node", "time", "expected"),
+    [
+        ("A", 1000, "accepted"),
+        ("A", 9000, "A.t long"),
+        ("B", 9000, "accepted"),
+    ],
+)
+def test_service_log_without_declarations(node, time, expected, tmp_path):
+    log = write_service_log(tmp_path, node, time)
+    assert verdict(conformance(log, spec=tmp_path / "spec.dsc")) == expected
+
+
+def test_last_line_in_the_middle_of_a_long_log(tmp_path):
+    padding = THRESHOLDS.get().lines + 100
+    others = [("A", 15), *[("B", 20)] * padding, ("A", 9000), *[("B", 9500)] * 100]
+    lines = [("A", 10, "action=arm"), *((node, time, "cache is warm") for node, time in others)]
+    (tmp_path / "spec.dsc").write_text(PING)
+    (tmp_path / "run.log").write_text("".join(f"{node}  | {log_line(time, text)}" for node, time, text in lines))
+    assert verdict(conformance(tmp_path / "run.log", spec=tmp_path / "spec.dsc")) == "A.t long"
+
+
+def test_converted_log_keeps_its_last_lines(tmp_path):
+    run(["convert", str(write_service_log(tmp_path, "A", 9000)), "-o", str(tmp_path / "run.jsonl")])
+    assert verdict(conformance(tmp_path / "run.jsonl", spec=tmp_path / "spec.dsc")) == "A.t long"

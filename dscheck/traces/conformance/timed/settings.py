@@ -88,6 +88,8 @@ def time_settings(
     pausable = (info.declaration for name, info in checked.processes.items() if configuration.may_pause(name))
     observers = (*pausable, *checked.properties.values())
     calls_running = any(call.name == "running" for call in builtins_called(observers, checked.tables))
+    if not declarations:
+        last_lines = {node: [log.end] for node, log in trace.node_logs.items() if log.end}
     unit = trace.header.unit
     slack = int(in_unit(DEFAULT_SLACK if options.slack is None else options.slack, unit) * NANOSECONDS[unit])
     return TimeSettings(

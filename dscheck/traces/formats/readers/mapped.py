@@ -145,6 +145,7 @@ class MappedReader:
         self.skipped.has_spec = self.mapping.names_a_spec or "other" not in options.unread
         self._guards = Guards(self.mapping, self.skipped, self._spellings, is_service_log=has_chatter)
         self._reading = ReadingSummary(self.mapping)
+        self.needs_last_lines = options.needs_last_lines
         self._node_logs = NodeLogs(self.mapping, options.times)
         if has_chatter or self.mapping.detect is not None:
             self.skipped.prose = {}
@@ -260,9 +261,9 @@ class MappedReader:
             yield QuietSource(self._file, service)
 
     def needs_next_line(self) -> bool:
-        """Return whether any line may continue a split one, or be the record that the `header.` rules read."""
+        """Return whether any line may continue a split one, end the log of a node, or be read by `header.` rules."""
         awaits_header = self._header_record is None and bool(self.mapping.keep and self.mapping.header_rules)
-        return awaits_header or self.skipped.awaits_part()
+        return self.needs_last_lines or awaits_header or self.skipped.awaits_part()
 
     def _header(self, known: TraceHeader) -> TraceHeader:
         return self.mapping.header(known, self._header_record, self._options.order)

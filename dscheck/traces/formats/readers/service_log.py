@@ -218,10 +218,11 @@ class _GuardedRecords:
         """Yield the records with their line numbers. In a plain file, lines that cannot matter are only counted."""
         entries = self._entries
         skipped = self._skipped
+        asks_reader = self._mapping.header_rules or self._events.needs_last_lines
         prefilter = Prefilter(
             lambda: relevance_under(self._mapping, has_spec=skipped.has_spec),
             skipped,
-            self._needs_next_line if self._mapping.header_rules else entries.needs_next_line,
+            self._needs_next_line if asks_reader else entries.needs_next_line,
         )
         for number, envelope, written, _, is_exception in entries.lines(prefilter.lines):
             container = envelope.get(CONTAINER, "")
