@@ -69,6 +69,7 @@ JOB = 'optional event job = "job done" as "action=job"\n'
     [
         (JOB, {"client": "10 asking, 15000 waiting"}, "accepted"),
         (JOB, {"client": "10 asking, 25000 waiting"}, "Client.patience long"),
+        ("", {"client": "10 asking, 15000 waiting"}, "Server.job long"),
         # After its last line, a node may stop, but may not be late.
         ("", {"client": "10 asking, 4100 answered", "server1": "0 listening"}, "accepted"),
         ("", {"client": "10 asking, 9100 answered", "server1": "0 listening"}, "Server.job long"),
