@@ -123,7 +123,7 @@ def test_service_log_without_declarations(node, time, expected, tmp_path):
 
 def test_last_line_in_the_middle_of_a_long_log(tmp_path):
     padding = THRESHOLDS.get().lines + 100
-    others = [("A", 15), *[("B", 20)] * padding, ("A", 9000), *[("B", 9500)] * 100]
+    others = [*[("A", 15), ("B", 20)] * padding, ("A", 9000), *[("B", 9500)] * 100]
     lines = [("A", 10, "action=arm"), *((node, time, "cache is warm") for node, time in others)]
     (tmp_path / "spec.dsc").write_text(PING)
     (tmp_path / "run.log").write_text("".join(f"{node}  | {log_line(time, text)}" for node, time, text in lines))
