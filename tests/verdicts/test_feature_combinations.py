@@ -56,7 +56,7 @@ def test_a_parameterized_proof_does_not_ignore_linearizability(check):
     assert check(STALE_READ, "N = every, only = {trivial} expect holds").met
 
 
-def test_local_analyses_decline_a_linearizability_monitor(check):
+def test_partial_order_reduction_declines_a_linearizability_monitor(check):
     result = check(STALE_READ, "expect violates history in 3 steps", reduce="all")
     assert result.met
-    assert any("records an operation" in note for note in result.notes)
+    assert any("`order` was not applied" in note for note in result.notes)
