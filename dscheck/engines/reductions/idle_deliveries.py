@@ -5,8 +5,9 @@ fails anything. A literal cannot fail, and reads only the receiver's own variabl
 its sender and its small fields. So a step of the receiver can evaluate it for every possible message.
 """
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
+from functools import partial
 from itertools import count
 from math import prod
 
@@ -224,7 +225,9 @@ class IdleDeliveries:
         if self._can_fail(evaluated):  # as in `seq <= last[sender]`
             fails = failure_condition(evaluated, self._system.symmetric | self._system.rings)
             formula = Conditional(fails, FALSE, formula, BOOL)
-        formula = rewritten(formula, self._named_part)
+        # Operands vary independently, so an operand `len(entries)` would not keep `entries[0]` from failing.
+        read_whole = free_names(rewritten(formula, partial(self._named_part, ())))
+        formula = rewritten(formula, partial(self._named_part, read_whole))
         is_local = all(
             is_own(read.indices) and read.variable not in self._written_by_others for read in reads_in(formula)
         )
@@ -232,10 +235,12 @@ class IdleDeliveries:
             return ()
         return (self.cube_of(formula),)
 
-    def _named_part(self, part: Expression) -> Expression | None:
+    def _named_part(self, read_whole: Collection[str], part: Expression) -> Expression | None:
         """Make an operand of `len(entries)` or `entry.term`, which has fewer values than the whole field."""
         match part:
-            case Apply("length" | "field" as operator, (Bound(whole), *rest)) if whole in self._parts:
+            case Apply("length" | "field" as operator, (Bound(whole), *rest)) if (
+                whole in self._parts.keys() - read_whole
+            ):
                 position = [argument.value for argument in rest if isinstance(argument, Literal)]
                 name = f"len({whole})" if operator == "length" else f"{whole}{position}"
                 self._parts[name] = replace(part, arguments=(self._parts[whole], *rest))

@@ -31,6 +31,7 @@ from dscheck.engines.reductions.symmetry import are_instances_symmetric
 from dscheck.engines.reductions.visibility import sees_network
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.rewriting import before_step
+from dscheck.model.analysis.traversal import parts_of
 from dscheck.model.domains import Int
 from dscheck.model.effects import Count
 from dscheck.model.expressions import Apply, Expression, Invoke, Literal
@@ -156,6 +157,8 @@ def _require_provable(safety: System, prop: Property) -> None:
         raise Refused(f"{prop.name} has too many instances")
     if any(sees_network(safety, side) for one in prop.instances for side in (one.left, one.right)):
         raise Refused(f"{prop.name} reads the network state")
+    if any(isinstance(part, Invoke) for part in parts_of(tuple(map(_waits, prop.instances)))):
+        raise Refused(f"{prop.name} uses `enabled`, which cannot refer to the state before a step")
     # Each fact covers all instances, which makes it symmetric if they are.
     permuted = [name for name in safety.symmetric | safety.rings if safety.processes[name] > 1]
     if not are_instances_symmetric(safety, prop, permuted):
@@ -167,10 +170,7 @@ def _waits(instance: Instance) -> Expression:
 
 
 def _facts(system: System, prop: Property) -> Iterator[Property]:
-    definitions = {name: definition.body for name, definition in system.definitions.items()}
-    lasts = (
-        implication(before_step(_waits(one), definitions), disjunction(one.left, one.right)) for one in prop.instances
-    )
+    lasts = (implication(before_step(_waits(one), {}), disjunction(one.left, one.right)) for one in prop.instances)
     yield Property(f"{prop.name} keeps waiting", "step", conjunction(*lasts))
     # Every delivery is fair. `quiet` would not do: a running timer whose `when` is false enables nothing.
     fair = (rule for rule in system.rules if rule.kind in {"action", "timeout"} and rule.fairness and not rule.is_fault)

@@ -82,6 +82,9 @@ DEAD = {
             "a write to a dead variable": ": y = 1 / (1 - x)",
         }.items()
     },
+    "a handler indexes a field": two(
+        "on start: send A([1]) to Q; send A([]) to Q", "on A(log): if len(log) > y and log[0] == 1:;     y = 1", NEVER
+    ).replace("message A", "message A(log: list[0..1, 2])"),
     "a handler uses a dead variable": two(TELL, "on A: x = 1; if x == 1:;     y = 1", NEVER),
     "a message fills its channel": two(TELL_TWICE, IGNORE, "network:\n    capacity 1"),
     "a copy fills its channel": two("on start: send A to Q", IGNORE, "network:\n    capacity 1\n    duplicate up to 1"),
@@ -111,6 +114,7 @@ DEAD = {
     "the trigger does not last": two(f"{TELL} | fair action leave when x == 1: x = 2", IGNORE, SERVED),
     "a goal fails before its trigger": two(TELL, IGNORE, "progress it: P.x == 1 ~> 1 / P.x == 1"),
     "a trigger reads the network": two(TELL, IGNORE, "progress it: not quiet ~> P.x == 0"),
+    "a trigger uses enabled": two(TELL, f"{IGNORE} | fair {MARK}", "progress it: enabled(Q.mark) ~> Q.y == 1"),
     "a trigger is never true": two(TELL, IGNORE, "progress it: P.x == 2 ~> P.x == 0"),
     "a property has a built-in name": two(f"{TELL} | action go: y += 1", IGNORE, "eventually range: P.x < 2"),
 }
