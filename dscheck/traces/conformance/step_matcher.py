@@ -44,11 +44,13 @@ class Multicasts(NamedTuple):
         of_one_message: as in `send Reply to deferred`.
         of_one_kind: those, and loops such as `for q in live: send Update(q) to q`.
         unconditional: those of them that every step of the rule executes, if only for an empty set.
+        possibly_empty: those that may have no receiver. A step that sends nothing has skipped any other.
     """
 
     of_one_message: Collection[tuple[int, str]] = ()
     of_one_kind: Collection[tuple[int, str]] = ()
     unconditional: Collection[tuple[int, str]] = ()
+    possibly_empty: Collection[tuple[int, str]] = ()
 
 
 NO_MULTICASTS = Multicasts()
@@ -288,8 +290,8 @@ class StepMatcher:
         assert pattern is not None
         transfers = [(note.message, ends_of(note)) for note in step.notes if note.note.kind in kinds]
         if not transfers:
-            is_multicast = any((step.rule, kind) in self._multicasts.of_one_kind for kind in pattern.kinds or ())
-            if constraint.is_broadcast and is_multicast:
+            may_be_empty = any((step.rule, kind) in self._multicasts.possibly_empty for kind in pattern.kinds or ())
+            if constraint.is_broadcast and may_be_empty:
                 return []
             absent = f"absent (the step {'sends' if pattern.is_send else 'receives'} nothing)"
             return [Mismatch("the message", self.text.pattern(constraint), absent)]

@@ -77,6 +77,9 @@ EVENTS = {
     "wins": '"{node} wins" as "kind=send message=Coordinator peer=*"',
     "hears": '"{node} hears {q}" as "kind=recv message=Coordinator peer={q}"',
     "follows": '"{node} follows {q}" as "observes=true vars.leader={q}"',
+    "prepares": '"{node} prepares" as "kind=send message=Prepare peer=*"',
+    "votes": '"{node} votes {yes}" as "kind=send message=Vote args.yes={yes}"',
+    "commits": '"{node} commits" as "kind=send message=Decide peer=* args.commit=true"',
     "wants": '"{node} wants" as "action=request"',
     "enters": '"{node} enters" as "action=enter"',
     "leaves": '"{node} leaves" as "action=leave"',
@@ -286,3 +289,26 @@ def test_undeclared_kill_is_rejected_with_the_remedy(program, tmp_path):
     report = dscheck.verify(log, SPECS / f"{program.spec}.dsc", rules=rules, constants={"N": 5}, finished=True)
     assert report.outcome == "rejected"
     assert "action=crash" in str(report)
+
+
+@pytest.mark.parametrize(("vote", "outcome"), [("true", "accepted"), ("false", "rejected")])
+def test_multicast_to_everyone_matches_no_step_that_skips_it(verify, vote, outcome):
+    log = f"Coordinator prepares; rm0 votes true; rm1 votes {vote}; Coordinator commits"
+    spec = (SPECS / "two_phase_commit.dsc").read_text("utf-8")
+    assert verify("prepares votes commits", log, spec, finished=False).outcome == outcome
+
+
+@pytest.mark.parametrize(("receivers", "outcome"), [("others", "rejected"), ("waiting", "accepted")])
+def test_conditional_multicast_reaches_nobody_only_if_its_set_may_be_empty(verify, receivers, outcome):
+    spec = f"""
+protocol Announce
+message Coordinator
+process Node[2]:
+    var waiting: set[Node] = {{}}
+    action announce:
+        if len({receivers}) == 0:
+            send Coordinator to {receivers}
+    on Coordinator from q:
+        waiting += {{q}}
+"""
+    assert verify("wins", "0 wins; 1 wins", spec, finished=False).outcome == outcome
