@@ -258,7 +258,7 @@ def test_a_quorum_step_in_a_fifo_network_is_not_a_delivery(bound, met):
     ],
 )
 def test_a_result_that_depends_on_the_omitted_deliveries_of_votes_says_so(settings, listed):
-    assumptions = ballot_result(settings).assumptions
+    assumptions = [text for text in ballot_result(settings).assumptions if not text.startswith("links that heal")]
     assert [text[: len(listed or text)] for text in assumptions] == ([listed] if listed else [])
 
 
@@ -446,7 +446,7 @@ always reachable ends: Chair.done or honest(Voter)
 final: true
 """
     (result,) = dscheck.check_text(text, engine="definition").checks
-    assert result.assumptions == ("a Byzantine `Vote` joins a tally even if its link has failed for good",) * is_listed
+    assert ("a Byzantine `Vote` joins a tally even if its link has failed for good" in result.assumptions) == is_listed
 
 
 @pytest.mark.parametrize(

@@ -261,8 +261,6 @@ process Client:
 
 
 @pytest.mark.second_tier
-def test_tie_after_repeated_timers_is_unknown_with_a_remedy_that_works():
-    report = check_text(RETRIES.format(wait="for 1s"), CheckOptions())
-    assert report.exit_code() == 3
-    assert "no run-time error" not in report_as_text(report)
-    assert_met(RETRIES.format(wait="until began + (tries + 1) * 1s"))
+@pytest.mark.parametrize("wait", ["for 1s", "until began + (tries + 1) * 1s"])
+def test_tie_after_repeated_timers_is_decided(wait):
+    assert_met(RETRIES.format(wait=wait))

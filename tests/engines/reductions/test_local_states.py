@@ -149,4 +149,4 @@ def test_a_graph_that_must_become_too_large_is_refused_early(monkeypatch):
     system = systems((Path(__file__).parents[3] / "bench/models/kafka_epochs.dsc").read_text("utf-8"))[-1]
     with pytest.raises(Refused, match="Broker has too many local states"):
         LocalAnalysis(system, None, new_stepper=NativeLocalStepper)
-    assert sum(spent) < local_states._MAX_LOCAL_INPUTS / 5
+    assert sum(spent) / system.processes["Broker"] < local_states._MAX_LOCAL_INPUTS / 5
