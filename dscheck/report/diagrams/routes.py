@@ -155,6 +155,12 @@ def stub_route(arrow: Arrow, start: Point, aside: float, drop: float) -> Route:
     return Route(points, "under_way" if arrow.under_way else "lost", arrow.copied, local=True, is_stub=True)
 
 
+def _ends_at_crash(diagram: Diagram, arrow: Arrow) -> bool:
+    """Return whether the symbol of a crash or a recovery takes the point at which a discarded message would end."""
+    faults = (event for event in diagram.events if event.mark in {"crash", "recover"})
+    return any(event.state == arrow.ended and event.lane == arrow.to for event in faults)
+
+
 def _unreceived(diagram: Diagram, arrow: Arrow, start: Point, xs: Sequence[float], ys: Sequence[float]) -> Route:
     lane = diagram.events[arrow.start].lane
     to = arrow.to if arrow.to is not None and arrow.to != lane else (lane + 1 if lane + 1 < len(xs) else lane - 1)
@@ -162,7 +168,7 @@ def _unreceived(diagram: Diagram, arrow: Arrow, start: Point, xs: Sequence[float
     y = ys[arrow.ended] if arrow.ended is not None and arrow.ended < len(ys) else start.y
     y = max(y, start.y + 10)
     local = to != arrow.to
-    if arrow.fate == "discarded":
+    if arrow.fate == "discarded" and not _ends_at_crash(diagram, arrow):
         return Route((start, Point(target, y)), "refused", arrow.copied, local=local)
     fraction = 0.5 if abs(to - lane) % 2 else 0.5 - 0.5 / abs(to - lane)  # End between lanes, not on one.
     if any(mark.kind == "cut" and mark.state == arrow.ended for mark in diagram.network_marks):
