@@ -323,7 +323,7 @@ class Describer:
         assert isinstance(receiver.domain, domains.Id)
         name = channel_name(sender.domain.process, receiver.domain.process)
         queue = state[self.layout.slot(name, (sender.value, receiver.value))]
-        return int(queue[:place].count(queue[place]))
+        return sum(message == queue[place] for message in queue[:place])
 
     def _message(self, expression: Expression, value: Value) -> str:
         assert isinstance(expression.domain, domains.Message)

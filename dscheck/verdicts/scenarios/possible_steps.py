@@ -167,7 +167,7 @@ class _Instances:
                     yield Transition(index, bindings, None, notes=notes)
 
     def state_before(self, transition: Transition) -> State:
-        """Return the only part of a state that a label shows: which senders are Byzantine."""
+        """Return the only part of a state that a label shows: which senders are Byzantine. Channels are empty."""
         forgers = set()
         for one in transition.notes if self._rule.fault_variant == "lie" else ():
             of = one.note.sender.domain
@@ -175,7 +175,8 @@ class _Instances:
             is_marked = any(((of.process, index), True) in self._senders for index in (one.sender, None))
             if is_marked and (of, one.sender) != (one.note.receiver.domain, one.receiver):
                 forgers.add((f"honest {of.process}", (one.sender,)))
-        return tuple((variable.name, indices) not in forgers for variable, indices in layout_of(self._system).slots)
+        slots = layout_of(self._system).slots
+        return tuple(() if one.role == "channel" else (one.name, indices) not in forgers for one, indices in slots)
 
     def _messages(self) -> Iterator[tuple[dict[str, Value], list[tuple[int | None, Value]]]]:
         """Yield the parameters that the messages determine, and the messages with their voters, if any."""
