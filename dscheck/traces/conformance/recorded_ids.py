@@ -11,7 +11,7 @@ from collections.abc import Set as AbstractSet
 from typing import Any
 
 from dscheck.model.analysis.traversal import effects_in
-from dscheck.model.domains import Bag, Domain, Id, Int, List, Map, Optional, Record, Set, element_of
+from dscheck.model.domains import Bag, Domain, Enum, Id, Int, List, Map, Optional, Record, Set, element_of
 from dscheck.model.effects import Choose
 from dscheck.model.system import System
 from dscheck.traces.account import Cause, Doubt
@@ -134,7 +134,17 @@ class RecordedIds:
         return None
 
     def _integers_of(self, event: Event) -> Iterator[tuple[str, Int, Any]]:
-        return ((name, domain, value) for name, domain, value in self._leaves_of(event) if isinstance(domain, Int))
+        leaves = list(self._leaves_of(event))
+        # `x` may be a process in one step and a number in another. `x=Node[0]` is then no id of a number.
+        of_processes = {(name, domain.process) for name, domain, _ in leaves if isinstance(domain, Id)}
+        for name, domain, value in leaves:
+            is_process = isinstance(value, str) and (name, value.partition("[")[0]) in of_processes
+            if isinstance(domain, Int) and not is_process and not self._is_enum_value(name, value):
+                yield name, domain, value
+
+    def _is_enum_value(self, name: str, value: Any) -> bool:
+        """Return whether some step has an argument of this name that may be, for example, `green`."""
+        return any(isinstance(domain, Enum) and value in domain.literals for domain in self._arguments.get(name, ()))
 
     def _leaves_of(self, event: Event) -> Iterator[tuple[str, Int | Id, Any]]:
         """Yield each recorded value for which the spec has an integer or a process, with its field and domain."""
