@@ -1,4 +1,4 @@
-"""The Hatchling build hook that adds the compiled runtime, the parse tables and the example specs to a wheel.
+"""The Hatchling build hook that adds the compiled runtime, the parse tables and the example specs and logs to a wheel.
 
 The runtime is built for this machine, with ziglang if no installed compiler works. If that fails too, the wheel is pure
 Python. To cross-compile, scripts/build_wheels.py sets `DSCHECK_ZIG_TARGET` and `DSCHECK_PLATFORM_TAG`.
@@ -45,6 +45,7 @@ class RuntimeBuildHook(BuildHookInterface[Any]):
         build_data["artifacts"].append(f"/{put_tables_into_package().relative_to(_ROOT).as_posix()}")
         if version == "standard":
             build_data["force_include"][str(_ROOT / "specs")] = "dscheck/specs"
+            build_data["force_include"][str(_ROOT / "traces")] = "dscheck/example_traces"
         self._output = TemporaryDirectory(ignore_cleanup_errors=True)
         folder = Path(self._output.name)
         if target := os.environ.get("DSCHECK_ZIG_TARGET"):

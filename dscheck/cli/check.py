@@ -152,13 +152,15 @@ def check(
     seed: int,
     **flags: Any,
 ) -> int:
-    """\b
-    dscheck examples paxos
-    dscheck check paxos.dsc::two --set F=0 --timeout 60
-    dscheck check paxos.dsc::small_quorum -o report.html
+    """Model-check specs: explore all interleavings and compare each check's result with its expectation.
 
-    Model-check specs: explore all interleavings and compare each check's result with its expectation. Schedules
-    and timing blocks are evaluated too.
+    \b
+    Examples:
+      dscheck examples paxos
+      dscheck check paxos.dsc::two --set F=0 --timeout 60
+      dscheck check paxos.dsc::small_quorum -o report.html
+
+    Schedules and timing blocks are evaluated too.
 
     FILE is a spec, a directory to search for *.dsc files, or - for standard input. Without FILE, the current
     directory is searched. FILE::CHECK runs one check or block of a spec.

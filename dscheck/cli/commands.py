@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 COMMANDS = {
     "new": ("dscheck.cli.new:new", "Create an example spec."),
     "check": ("dscheck.cli.check:check", "Model-check specs over all interleavings."),
-    "examples": ("dscheck.cli.examples:examples", "List or copy the bundled protocol specs."),
+    "examples": ("dscheck.cli.examples:examples", "List or copy the example specs and logs."),
     "explore": ("dscheck.cli.explore:explore", "Step through a protocol interactively."),
     "schedule": ("dscheck.cli.schedule:schedule", "Evaluate and draw schedules and timing blocks."),
     "verify": ("dscheck.cli.verify:verify", "Verify traces recorded from a running system."),
@@ -120,11 +120,12 @@ class Commands(click.Group):
 @click.option("--version", "show_version", is_flag=True, help="Print the version and exit.")
 @click.pass_context
 def dscheck(ctx: click.Context, show_version: bool) -> int:
-    """\b
-    dscheck new mutex
-    dscheck check specs/mutex.dsc
+    """Model-check distributed protocols and verify traces recorded from their implementations.
 
-    Model-check distributed protocols and verify traces recorded from their implementations.
+    \b
+    Examples:
+      dscheck new mutex
+      dscheck check specs/mutex.dsc
     """
     if show_version:
         click.echo(f"dscheck {version()}")

@@ -13,13 +13,14 @@ from dscheck.results.verdict import EXIT_MET, EXIT_NOT_MET
 @click.argument("old", metavar="OLD", type=click.Path())
 @click.argument("new", metavar="NEW", type=click.Path())
 def compare(old: str, new: str) -> int:
-    """\b
-    dscheck examples paxos
-    dscheck check paxos.dsc::two -o old.json
-    dscheck check paxos.dsc::two --set F=0 -o new.json
-    dscheck compare old.json new.json
+    """Compare two JSON reports: verdicts, settings, properties, counterexample lengths and state counts.
 
-    Compare two JSON reports: verdicts, settings, properties, counterexample lengths and state counts.
+    \b
+    Examples:
+      dscheck examples paxos
+      dscheck check paxos.dsc::two -o old.json
+      dscheck check paxos.dsc::two --set F=0 -o new.json
+      dscheck compare old.json new.json
 
     The exit code is 1 if a check or trace that passed in OLD is missing or no longer passes, or if a new one does
     not pass.

@@ -19,11 +19,12 @@ MAX_FILES = 100
 @click.argument("shell", type=click.Choice(SHELLS))
 @click.pass_context
 def completion(context: click.Context, shell: str) -> int:
-    """\b
-    dscheck completion bash
-    dscheck completion fish > dscheck.fish
+    """Print a shell script that completes commands, options, formats and check names.
 
-    Print a shell script that completes commands, options, formats and check names.
+    \b
+    Examples:
+      dscheck completion bash
+      dscheck completion fish > dscheck.fish
 
     \b
     To enable completion permanently, add this line to your shell's startup file:

@@ -54,12 +54,15 @@ _SUFFIXES = {".jsonl": json_lines.NAME, ".itf.json": itf.NAME}
     *READING_OPTIONS, output_option("Write to FILE. The extension .jsonl implies --to native, and .itf.json --to itf.")
 )
 def convert(traces: tuple[str, ...], form: str | None, output: str | None, **given: Any) -> int:
-    """\b
-    echo "server start" > server.log
-    dscheck convert server.log --pattern '(?<node>\\w+) (?<action>.*)' -o server.jsonl
-    dscheck convert server.jsonl --to shiviz
+    """Convert traces to another format.
 
-    Convert traces to another format. The native and ShiViz formats can hold several executions in one file.
+    \b
+    Examples:
+      echo "server start" > server.log
+      dscheck convert server.log --pattern '(?<node>\\w+) (?<action>.*)' -o server.jsonl
+      dscheck convert server.jsonl --to shiviz
+
+    The native and ShiViz formats can hold several executions in one file.
     """
     if not traces:
         raise click.UsageError("no trace given; name a file, or - for standard input")

@@ -39,11 +39,12 @@ _HUGE_PAGES = Path("/sys/kernel/mm/transparent_hugepage/enabled")
 
 @click.command()
 def doctor() -> int:
-    """\b
-    dscheck doctor
-    dscheck doctor > versions.txt
+    """Print versions, paths and machine details to include in a bug report.
 
-    Print versions, paths and machine details to include in a bug report.
+    \b
+    Examples:
+      dscheck doctor
+      dscheck doctor > versions.txt
     """
     write_stdout("".join(f"{name:<14}{value}\n" for name, value in findings()))
     return EXIT_MET

@@ -44,12 +44,15 @@ _MAX_TEXT = 100  # characters of a line that is not an event
 @with_options(single_option("--rules", metavar="FILE", help="Read the lines as the events of this rule file."))
 @with_options(*READING_OPTIONS)
 def events(logs: tuple[str, ...], rules: str | None, **given: Any) -> int:
-    """\b
-    echo "Task 17 succeeded" > worker.log
-    dscheck events worker.log
+    """List the kinds of lines in a log with their counts, as `event` declarations to copy into a rule file.
 
-    List the kinds of lines in a log with their counts, as `event` declarations to copy into a rule file. Replace each
-    {_} that a rule needs by a name. With --rules, --mapping or --pattern, show the event that each line becomes.
+    \b
+    Examples:
+      echo "Task 17 succeeded" > worker.log
+      dscheck events worker.log
+
+    Replace each {_} that a rule needs by a name. With --rules, --mapping or --pattern, show the event that each line
+    becomes.
     """
     reject_specs(logs)
     files = trace_files(logs, [])

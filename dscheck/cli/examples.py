@@ -1,4 +1,4 @@
-"""`dscheck examples`: list the example specs that ship with dscheck, or copy one."""
+"""`dscheck examples`: list the example specs that ship with dscheck, or copy them and the example logs."""
 
 import os
 import re
@@ -24,24 +24,41 @@ def _complete_name(_context: click.Context, _parameter: click.Parameter, prefix:
 
 @click.command()
 @click.argument("name", metavar="[NAME]", required=False, shell_complete=_complete_name)
-def examples(name: str | None) -> int:
-    """\b
-    dscheck examples
-    dscheck examples paxos
+@click.option("--all", "copies_all", is_flag=True, help="Copy the folders specs/ and traces/, which the manual uses.")
+def examples(name: str | None, copies_all: bool) -> int:
+    """List the example specs by topic, or copy the example NAME into the current folder.
 
-    List the example specs by topic, or copy the example NAME into the current folder. Its certificate is copied too,
-    if it has one. Existing files are never overwritten.
+    \b
+    Examples:
+      dscheck examples
+      dscheck examples paxos
+      dscheck examples --all
+
+    An example's certificate is copied too, if it has one. Existing files are never overwritten.
     """
+    if copies_all:
+        if name is not None:
+            raise click.UsageError("--all copies every example; remove either it or NAME")
+        _copy_here({"specs": examples_folder(), "traces": _traces_folder()})
+        command = dscheck_command("check", ["specs/payment.dsc", "--check", "naive"])
+        write_stdout(f"wrote specs/ and traces/\nnext:  {command}\n")
+        return EXIT_MET
     if name is None:
         write_stdout(_listing())
         return EXIT_MET
     files = _files_of(name.removesuffix(".dsc"))
-    _copy_here(files)
+    _copy_here({file.name: file for file in files})
     command = dscheck_command("check", [files[0].name])
     if files[0].parent.name == _RULES:
         command = f"edit its templates, and run {dscheck_command('verify', ['LOG', '--rules', files[0].name])}"
     write_stdout(f"wrote {' and '.join(file.name for file in files)}\nnext:  {command}\n")
     return EXIT_MET
+
+
+def _traces_folder() -> Path:
+    """Return the wheel's copy of traces/, or the original in an editable installation."""
+    bundled = examples_folder().with_name("example_traces")
+    return bundled if bundled.is_dir() else examples_folder().with_name("traces")
 
 
 def _paths() -> dict[str, Path]:
@@ -62,7 +79,8 @@ def _listing() -> str:
             lines += ["", line.removeprefix("## ")]
         elif row := _INDEX_ROW.fullmatch(line):
             lines.append(f"  {row[1]:<{width}}  {row[2]}")
-    return "\n".join(lines).lstrip() + "\n\nCopy one into this folder with `dscheck examples NAME`.\n"
+    lines += ["", "Copy one into this folder with `dscheck examples NAME`, or all specs and logs with --all."]
+    return "\n".join(lines).lstrip() + "\n"
 
 
 def _files_of(name: str) -> list[Path]:
@@ -77,17 +95,27 @@ def _files_of(name: str) -> list[Path]:
     return [path for path in paths if path.exists()]
 
 
-def _copy_here(files: list[Path]) -> None:
-    """Copy either all the files into the current folder or none of them."""
+def _copy_here(sources: dict[str, Path]) -> None:
+    """Copy files or folders into the current folder under the given names: either all of them or none."""
     with ExitStack() as undo:
-        for file in files:
-            if os.path.lexists(file.name):
-                raise UserError(f"{file.name} already exists", "rename it or use another folder; nothing was written")
-            target = Path(file.name)
+        for name, source in sources.items():
+            if os.path.lexists(name):
+                raise UserError(f"{name} already exists", "rename it or use another folder; nothing was written")
             try:
-                with target.open("xb") as copy:
-                    undo.callback(target.unlink)
-                    copy.write(file.read_bytes())
+                _copy(source, Path(name), undo)
             except OSError as error:
-                raise UserError(f"cannot write {target}: {os_error_text(error)}") from error
+                raise UserError(f"cannot write {name}: {os_error_text(error)}") from error
         undo.pop_all()
+
+
+def _copy(source: Path, target: Path, undo: ExitStack) -> None:
+    """Copy a file or folder without its permissions, since an installation may be read-only."""
+    if source.is_dir():
+        target.mkdir()
+        undo.callback(target.rmdir)
+        for child in source.iterdir():
+            _copy(child, target / child.name, undo)
+    else:
+        with target.open("xb") as copy:
+            undo.callback(target.unlink)
+            copy.write(source.read_bytes())

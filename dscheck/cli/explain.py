@@ -23,11 +23,14 @@ _CODE = re.compile(r"(?:ds)?0*(\d{1,4})", re.IGNORECASE)
     ],
 )
 def explain(code: str | None) -> int:
-    """\b
-    dscheck explain DS0201
-    dscheck explain
+    """Explain an error code, with an incorrect and a corrected example.
 
-    Explain an error code, with an incorrect and a corrected example. Without CODE, list all codes.
+    \b
+    Examples:
+      dscheck explain DS0201
+      dscheck explain
+
+    Without CODE, list all codes.
     """
     known = pages()
     if code is None:

@@ -57,12 +57,13 @@ def explore(
     no_browser: bool,
     timeout: float | None,
 ) -> int:
-    """\b
-    dscheck examples paxos
-    dscheck explore paxos.dsc
-    dscheck explore paxos.dsc --check small_quorum --text
+    """Step through a protocol interactively, in a web page served on 127.0.0.1.
 
-    Step through a protocol interactively, in a web page served on 127.0.0.1.
+    \b
+    Examples:
+      dscheck examples paxos
+      dscheck explore paxos.dsc
+      dscheck explore paxos.dsc --check small_quorum --text
     """
     if run is not None and (check or constants):
         raise click.UsageError("--run includes its check and settings; remove --check and --set")

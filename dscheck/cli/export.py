@@ -37,12 +37,13 @@ from dscheck.results.verdict import EXIT_MET
     help="Write the files to DIR, replacing files with the same names.",
 )
 def export(file: str, checks: tuple[str, ...], constants: Mapping[str, str], directory: Path) -> int:
-    """\b
-    dscheck examples paxos
-    dscheck export paxos.dsc --to tla -o tla
-    dscheck export paxos.dsc --check two -o tla
+    """Write a TLA+ module and a TLC configuration for each check of a spec.
 
-    Write a TLA+ module and a TLC configuration for each check of a spec.
+    \b
+    Examples:
+      dscheck examples paxos
+      dscheck export paxos.dsc --to tla -o tla
+      dscheck export paxos.dsc --check two -o tla
 
     Prints the path of each module. Whatever is not exported is listed with its line on standard error.
     """

@@ -24,13 +24,15 @@ STANDARD_INPUT = "-"
 @click.option("--check", "only_check", is_flag=True, help="Do not write files; exit with 1 if any would change.")
 @click.option("--diff", is_flag=True, help="Print a diff instead of writing files; exit with 1 if any would change.")
 def format_specs(files: tuple[str, ...], only_check: bool, diff: bool) -> int:
-    """\b
-    dscheck new mutex
-    dscheck format specs
-    dscheck format --diff specs/mutex.dsc
+    """Format specs in place.
 
-    Format specs in place. Line breaks inside brackets are preserved, and such lines are wrapped at 100 characters
-    where possible.
+    \b
+    Examples:
+      dscheck new mutex
+      dscheck format specs
+      dscheck format --diff specs/mutex.dsc
+
+    Line breaks inside brackets are preserved, and such lines are wrapped at 100 characters where possible.
 
     FILE is a spec, a directory to search for *.dsc files, or - to format standard input to standard output.
     """

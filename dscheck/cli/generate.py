@@ -66,13 +66,16 @@ def generate(
     max_states: int,
     output: str | None,
 ) -> int:
-    """\b
-    dscheck examples centralized_lock
-    dscheck generate centralized_lock.dsc --settled -o test_lock.py
-    dscheck generate centralized_lock.dsc --cover transitions
+    """Generate pytest cases that cover every action of a spec, or every transition of a small one.
 
-    Generate pytest cases that cover every action of a spec, or every transition of a small one. Each test replays one
-    run on your implementation through the `dscheck_adapter` fixture, and compares its state with the spec.
+    \b
+    Examples:
+      dscheck examples centralized_lock
+      dscheck generate centralized_lock.dsc --settled -o test_lock.py
+      dscheck generate centralized_lock.dsc --cover transitions
+
+    Each test replays one run on your implementation through the `dscheck_adapter` fixture, and compares its state with
+    the spec.
     """
     with reading(file):
         runs = SpecRuns.of(file, check, constants)

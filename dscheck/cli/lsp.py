@@ -11,11 +11,12 @@ from dscheck.results.verdict import EXIT_MET, EXIT_NOT_MET
 @click.command()
 @click.option("--stdio", is_flag=True, help="Use standard input and output. This is also the default.")
 def lsp(stdio: bool) -> int:  # noqa: ARG001 - editors pass it to every language server
-    """\b
-    dscheck lsp
-    dscheck lsp --stdio
+    """Run the language server: diagnostics, hover, go to definition, outline, formatting and quick fixes.
 
-    Run the language server, which provides diagnostics, hover, go to definition, outline, formatting and quick fixes.
+    \b
+    Examples:
+      dscheck lsp
+      dscheck lsp --stdio
 
     An editor starts this command and uses the Language Server Protocol over standard input and output.
     """

@@ -81,11 +81,12 @@ schedules small: processes 2..3, events <= 5
 @click.argument("name", metavar="NAME")
 @click.option("--schedule", "worksheet", is_flag=True, help="Create a worksheet on logical clocks instead.")
 def new(name: str, worksheet: bool) -> int:
-    """\b
-    dscheck new mutex
-    dscheck new sheet --schedule
+    """Create specs/NAME.dsc, an example lock server with one deliberate bug to find and fix.
 
-    Create specs/NAME.dsc, an example lock server with one deliberate bug to find and fix.
+    \b
+    Examples:
+      dscheck new mutex
+      dscheck new sheet --schedule
     """
     path = Path(name)
     stem = path.name.removesuffix(".dsc")

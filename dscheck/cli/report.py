@@ -51,13 +51,14 @@ def report(
     in_ascii: bool,
     verbose: bool,
 ) -> int:
-    """\b
-    dscheck examples paxos
-    dscheck check paxos.dsc::small_quorum -o saved.json
-    dscheck report saved.json -o page.html
-    dscheck report saved.json --check small_quorum --format mermaid
+    """Render a saved JSON report in another format.
 
-    Render a saved JSON report in another format.
+    \b
+    Examples:
+      dscheck examples paxos
+      dscheck check paxos.dsc::small_quorum -o saved.json
+      dscheck report saved.json -o page.html
+      dscheck report saved.json --check small_quorum --format mermaid
 
     SAVED.json is the output of check, schedule, resume or verify with --format json, or - for standard input.
 

@@ -31,12 +31,13 @@ from dscheck.results.verdict import Report
 @CLUSTER_OPTION
 @shared_options
 def resume(folder: Path, disk: Path | None, cluster: str | None, **flags: Any) -> int:
-    """\b
-    dscheck examples paxos
-    dscheck check paxos.dsc::two --checkpoint saved --max-depth 5
-    dscheck resume saved --timeout 3600
+    """Resume the checks saved by `dscheck check --checkpoint DIR`, from the last completed breadth-first level.
 
-    Resume the checks saved by `dscheck check --checkpoint DIR`, from the last completed breadth-first level.
+    \b
+    Examples:
+      dscheck examples paxos
+      dscheck check paxos.dsc::two --checkpoint saved --max-depth 5
+      dscheck resume saved --timeout 3600
 
     The saved specs and settings are reused, including --strict and --cross-check. The original limits are not: only
     limits given to this command apply. Further progress is saved in DIR.

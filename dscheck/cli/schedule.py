@@ -50,12 +50,13 @@ write one, such as
 )
 @with_options(TIMEOUT_OPTION, *FORMAT_OPTIONS, QUIET_OPTION)
 def schedule(files: tuple[str, ...], blocks: tuple[str, ...], constants: Mapping[str, str], **flags: Any) -> int:
-    """\b
-    dscheck new sheet --schedule
-    dscheck schedule specs/sheet.dsc
-    dscheck schedule specs/sheet.dsc::sheet -o sheet.svg
+    """Evaluate the schedules and timing blocks of specs, and draw their space-time diagrams.
 
-    Evaluate the schedules and timing blocks of specs, and draw their space-time diagrams.
+    \b
+    Examples:
+      dscheck new sheet --schedule
+      dscheck schedule specs/sheet.dsc
+      dscheck schedule specs/sheet.dsc::sheet -o sheet.svg
 
     FILE is a spec, a directory to search for *.dsc files, or - for standard input. The exit codes are those of
     `dscheck check`.

@@ -28,12 +28,13 @@ from dscheck.results.verdict import EXIT_MET
 @SET_OPTION
 @click.option("--check", "name", metavar="NAME", shell_complete=check_names, help="Use the settings of this check.")
 def show(file: str, stage: str, constants: Mapping[str, str], name: str | None) -> int:
-    """\b
-    dscheck new mutex
-    dscheck show specs/mutex.dsc
-    dscheck show specs/mutex.dsc --python --check safe
+    """Print an intermediate representation of a spec, such as its transition system or generated code.
 
-    Print an intermediate representation of a spec, such as its transition system or generated code.
+    \b
+    Examples:
+      dscheck new mutex
+      dscheck show specs/mutex.dsc
+      dscheck show specs/mutex.dsc --python --check safe
     """
     options = CheckOptions(checks=(name,) if name else (), constants=constants)
     try:

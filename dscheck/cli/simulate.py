@@ -84,14 +84,16 @@ def simulate(
     timeout: float | None,
     form: str,
 ) -> int:
-    """\b
-    dscheck examples paxos
-    dscheck simulate paxos.dsc --runs 3 -o runs.jsonl
-    dscheck simulate paxos.dsc --judge --check small_quorum --set F=2
+    """Simulate random runs of a spec and write them to one file as traces with vector clocks.
 
-    Simulate random runs of a spec and write them to one file as traces with vector clocks. Each run has a header
-    that names the spec, so `dscheck verify runs.jsonl` can check conformance without further options. If the
-    durations of the spec have units, the events have timestamps, which --durations of `verify` checks.
+    \b
+    Examples:
+      dscheck examples paxos
+      dscheck simulate paxos.dsc --runs 3 -o runs.jsonl
+      dscheck simulate paxos.dsc --judge --check small_quorum --set F=2
+
+    Each run has a header that names the spec, so `dscheck verify runs.jsonl` can check conformance without further
+    options. If the durations of the spec have units, the events have timestamps, which --durations of `verify` checks.
 
     Use --judge for models that are too large for exhaustive search. It takes runs × steps random steps and prints
     a report like `dscheck check`. If it finds no violation, the result is unknown (exit code 3).

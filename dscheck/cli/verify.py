@@ -42,7 +42,12 @@ def _duration_option(flag: str, help_text: str) -> Callable[[Any], Any]:
 
 _SPEC_OPTIONS = (
     single_option("--spec", metavar="FILE", help="Check that each trace is a behaviour of this spec."),
-    single_option("--check", "spec_check", metavar="NAME", help="Use the settings of this check of the spec."),
+    single_option(
+        "--check",
+        "spec_check",
+        metavar="NAME",
+        help="Use the settings of this `check` in the spec. To select built-in checks, use --checks.",
+    ),
     SET_OPTION,
     click.option(
         "--hidden", multiple=True, metavar="ACTION", help="Allow this spec action to occur without a trace event."
@@ -69,7 +74,9 @@ _SPEC_OPTIONS = (
 _CHECK_OPTIONS = (
     single_option("--rules", metavar="FILE", help="Check the events and rules in this file, on all traces as one run."),
     single_option(
-        "--checks", metavar="NAME,…", help=f"Run only these checks: {', '.join(NAMES)}.  [default: all that apply]"
+        "--checks",
+        metavar="NAME,…",
+        help=f"Run only these built-in checks: {', '.join(NAMES)}.  [default: all that apply]",
     ),
     single_option(
         "--model",
@@ -163,15 +170,27 @@ _BOUNDS = ("skew", "drift_ppm", "delay_min", "delay_max", "lease")
 @click.argument("traces", nargs=-1, metavar="TRACE...", type=click.Path())
 @with_options(*_SPEC_OPTIONS, *_CHECK_OPTIONS, *_RUN_OPTIONS, *READING_OPTIONS, *_LIMIT_OPTIONS, *_OUTPUT_OPTIONS)
 def verify(traces: tuple[str, ...], **flags: Any) -> int:
-    """\b
-    dscheck examples centralized_lock
-    dscheck simulate centralized_lock.dsc -o run.jsonl
-    dscheck verify run.jsonl --spec centralized_lock.dsc
-    dscheck verify run.jsonl -o run.html
+    """Check the logs, histories or traces of a running system.
 
-    Check the clocks, messages, locks, leaders, operations and timestamps of recorded traces. If --spec or the trace
-    header names a spec, also check that the trace is one of its behaviours. With --rules, check your own
-    properties; the other checks then run only if an event has an `as`, or if an option such as --spec asks for them.
+    \b
+    Examples:
+      dscheck examples --all
+      dscheck verify traces/logs/per_node/
+      dscheck verify traces/rules/jobs.log --rules traces/rules/jobs.dsc
+      dscheck verify traces/logs/states.log --mapping traces/logs/states.map
+      dscheck verify traces/lock_run.jsonl --spec specs/centralized_lock.dsc
+
+    \b
+    You have                                 Use
+    a question of your own                   --rules, with a `rule`
+    prose about locks, leaders or messages   --rules, with `event ... as`
+    fields such as role=leader or hold=true  no option
+    fields with other names                  --mapping
+    calls and their results                  no option
+    In the manual, start at docs/validate-logs.md.
+
+    Every built-in check that applies is run. With --rules, they run only if an event has an `as`, or if an option asks
+    for them. If --spec or the trace header names a spec, the trace must also be one of its behaviours.
 
     TRACE is a file (also compressed), a directory or - for standard input. DURATION is a number with a unit, such as
     50ms, or an integer in the time unit of the trace.

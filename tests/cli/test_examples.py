@@ -48,3 +48,20 @@ def test_nothing_is_written_if_either_file_exists(existing, tmp_path, capsys):
 def test_an_unknown_name_gets_a_remedy(name, remedy, capsys):
     assert run(["examples", name]) == 2
     assert remedy in capsys.readouterr().err
+
+
+def test_all_copies_the_specs_and_the_logs(tmp_path):
+    assert run(["examples", "--all"]) == 0
+    for name in ("specs/rules/raft_rules.dsc", "traces/leases/late_renewal/store.log"):
+        assert (tmp_path / name).read_bytes() == (SPECS.parent / name).read_bytes()
+
+
+@pytest.mark.parametrize("existing", ["specs", "traces"])
+def test_all_writes_nothing_if_either_folder_exists(existing, tmp_path):
+    (tmp_path / existing).mkdir()
+    assert run(["examples", "--all"]) == 2
+    assert list(tmp_path.rglob("*")) == [tmp_path / existing]
+
+
+def test_all_with_a_name_is_an_error():
+    assert run(["examples", "paxos", "--all"]) == 2

@@ -13,7 +13,12 @@ from dscheck.cli import commands
 
 COMMANDS = {name: commands.dscheck.get_command(None, name) for name in commands.COMMANDS}
 # The exit codes of examples that show a bug or a limit.
-EXIT_CODES = {"dscheck check specs/mutex.dsc": 1, "dscheck check paxos.dsc::two --checkpoint saved --max-depth 5": 3}
+EXIT_CODES = {
+    "dscheck check specs/mutex.dsc": 1,
+    "dscheck check paxos.dsc::two --checkpoint saved --max-depth 5": 3,
+    "dscheck verify traces/rules/jobs.log --rules traces/rules/jobs.dsc": 1,
+    "dscheck verify traces/logs/states.log --mapping traces/logs/states.map": 1,
+}
 
 
 @pytest.mark.parametrize("name", COMMANDS)
@@ -53,7 +58,7 @@ def test_examples_run_in_an_empty_folder(command, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)
     # The server would run until Ctrl-C.
     monkeypatch.setattr("dscheck.cli.explore.ExplorerServer.serve_forever", lambda _server: None)
-    examples = [line.strip() for line in command.help.partition("\n\n")[0].splitlines()[1:]]
+    examples = [line.strip() for line in command.help.split("\n\n")[1].splitlines()[2:]]
     assert examples
     for example in examples:
         if example.startswith("dscheck explore") and "--text" not in example:

@@ -59,12 +59,14 @@ def test_unknown_command_is_an_error(dscheck):
 
 
 @pytest.mark.parametrize("name", COMMANDS)
-def test_each_help_starts_with_examples(name, dscheck):
+def test_each_help_has_examples_after_its_summary(name, dscheck):
     code, out, _ = dscheck(name, "--help")
     assert code == 0
     lines = [line.strip() for line in out.splitlines() if line.strip()]
     assert lines[0].startswith(f"Usage: dscheck {name}")
-    assert f"  dscheck {name}" in out.split("\n\n")[1]
+    examples = out.split("\n\n")[2]
+    assert examples.startswith("  Examples:\n")
+    assert f"  dscheck {name}" in examples
 
 
 def test_each_command_is_listed_in_help(dscheck):

@@ -70,7 +70,9 @@ def test_the_installed_search_needs_no_compiler(sources: Path, tmp_path: Path, t
     nothing = {"PATH": "", "DSCHECK_CACHE": str(tmp_path / "cache")}
     found = python(tmp_path, "-c", WHERE, PYTHONPATH=str(tmp_path / "site"), **nothing)
     assert found.startswith(f"{tmp_path}/site/dscheck/runtime/c/runtime-")
-    check = ("-m", "dscheck", "check", str(ROOT / "specs" / "centralized_lock.dsc"), "--check", "two")
+    python(tmp_path, "-m", "dscheck", "examples", "--all", PYTHONPATH=str(tmp_path / "site"), **nothing)
+    assert (tmp_path / "traces" / "raft" / "healthy.log").is_file()
+    check = ("-m", "dscheck", "check", "specs/centralized_lock.dsc", "--check", "two")
     assert "361 states" in python(tmp_path, *check, PYTHONPATH=str(tmp_path / "site"), **nothing)
     assert not [path for path in (tmp_path / "cache").rglob("*") if path.suffix in {".so", ".json"}]
 
