@@ -44,11 +44,7 @@ def from_spec(spec: str, check: str, number: int = 1) -> Recipe:
 
 
 PICTURES = {
-    "charged_twice": Recipe(
-        ("check payment.dsc --check naive --format json -o saved.json", "report saved.json --format svg"),
-        (0, 0),
-        "../README.md",
-    ),
+    "charged_twice": from_spec("payment", "naive"),
     "two_inside": Recipe(
         ("new mutex", "check specs/mutex.dsc --format json -o saved.json", "report saved.json --run 1 --format svg"),
         (0, 1, 0),

@@ -11,14 +11,13 @@ from typing import NamedTuple
 
 import pytest
 
-from tests.support.fixtures.manual import ROOT
+from tests.support.fixtures.manual import ROOT, abridged
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the commands are for a POSIX shell")
 
 README = (ROOT / "README.md").read_text("utf-8")
 BLOCK = re.compile(r"(?:^<!-- ([\w ]+) -->\n)?^```(\w+)\n(.*?)^```$", re.DOTALL | re.MULTILINE)
-SECONDS = re.compile(r"\d+\.\d+ s\b")
-INSTALLATION = ("python3 -m venv ", ".venv/bin/pip install ")
+INSTALLATION = ("python3 -m venv ", ".venv/bin/pip install ", "pip install ")
 
 
 class Command(NamedTuple):
@@ -34,32 +33,27 @@ def readme_commands() -> list[Command]:
     for mark, language, text in BLOCK.findall(README):
         if language == "sh" and mark != "tests":
             commands += map(Command, text.splitlines())
-        elif language == "console":
-            line, _, output = text.removeprefix("$ ").partition("\n")
-            commands.append(Command(line, output))
         elif mark == "output of check":
             commands[0] = Command(commands[0].line, text)
     return commands
 
 
-def type_commands(commands: list[Command], clone: Path, environment: dict[str, str]) -> None:
-    """Save the example files in the clone, run each command in a new shell, and check what it prints and writes."""
-    for name, kind in (("payment.dsc", "dsc"), ("test_payment.py", "python")):
-        (example,) = [text for _, language, text in BLOCK.findall(README) if language == kind]
-        (clone / name).write_text(example, "utf-8")
+def type_commands(commands: list[Command], folder: Path, environment: dict[str, str]) -> None:
+    """Run each command in a new shell with `.venv` activated, and check what it prints and writes."""
+    path = f"{folder / '.venv' / 'bin'}{os.pathsep}{environment['PATH']}"
     for command in commands:
         run = subprocess.run(
-            ["sh", "-c", command.line], cwd=clone, env={**environment, "NO_COLOR": "1"},
+            ["sh", "-c", command.line], cwd=folder, env={**environment, "PATH": path, "NO_COLOR": "1"},
             capture_output=True, encoding="utf-8", check=False,
         )  # fmt: skip
         is_rejected_trace = "dscheck verify" in command.line
         assert run.returncode == (1 if is_rejected_trace else 0), command.line + run.stdout + run.stderr
         if command.output is not None:  # Standard error has progress lines, which depend on timing.
-            assert SECONDS.sub("… s", run.stdout) == SECONDS.sub("… s", command.output)
-        if "/pytest " in command.line:
-            assert "4 passed" in run.stdout
+            assert abridged(run.stdout, command.output) == command.output
+        if "pytest -q" in command.line:
+            assert "2 passed" in run.stdout
         for diagram in re.findall(r"-o (\S+\.svg)", command.line):
-            assert "</svg>" in (clone / diagram).read_text("utf-8")
+            assert "</svg>" in (folder / diagram).read_text("utf-8")
 
 
 def without_installation(command: Command) -> Command:
@@ -67,25 +61,21 @@ def without_installation(command: Command) -> Command:
     return Command(" && ".join(parts), command.output)
 
 
-def test_first_command_prints_one_line_per_check():
-    report, _, summary = readme_commands()[0].output.partition("\n\n")
-    rows = [line for line in report.splitlines() if line.startswith("MET ")]
-    assert summary.endswith(f"{len(rows)} checks: {len(rows)} met\n")
+def test_spec_shown_is_the_shipped_one():
+    (shown,) = [text for _, language, text in BLOCK.findall(README) if language == "dsc"]
+    shipped = (ROOT / "specs" / "payment.dsc").read_text("utf-8")
+    assert shown == re.sub(r"(?m)^#.*\n", "", shipped)
 
 
 @pytest.mark.second_tier
-def test_commands_print_the_output_shown(tmp_path):
-    clone = tmp_path / "clone"
-    clone.mkdir()
-    for name in ("specs", "traces", "pyproject.toml"):
-        (clone / name).symlink_to(ROOT / name)
-    scripts = clone / ".venv" / "bin"
+def test_commands_print_the_output_shown_without_a_clone(tmp_path):
+    scripts = tmp_path / ".venv" / "bin"
     scripts.mkdir(parents=True)
     for name in ("dscheck", "pytest"):
         (scripts / name).write_text(f'#!/bin/sh\nexec {shlex.quote(sys.executable)} -m {name} "$@"\n', "utf-8")
         (scripts / name).chmod(0o755)
-    commands = [without_installation(command) for command in readme_commands()]
-    type_commands(commands, clone, {**os.environ, "PATH": os.defpath, "PYTHONPATH": str(ROOT)})
+    commands = [Command("dscheck examples --all"), *map(without_installation, readme_commands())]
+    type_commands(commands, tmp_path, {**os.environ, "PATH": os.defpath, "PYTHONPATH": str(ROOT)})
 
 
 @pytest.mark.slow

@@ -13,6 +13,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.fixtures.manual import abridged
+
 pytestmark = pytest.mark.second_tier
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -50,12 +52,6 @@ def compared(text):
     """Remove the parts of an output that vary between runs."""
     text = re.sub(r"\[100%\]", "[100%]", SECONDS.sub("… s", text))
     return "\n".join(line.rstrip() for line in text.strip().splitlines())
-
-
-def abridged(output, shown):
-    """Return `shown` if it is the output with some lines replaced by `...`, and otherwise the whole output."""
-    pattern = "".join(r"(?:.*\n)*?" if line.strip() == "..." else re.escape(f"{line}\n") for line in shown.splitlines())
-    return shown if re.fullmatch(pattern, f"{output}\n") else output
 
 
 @pytest.mark.parametrize(
