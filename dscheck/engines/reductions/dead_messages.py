@@ -34,16 +34,17 @@ from dscheck.engines.reductions.visibility import needs_silence, sees_network
 from dscheck.model.analysis.failures import FailureAnalysis
 from dscheck.model.analysis.read_sets import read_by, written_by
 from dscheck.model.analysis.rewriting import without_old
+from dscheck.model.analysis.traversal import operands
 from dscheck.model.domains import Message, element_of
 from dscheck.model.expressions import Apply, Bound, Conditional, Connective, Expression, Literal, Read
 from dscheck.model.lowering.context import TRUE
-from dscheck.model.printing import expression_as_text
 from dscheck.model.system import Property, System, Variable
 from dscheck.model.values import show
 from dscheck.search.exploration import Exploration
 from dscheck.search.queries import DEADLOCK
 
 STUTTER_PREFIX = "a step that changes nothing and "  # The name prefix of the generated stuttering checks.
+_MAX_DESCRIBED_CASES = 3
 
 
 @record
@@ -217,13 +218,17 @@ def describe(system: System, dead: Sequence[DeadMessages]) -> Iterator[str]:
     """Yield a sentence for each kind of dead message and its receiver."""
     sentences = []
     for entry in dead:
-        when = "" if entry.condition == TRUE else f" when {_as_text(system, entry.condition)}"
+        cases = [_as_text(system, case) for case in operands("or", entry.condition)]  # the most frequent first
+        if len(cases) > _MAX_DESCRIBED_CASES:
+            cases[_MAX_DESCRIBED_CASES:] = ["…"]
+        when = "" if entry.condition == TRUE else f" when {' or '.join(cases)}"
         receivers = entry.inbox.channel.indices[1].process
         sentences.append(f"dead-message elimination: {entry.inbox.kind} to {receivers} has no effect{when}")
     yield from dict.fromkeys(sentences)
 
 
 def _as_text(system: System, part: Expression) -> str:
+    """Write an expression in the language of specs, eliding what has no source text, such as an inlined call."""
     text = partial(_as_text, system)
     match part:
         case Literal(value, domain):
@@ -249,4 +254,4 @@ def _as_text(system: System, part: Expression) -> str:
             return system.source.words(part.span)
         case Apply(operator, arguments):
             return f"{operator}({', '.join(map(text, arguments))})"
-    return expression_as_text(part)
+    return "…"

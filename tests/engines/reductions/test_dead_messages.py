@@ -10,7 +10,7 @@ from dscheck.base.options import NativeOptions
 from dscheck.engines.generated.stepper import GeneratedStepper
 from dscheck.engines.local_steps import LocalStepper
 from dscheck.engines.reductions.dead_guesses import Guesses
-from dscheck.engines.reductions.dead_messages import inboxes_of
+from dscheck.engines.reductions.dead_messages import describe, inboxes_of
 from dscheck.engines.reductions.local_states import LocalAnalysis
 from dscheck.engines.reductions.message_removal import eliminate
 from dscheck.engines.strategy import explore_system, pacing, restarts
@@ -84,6 +84,14 @@ REASONS = {
     "final: true\ninvariant heard: B.got implies quiet": "heard reads the network state",
     "final: true\neventually heard: B.got": "is a liveness property",
 }
+
+
+def test_notes_do_not_show_the_lowered_form_of_a_call():
+    majority = "def majority(s) = 2 * len(s) > N\n"
+    (system,) = systems(ELECTION.replace("2 * len(votes) > N", "majority({p for p in Node if p in votes})") + majority)
+    notes = " ".join(describe(system, Guesses(system, inboxes_of(system)).dead))
+    assert "sender in votes" in notes
+    assert "$" not in notes
 
 
 def test_an_election_is_explored_without_old_votes():
