@@ -18,7 +18,6 @@ import threading
 import warnings
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
-from dis import opname
 from functools import lru_cache, partial
 from inspect import CO_ASYNC_GENERATOR, CO_COROUTINE
 from traceback import walk_stack, walk_tb
@@ -26,6 +25,7 @@ from types import FrameType, TracebackType
 from typing import Any, Literal
 
 from dscheck.testing.patching import CannotPatch, replaced
+from dscheck.testing.reraises import ended_in_bare_raise, ended_in_propagation
 
 _CATCH_ALL = frozenset({"Exception", "BaseException"})
 _VALIDATOR_METHODS = frozenset({"validate_python", "validate_json", "validate_strings", "validate_assignment"})
@@ -291,8 +291,7 @@ def _is_exit_of_expectation(traceback: TracebackType | None) -> bool:
 
 def _has_ended_task(frame: FrameType) -> bool:
     """Return whether a coroutine ended by raising an exception again. A task that receives it adds no frame."""
-    operation, argument = frame.f_code.co_code[frame.f_lasti : frame.f_lasti + 2]
-    has_raised_again = opname[operation] == "RERAISE" or (opname[operation], argument) == ("RAISE_VARARGS", 0)
+    has_raised_again = ended_in_bare_raise(frame) or ended_in_propagation(frame)
     return has_raised_again and bool(frame.f_code.co_flags & CO_COROUTINE)
 
 
@@ -305,7 +304,7 @@ def _reached_validator(traceback: TracebackType) -> bool:
     code = frame.f_code
     if code.co_flags & (CO_COROUTINE | CO_ASYNC_GENERATOR):
         return False
-    has_raised = frame.f_lasti == traceback.tb_lasti or opname[code.co_code[frame.f_lasti]] == "RERAISE"
+    has_raised = frame.f_lasti == traceback.tb_lasti or ended_in_propagation(frame)
     return has_raised and any(
         _VALIDATOR_METHODS.intersection(caller.f_code.co_names) for caller, _ in walk_stack(frame)
     )
