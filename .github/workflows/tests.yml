@@ -11,7 +11,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        python: ["3.11", "3.13"]
+        python: ["3.11", "3.15"]  # the oldest and the newest that are supported
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45
     steps:
