@@ -177,6 +177,13 @@ def assert_detected(folder, edits, test):
     assert without_bug.returncode == 0, without_bug.stdout
 
 
+def test_each_bug_can_still_be_restored():
+    places = [(f"model/{module}", correct) for module, correct, _, _ in BUGS.values()]
+    places += [(f"traces/{module}", correct) for bug in TRACE_BUGS.values() for module, correct, _ in bug["edits"]]
+    for module, correct in places:
+        assert (ROOT / f"dscheck/{module}.py").read_text("utf-8").count(correct) == 1, (module, correct)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_restored_bug_is_detected(bug, tmp_path):
