@@ -110,10 +110,13 @@ class NodeOutput:
             self._lines[node] = [line for _, line in sorted(ranked, key=lambda pair: pair[0])]
         return self._lines[node]
 
-    def lives_of(self, node: str) -> list[list[Line]]:
-        """Split the lines of a node at each restart: a start-up line, a recovery, a new process id or a new file."""
+    def lives_of(self, node: str, *, strict: bool = False) -> list[list[Line]]:
+        """Split the lines of a node at each restart: a start-up line, a recovery, a new process id or a new file.
+
+        With `strict`, a line that may only start a task is no restart.
+        """
         lines = self.lines_of(node)
-        return split_at_restarts(lines, set(self._new_files(lines)), self._banner_time)
+        return split_at_restarts(lines, set(self._new_files(lines)), self._banner_time, strict=strict)
 
     def is_soon_after(self, line: Line, earlier: Line) -> bool:
         """Return whether two lines are close enough in time to belong to one start of a process."""
@@ -250,7 +253,8 @@ class NodeOutput:
             declared = [event for event in events if event.node == node and event.other[ORIGIN].declared]
             is_recovery = any(event.action == RECOVER for event in declared)
             process = "" if place in self._reports else line.process
-            yield Line(place, time, process, line.shape, line.start_up, bool(declared), is_recovery)
+            task = "" if line.task and _is_name_of(line.task, node) else line.task
+            yield Line(place, time, process, line.shape, line.start_up, task, bool(declared), is_recovery)
 
     @cached_property
     def _first_time(self) -> int | None:
@@ -260,6 +264,12 @@ class NodeOutput:
 def is_report(event: Event) -> bool:
     """Return whether a translated event may have been written by another node than its own."""
     return bool(event.other[ORIGIN].match.is_report)
+
+
+def _is_name_of(task: str, node: str) -> bool:
+    """Return whether a task such as `worker 2` is the node itself: `worker-2`, or `2`."""
+    words = task.split()
+    return re.sub(r"[\W_]", "", node.lower()) in ("".join(words), "".join(words[1:]))
 
 
 def _pattern_of_name(name: str) -> str:

@@ -19,6 +19,7 @@ class Line(NamedTuple):
         process: its process id, or an empty string.
         shape: is equal for messages that differ only in numbers and ids.
         start_up: the words that make it a start-up line, or an empty string.
+        task: what that line starts, if it may be only a part of the node, such as `worker 2`; or an empty string.
         is_declared: it is an event with an `as`.
         is_recovery: that event is a recovery.
     """
@@ -28,25 +29,32 @@ class Line(NamedTuple):
     process: str
     shape: int
     start_up: str
+    task: str
     is_declared: bool
     is_recovery: bool
 
 
-def split_at_restarts(lines: Sequence[Line], new_files: Collection[int], banner_time: float) -> list[list[Line]]:
+def split_at_restarts(
+    lines: Sequence[Line], new_files: Collection[int], banner_time: float, *, strict: bool
+) -> list[list[Line]]:
     """Return the lines of each process.
 
     Args:
         new_files: the positions at which the node moves to another file.
         banner_time: for how long a process may print before its start-up line, in the unit of the trace.
+        strict: ignore the lines that may only start a task. An acceptance must not rest on those.
     """
     opening = list(takewhile(lambda line: not line.is_declared, lines))
-    usual_start_ups = {line.start_up for line in lines[: len(opening) + 1] if line.start_up}  # It may be declared.
-    successors = {*successions(_own_process_ids(lines, opening)), *new_files}
+    first_start_ups = [line for line in lines[: len(opening) + 1] if line.start_up]  # The first event may be one.
+    usual_start_ups = {line.start_up for line in first_start_ups}
+    tasks = set(_task_starts(lines, first_start_ups)) if strict else set()
+    successors = {*successions(_own_process_ids(lines, opening, tasks)), *new_files}
     lives: list[list[Line]] = [[]]
     for at, line in enumerate(lines):
+        starts_process = at not in tasks and _starts_process(line, usual_start_ups)
         if at in successors:
             lives.append([])
-        elif line.is_recovery or _starts_process(line, usual_start_ups):
+        elif line.is_recovery or starts_process:
             life = lives[-1]
             start = _start_of_banner(life, line, opening, banner_time)
             lives[-1:] = [life[:start], life[start:]]
@@ -70,11 +78,33 @@ def is_within(duration: float, earlier: Line, later: Line) -> bool:
     return earlier.time is not None and later.time is not None and later.time - earlier.time <= duration
 
 
-def _own_process_ids(lines: Sequence[Line], opening: Sequence[Line]) -> list[str]:
+def _task_starts(lines: Sequence[Line], first_start_ups: Sequence[Line]) -> Iterator[int]:
+    """Yield the position of each line that starts a task, unless it begins a repetition of the node's first start.
+
+    After an opening with `Starting worker 1`, that line is a restart, but `Starting worker 2` is not. If the opening
+    also has `Starting server`, a restart needs that line too.
+    """
+    positions = [at for at, line in enumerate(lines) if line.start_up]
+    tasks = [lines[at].task for at in positions]
+    first_tasks = [line.task for line in first_start_ups]
+    for rank, at in enumerate(positions):
+        if tasks[rank] and not _repeats_start(tasks[rank : rank + len(first_tasks)], first_tasks):
+            yield at
+
+
+def _repeats_start(tasks: Sequence[str], first_tasks: Sequence[str]) -> bool:
+    """Compare the tasks of successive start-up lines with those of the opening. `""` is the start of the program."""
+    if "" in first_tasks:
+        return "" in tasks and tasks.index("") == first_tasks.index("")
+    return bool(tasks) and tasks == first_tasks
+
+
+def _own_process_ids(lines: Sequence[Line], opening: Sequence[Line], tasks: Collection[int]) -> list[str]:
     """Return the pid of each line's writer. Unless the events show one too, `spawned job pid=9` is about a child."""
-    is_of_logger = any(line.process for line in lines if line.is_declared)
+    if any(line.process for line in lines if line.is_declared):
+        return [line.process for line in lines]
     shapes = {line.shape for line in opening}
-    return [line.process if is_of_logger or line.shape in shapes else "" for line in lines]
+    return [line.process if line.shape in shapes and at not in tasks else "" for at, line in enumerate(lines)]
 
 
 def _starts_process(line: Line, usual_start_ups: Collection[str]) -> bool:

@@ -83,7 +83,7 @@ def _outlived_crashes(
     """Yield each crash among the events of one node that a line of the same process follows, with that line."""
     confirmed = set(_crashes_before_reacquisition(events))
     places = {event.place for event in events if event.action == CRASH}
-    lives = output.lives_of(events[0].node)
+    lives = output.lives_of(events[0].node, strict=True)
     lines = [line for life in lives for line in life]
     starts = {life[0].place for life in lives[1:]}
     claims = {event.place for event in events if event.holds or event.role}

@@ -21,6 +21,9 @@ _TAGS = re.compile(r"(?:\[[^\]]*\]\s*)*")  # as in `[orders] n1 commits`
 _ENDS_IN_PROSE = re.compile(r"(?<!\S)[A-Za-z][a-z]+ \Z")  # as before the name in `waiting for node 1`
 _NUMBER_OR_ID = re.compile(r"(?<![\w-])[\w-]*\d[\w-]*")
 _MAX_LEADS = 20  # A lead with a counter differs in every line.
+_TASK = "(?:worker|client|process|service|daemon)"
+_END_OF_NAME = re.compile(r'[,;(\["]|\b(?:pid|port|on|at|with|after|from|version|v\d+)\b|\b(?!\w*id=)\w+=')
+_START_VERB = re.compile(r"(?:re)?start\w*|booting|up")
 
 
 class PrintedLine(NamedTuple):
@@ -33,6 +36,7 @@ class PrintedLine(NamedTuple):
         process: its process id, or an empty string.
         shape: is equal for messages that differ only in numbers and ids.
         start_up: the words that make it a start-up line, or an empty string.
+        task: what that line starts, if it may be only a part of a program, such as `worker 2`; or an empty string.
     """
 
     number: int
@@ -42,6 +46,7 @@ class PrintedLine(NamedTuple):
     process: str
     shape: int
     start_up: str
+    task: str
 
 
 class WantedLines(NamedTuple):
@@ -88,8 +93,8 @@ class PrintedLines:
         names = tuple(map(intern, self._names(entry.texts[0], message))) if message and not is_event_of_writer else ()
         writer = self.writers.setdefault(entry.writer, len(self.writers))
         shape = hash(_NUMBER_OR_ID.sub("", message))
-        start_up = _start_up_words(message_text(entry.record))
-        self.lines.append(PrintedLine(entry.line, writer, names, entry.time, intern(process), shape, start_up))
+        start_up, task = _start_up_and_task(message_text(entry.record))
+        self.lines.append(PrintedLine(entry.line, writer, names, entry.time, intern(process), shape, start_up, task))
 
     def within(self, numbers: range) -> "PrintedLines":
         """Return the lines that have these numbers."""
@@ -129,9 +134,22 @@ class PrintedLines:
         return (names[start] for start in sorted(names))
 
 
-def _start_up_words(text: str) -> str:
+def _start_up_and_task(text: str) -> tuple[str, str]:
+    """Return `starting worker` and `worker 2` for `Starting worker 2 on port 80`."""
     found = START_UP.search(text)
-    return " ".join(re.findall(r"\b[a-z]+\b", found[0].lower())) if found else ""
+    if not found:
+        return "", ""
+    phrase = found[0].lower()
+    start_up = " ".join(re.findall(r"\b[a-z]+\b", phrase))
+    if not re.search(_TASK, phrase):
+        return start_up, ""
+    rest = text[found.end() :].lower()
+    name_follows = re.search(f"{_TASK}$", phrase) or re.match(r" \w*id=", rest)
+    if name_follows:
+        phrase += _END_OF_NAME.split(rest, maxsplit=1)[0]
+    task = " ".join(word for word in re.findall(r"[^\W_]+", phrase) if not _START_VERB.fullmatch(word))
+    is_whole_program = task in ("process", "server process", "service", "daemon")  # `service restarted`
+    return start_up, "" if is_whole_program else task
 
 
 def _up_to_node(template: Template) -> str:

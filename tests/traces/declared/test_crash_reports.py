@@ -136,6 +136,10 @@ FOLDERS = {
     "silent for good": (UNREPORTED, "unknown"),
     "silent beside a declared crash": (f"{UNREPORTED} | n3.log: @2 n4 is down", "rejected"),
     "silent until a start-up": (f"{UNREPORTED}, @20 Starting server, @21 yields | n3.log: @2 n4 is down", "unknown"),
+    "silent until a possible restart": (
+        "n2.log: @9 wins | n1.log: @0 worker 71 started, @1 wins, @20 worker 85 started",
+        "unknown",
+    ),
     "not silent": (f"{UNREPORTED}, @12 commits", "rejected"),
     "not silent after starting work": (f"{UNREPORTED}, @1 Starting worker, @12 commits, @13 yields", "rejected"),
     "not silent until a start-up": (f"{UNREPORTED}, @12 commits, @20 Starting server, @21 yields", "rejected"),
@@ -208,6 +212,33 @@ def test_shared_log_without_events(tmp_path, writer, outcome):
 def test_crash_of_the_holder_of_a_lease(tmp_path, logs, lease, outcome):
     report = verified(tmp_path, OWN, logs, lease=lease, skew="10ms")
     assert report.outcome == outcome, str(report)
+
+
+@pytest.mark.parametrize("is_long", [False, pytest.param(True, marks=pytest.mark.second_tier)])
+@pytest.mark.parametrize(
+    ("opening", "task", "restart"),
+    [
+        ("Starting worker 1", "Starting worker 2", None),
+        ("Starting worker 1", "restarting worker 2", "worker 1 restarted"),
+        ("Starting worker 1 pid=7", "Starting worker 2 pid=8", "Starting worker 1 pid=8"),
+        ("Starting worker 1 on port 80", "Starting worker 2 on port 80", "Starting worker 1 on port 81"),
+        ("worker 1 started", "worker 2 started", None),
+        ("worker started id=1", "worker started id=2", None),
+        ("Starting client for billing", "Starting client for mail", None),
+        ("Starting server, Starting worker 1", "Starting worker 1", None),
+        ("Starting server, Starting backup service", "Starting backup service", "service restarted"),
+        ("Starting worker 1, listening on 80", "Starting worker 1", None),
+        ("Starting worker 1, listening on 80", "Starting worker 2, Starting worker 1, listening on 80", None),
+        ("Starting worker 1, Starting worker 2", "Starting worker 1", None),
+        ("idle", "Starting worker 2", "worker n1 restarted"),
+    ],
+)
+def test_start_of_a_task_is_no_restart(tmp_path, opening, task, restart, is_long):
+    for later, outcome in ((task, "unknown"), (restart or opening, "accepted")):
+        lines = f"@0 {opening.replace(', ', ', @0 ')}, @5 wins, @17 {later.replace(', ', ', @17 ')}, @18 commits"
+        with fast_path(AT_ONCE) if is_long else nullcontext():
+            report = verified(tmp_path, OWN, f"{LATE_TAKEOVER} | n1.log: {lines}")
+        assert report.outcome == outcome, str(report)
 
 
 def test_declared_end_of_a_shutdown(tmp_path):
