@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 NUMBERED = re.compile(r"(\D*)(\d+)(\D*)")
 
@@ -13,6 +13,28 @@ def nodes_by_number(nodes: Iterable[str]) -> dict[str, str]:
     if len({(name[1], name[3]) for name in names}) > 1:
         return {}
     return {name[2]: name[0] for name in names}
+
+
+def possible_nodes(name: str, nodes: Collection[str]) -> list[str]:
+    """Return the nodes for which a name may be an alias.
+
+    Beside `server-n1` and `server-n2`, `n1` can only be the first, `n3` is a third node, and `10.0.0.7` may be either.
+    """
+    if name in nodes:
+        return []
+    words = _words(name)
+    containing = [node for node in nodes if words in _words(node) or _words(node) in words]
+    if containing:
+        return sorted(containing)
+    any_number = re.compile(re.sub(r"\d+", r"\\d+", words))
+    is_further_node = all(any_number.search(_words(node)) for node in nodes)
+    return [] if is_further_node else sorted(nodes)
+
+
+def _words(name: str) -> str:
+    """Return ` server n 1 ` for `Server-n01`."""
+    words = re.findall(r"[^\W\d_]+|\d+", name.lower())
+    return f" {' '.join(word.lstrip('0') or '0' for word in words)} "
 
 
 def nodes_by_folder(nodes: Iterable[str]) -> dict[str, str]:

@@ -1,14 +1,16 @@
 """Gives each report of a crash or a recovery to the node that it is about."""
 
 from collections import defaultdict
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import replace
 
-from dscheck.traces.declared.node_names import nodes_by_folder, nodes_by_number
+from dscheck.traces.account import Cause, Doubt
+from dscheck.traces.declared.node_names import nodes_by_folder, nodes_by_number, possible_nodes
 from dscheck.traces.declared.node_output import is_later, is_report
 from dscheck.traces.declared.translation import ORIGIN
-from dscheck.traces.events.event import Event, Trace
+from dscheck.traces.events.event import CRASH, Event, Trace
 from dscheck.traces.events.packed_events import nodes_in, packed
+from dscheck.traces.finding import TraceFinding, TraceOutcome, unconfirmed
 
 
 def writers_in(trace: Trace) -> set[str]:
@@ -23,14 +25,62 @@ def with_resolved_subjects(trace: Trace) -> Trace:
     writers = writers_in(trace)
     known = nodes_by_number(writers) | nodes_by_folder(writers)
     names = {node: known[node] for node in nodes_in(trace.events) if known.get(node, node) != node}
-    if not names:
-        return trace
+    return _with_subjects(trace, names) if names else trace
+
+
+def _with_subjects(trace: Trace, names: Mapping[str, str]) -> Trace:
+    """Move the reports about each key of `names` to the node that is its value."""
     events = list(trace.events)
     moved = [at for at, event in enumerate(events) if event.node in names and is_report(event)]
     for at in moved:
         events[at] = replace(events[at], node=names[events[at].node])
     trace = with_inserted(trace, events, moved)
     return replace(trace, header=replace(trace.header, nodes=nodes_in(trace.events)))
+
+
+def unless_subject_is_unresolved(
+    rejection: TraceFinding, trace: Trace, check: Callable[[Trace], TraceFinding]
+) -> TraceFinding:
+    """Doubt a rejection that disappears if `n1 is down` is about a node with another name, such as `server-n1`.
+
+    Each round assigns one more subject to a node that the remaining violation cites.
+
+    Args:
+        trace: the translated events.
+        check: repeats the check on other translated events.
+    """
+    writers = writers_in(trace)
+    crashed = dict.fromkeys(row.node for row in packed(trace.events).rows() if row.action == CRASH)
+    pairs = [(subject, node) for subject in crashed for node in possible_nodes(subject, writers)]
+    if not pairs:
+        return rejection
+    names: dict[str, str] = {}
+    finding = rejection
+    while finding.outcome is TraceOutcome.REJECTED:
+        places = {witness.place for witness in finding.core}
+        cited = {event.node for event in trace.events if event.place in places}
+        for subject, node in pairs:
+            if subject in names or node not in cited:
+                continue
+            finding = check(_with_subjects(trace, names | {subject: node}))
+            if finding.outcome is not TraceOutcome.REJECTED or places != {witness.place for witness in finding.core}:
+                names[subject] = node
+                break
+        else:
+            return rejection
+    subject, node = next(iter(names.items()))
+    return unconfirmed(rejection, "unknown node", _unresolved(trace, subject, node))
+
+
+def _unresolved(trace: Trace, subject: str, node: str) -> Doubt:
+    place = next(event.place for event in trace.events if event.node == subject and event.action == CRASH)
+    problem = f"{place} reports the crash of `{subject}`, which has no events. It may be the node `{node}`."
+    if subject in node:
+        spelling = "{name}".join(node.rsplit(subject, 1))
+        remedy = f'If so, capture it as `{{name}}`, and declare that line `as "action=crash node={spelling}"`.'
+    else:
+        remedy = f'If so, declare a wording with `{subject}` in it `as "action=crash node={node}"`.'
+    return Doubt(Cause.AMBIGUOUS, problem, remedy, place)
 
 
 def with_inserted(trace: Trace, events: Sequence[Event], new: Collection[int]) -> Trace:

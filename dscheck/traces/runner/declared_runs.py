@@ -1,6 +1,6 @@
 """Connects a rule file that has an `as` to the runner: one reading serves its rules, the built-in checks and a spec."""
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
 from dataclasses import replace
 from functools import partial
@@ -27,10 +27,11 @@ from dscheck.traces.declared.review import (
     with_reading_doubts,
 )
 from dscheck.traces.declared.silences import unless_leader_was_killed, unless_node_was_paused
+from dscheck.traces.declared.subjects import unless_subject_is_unresolved
 from dscheck.traces.declared.survivors import unless_node_survives
 from dscheck.traces.declared.translation import ORIGIN, Translator
 from dscheck.traces.declared.views import DeclaredRun
-from dscheck.traces.events.event import Event, LastLines, Place, Trace, TraceHeader
+from dscheck.traces.events.event import LastLines, Place, Trace, TraceHeader
 from dscheck.traces.finding import TraceFinding, TraceOutcome, assuming
 from dscheck.traces.options import VerifyOptions
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
@@ -77,7 +78,7 @@ class Declarations:
         """
         self.translator.require_filled_holes()
         with self._limited(), gc_paused():
-            run = DeclaredRun(trace, mapping_of(self._options.reading).header(TraceHeader()).nodes)
+            run = self._run_of(trace)
             checked = run.for_checks()
             of_rules = with_timely_sends(run.for_rules()) if self._rules.rules else None
             remarks = [*self._remarks(run, trace, file), *order_between_files(checked)]
@@ -110,6 +111,9 @@ class Declarations:
             reading=self._reading(run, result.reading),
             advice="",
         )
+
+    def _run_of(self, translated: Trace) -> DeclaredRun:
+        return DeclaredRun(translated, mapping_of(self._options.reading).header(TraceHeader()).nodes)
 
     def _reading(self, run: DeclaredRun, of_reader: str) -> str:
         """Return the count of each event, and where the reader has found the nodes and times that are used."""
@@ -161,13 +165,17 @@ class Declarations:
                     return next(one for one in reviewed if one.check == found.check)
             return found
 
-        def check_without(crashes: Collection[Event]) -> TraceFinding:
-            checked = with_timely_sends(with_clock_options(run.without(crashes).for_checks(), self._options))
+        def check_run(changed: DeclaredRun) -> TraceFinding:
+            checked = with_timely_sends(with_clock_options(changed.for_checks(), self._options))
             return with_counting(check(with_crash_effects(checked)), checked)
 
         finding = with_counting(finding, trace)
         if finding.outcome is TraceOutcome.ACCEPTED:
-            return unless_node_was_paused(finding, run.translated, output, check_without)
+            return unless_node_was_paused(
+                finding, run.translated, output, lambda crashes: check_run(run.without(crashes))
+            )
+        if finding.outcome is TraceOutcome.REJECTED:
+            finding = unless_subject_is_unresolved(finding, run.translated, lambda one: check_run(self._run_of(one)))
         has_two_leaders = finding.check == single_leader.CHECK and finding.outcome is TraceOutcome.REJECTED
         if has_two_leaders and finding.kind not in (single_leader.TWO_LEADERS, single_leader.TERM_FALLS):
             return unless_leader_was_killed(finding, trace, output, check)

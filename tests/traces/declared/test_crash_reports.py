@@ -76,7 +76,7 @@ FOLDERS = {
     "restart of a worker": (f"{LATE_TAKEOVER} | {SLOW_START}, @17 restarting worker 2, @18 commits", "unknown"),
     "node is a worker": (f"{LATE_TAKEOVER} | n1.log: @0 worker started, @1 wins, @17 worker restarted", "accepted"),
     "subject by its folder": (IN_FOLDERS.format(""), "accepted"),
-    "folder of two nodes": (IN_FOLDERS.format("") + " | n1/ab.log: @1 yields | n2/ab.log: @1 yields", "rejected"),
+    "folder of two nodes": (IN_FOLDERS.format("") + " | n1/ab.log: @1 yields | n2/ab.log: @1 yields", "unknown"),
     "later line in its folder": (IN_FOLDERS.format(", @3 a, @3 b, @8 commits"), "unknown"),
     "later line in a numbered folder": (IN_FOLDERS.format(", @8 commits").replace("n1 is", "1 is"), "unknown"),
     "second log of one folder": (TAKEOVER.replace(".log", "/el.log") + " | n1/db.log: @2 a, @8 commits", "unknown"),
@@ -239,6 +239,35 @@ def test_start_of_a_task_is_no_restart(tmp_path, opening, task, restart, is_long
         with fast_path(AT_ONCE) if is_long else nullcontext():
             report = verified(tmp_path, OWN, f"{LATE_TAKEOVER} | n1.log: {lines}")
         assert report.outcome == outcome, str(report)
+
+
+@pytest.mark.parametrize(
+    ("logs", "outcome"),
+    [
+        (TAKEOVER, "unknown"),
+        (HANDOVER, "unknown"),
+        (f"{HANDOVER}, @8 leaves", "rejected"),
+        (TAKEOVER.replace("n1 is", "10.0.0.7 is"), "unknown"),
+        (TAKEOVER.replace("n1 is", "N01 is"), "unknown"),
+        (TAKEOVER.replace("n1 is", "server-n1:80 is"), "unknown"),
+        (f"{TAKEOVER} | n3.log: @8 n2 is down, @9 wins", "unknown"),
+        (f"{TAKEOVER} | n3.log: @9 wins", "rejected"),
+        (TAKEOVER.replace("n1 is", "n3 is"), "rejected"),
+        (TAKEOVER.replace("n1 is", "n2 is"), "rejected"),
+        ("n1.log: @1 wins | n2.log: @5 wins, @6 n1 is down", "rejected"),
+        ("n1.log: @1 leads term 4 | n2.log: @2 n1 is down, @3 leads term 4", "rejected"),
+    ],
+)
+def test_subject_with_another_name_than_its_file(tmp_path, logs, outcome):
+    report = verified(tmp_path, OWN, re.sub(r"n\d\.log", r"server-\g<0>", logs))
+    assert report.outcome == outcome, str(report)
+
+
+def test_remedy_for_an_unresolved_subject(tmp_path):
+    logs = "server-n1.log: @1 wins | server-n2.log: @4 n1 died, @5 wins"
+    report = verified(tmp_path, OWN + 'event died = "{node} died" as "action=crash"', logs)
+    fields = re.search('as ".*"', report.traces[0].answered[0].remedy)[0]
+    assert verified(tmp_path, OWN + 'event died = "{name} died" ' + fields, logs).outcome == "accepted"
 
 
 def test_declared_end_of_a_shutdown(tmp_path):
