@@ -436,3 +436,13 @@ def test_unit_that_was_parsed_from_the_line_is_no_writer(printed, outcome, verif
     steps = [(1, {"host.name": "b"}, "INFO role=follower term=2")]
     steps += [(2, {"host.name": "a", "unit": value}, f"INFO {LEADS} {printed}={value}") for value in "xy"]
     assert verify(elasticsearch(steps)).outcome == outcome
+
+
+OF_WRITER = ["runtime", "app.runtime", "toplevel", "port_offset", "queue_priority", "codename", "event_processor"]
+OF_LINE = ["asctime", "requestTime", "detected_level", "SYSLOG_FACILITY", "traceID", "event.hash", "code_lineno"]
+
+
+@pytest.mark.parametrize("key", OF_WRITER + OF_LINE)
+def test_label_of_a_line_is_recognized_by_whole_words(key, verify):
+    text = loki([(at, {"host": "h", key: value}, "ran job 1") for at, value in enumerate("ab")])
+    assert verify(text, rules=OWNER).outcome == ("accepted" if key in OF_LINE else "unknown")

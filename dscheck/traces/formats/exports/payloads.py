@@ -33,17 +33,27 @@ _LABEL_OBJECTS = ("service", "resource", "orchestrator", "systemd", "k8s", "labe
 _WITHOUT_EVENT = frozenset({"other", "node", "group", "timestamp", "src", "role"})
 _DIGITS_AS_ONES = str.maketrans("23456789", "1" * 8)  # so that the cache of signals serves many records
 _RECORD_START = lazy_pattern(r'\{\s*"|(?:time|ts|level)=')
-# The labels that vary among the lines of one writer.
+_WORD = lazy_pattern(r"[A-Z]?[a-z\d]++|[A-Z]+(?![a-z])")
+# The labels that vary among the lines of one writer, as words with a space after each. `runtime` is no `time`.
 _WITHIN_WRITER = lazy_pattern(
-    r"(?:level|lvl|levelname|severity(?:text|number)?|priority|facility|transport|timestamp|time|offset|flags"
-    r"|(?:trace|span|request|ephemeral)id|logger(?:name)?)\Z|\A(?:(?:logio)?stream|ts|tsns|logtag)\Z|\A(?:event|code|scope)"
+    r"(?:\w++ )*(?:(?:log)?(?:level|lvl)(?: ?name)?|severity(?: ?text| ?number)?|logger(?: ?name)?) "  # detected_level
+    r"|(?:\w++ )*(?:\w*timestamp|time stamp|(?:asc|date|log|event|local)?time) "  # observed_timestamp
+    r"|(?:\w++ )*(?:trace|span|request|ephemeral) ?id "  # agent.ephemeral_id
+    # `syslog_facility`, unlike `port_offset` or `queue_priority`
+    r"|(?:(?:log|syslog|journald?|systemd|message|trace|file|kafka) ?)*(?:priority|facility|transport|offset|flags) "
+    r"|(?:(?:log ?io ?)?stream|ts|ts ?ns|log ?tag) "
+    # `code_lineno`, unlike `event_processor`
+    r"|(?:event|code|scope) (?:(?:name|version|id|type|kind|category|action|outcome|domain|duration|sequence|original"
+    r"|created|ingested|file|path|function|namespace|line|column|no|number|stacktrace) ?)*"
 )
+_OBJECTS_OF_LINE = ("event.", "code.", "scope.")  # in the Elastic Common Schema and in OpenTelemetry
 
 
 @lru_cache(maxsize=4096)
 def may_name_writer(key: str) -> bool:
     """Return whether streams that differ in a label may have different writers."""
-    return _WITHIN_WRITER.search(normalized(key)) is None
+    words = "".join(f"{word.lower()} " for word in _WORD.findall(key))
+    return not key.startswith(_OBJECTS_OF_LINE) and _WITHIN_WRITER.fullmatch(words) is None
 
 
 def is_whole_line(text: str) -> bool:
