@@ -61,6 +61,7 @@ from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, has
 from dscheck.traces.reading.detection.writers import GIVEN, Writer, writer_keys, writer_of
 from dscheck.traces.reading.inner_lines import add_nested_host, inner_line, is_event_within, merged
 from dscheck.traces.reading.line_times import leading_time_key
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.log_pattern import compiled, matched_groups
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.plans import Plans
@@ -298,6 +299,11 @@ class EntryReader:
         self.has_stated_text = "text" in self._mapping.stated_parts
         self.has_stated_layout = bool(self._mapping.parts or self._time_layout)
         skipped.pending.append(partial(note_unused_parts, self._mapping, "text", source.name, skipped))
+
+    @property
+    def mapping(self) -> FieldMapping:
+        """The mapping, whose rules know whether they have fitted a line."""
+        return self._mapping
 
     def needs_next_line(self) -> bool:
         """Return whether any line may continue a traceback or a split line."""

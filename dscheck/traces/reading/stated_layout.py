@@ -1,9 +1,10 @@
 """Applies what a mapping says about the layout of a line: its `text`, its `level` and its `time_format`."""
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping, Sequence
 from typing import Any
 
-from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind
+from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause, Doubt
+from dscheck.traces.events.event import Place
 from dscheck.traces.formats.service_logs.log_lines import STATED_TEXT, TEXT, TIME, LogRecord, leading_time
 from dscheck.traces.formats.time_formats import time_pattern
 from dscheck.traces.reading.detection.log_fields import is_time_key, resembles_time
@@ -58,3 +59,20 @@ def note_unused_parts(mapping: FieldMapping, name: str, file: str, skipped: Skip
         if rule.name == name and not rule.lines[0].fits:
             text = f"{mapping.file}:{rule.line}: `{rule.lines[0].text}` fits no line of {file}."
             skipped.assume(Assumption(AssumptionKind.READING, text, EVERY_SUBJECT))
+
+
+def unused_rule_doubt(mappings: Sequence[FieldMapping], needed: Container[str]) -> Doubt | None:
+    """Doubt a run in which detection has replaced all rules for a `needed` name, as it does for `level = sevv`.
+
+    Args:
+        mappings: the copy of the mapping that each file was read with. A rule need only fit one of the files.
+    """
+    of_user = [mapping for mapping in mappings if mapping.detect is None]
+    rules = [rule for mapping in of_user for rule in (*mapping.parts, *mapping.rules) if rule.kind is None]
+    fitted = {rule.name for rule in rules if rule.lines[0].fits}
+    for rule in rules:
+        if rule.name in needed and rule.name not in fitted:
+            place = Place(of_user[0].file, rule.line)
+            remedy = "Correct the key (`dscheck events` lists the fields), or delete that line of the mapping."
+            return Doubt(Cause.SETUP, f"{place}: no line has a value for `{rule.lines[0].text}`.", remedy, place)
+    return None

@@ -38,6 +38,8 @@ class Needs:
         all_lines: every entry must be in the trace.
         only_lines: no rule depends on which entries are events.
         reads_first_word: a template takes the first word of a message for a value.
+        ranges: the names that rules range over, and those of the templates.
+        mapped: the parts of a line that matter and that no template captures, by their names in a mapping.
     """
 
     def __init__(self, rules: RuleFile) -> None:
@@ -60,6 +62,16 @@ class Needs:
             ranges <= {ALL_LINES, ALL_EVENTS} and set() < names <= PARTS_OF_LINE
         )
         self.reads_first_word = any(HOLE.search(one.text.lstrip(". ").partition(" ")[0]) for one in rules.templates)
+        self.ranges = ranges | {template.event for template in rules.templates}
+        self.mapped = {"text"}
+        if "level" in names:
+            self.mapped |= {"level", "other.level"}
+        if self.node or self.order:
+            self.mapped.add("node")
+        if TIMESTAMP in names or self.ends or self.order or rules.has_fields:
+            self.mapped.add("ts")
+        if rules.templates and not self.all_lines:
+            self.mapped -= {"node", "ts"}.intersection(*(one.exact.groupindex for one in rules.templates))
 
 
 def declares_lines(rules: RuleFile) -> bool:

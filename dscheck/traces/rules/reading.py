@@ -36,8 +36,10 @@ from dscheck.traces.reading.detection.node_keys import HOST_KEYS, NODE_KEYS, SHA
 from dscheck.traces.reading.detection.system_logs import recognized_mappings
 from dscheck.traces.reading.detection.writers import FIRST_WORD, GIVEN, nodes_of
 from dscheck.traces.reading.log_formats import LOG_FORMATS
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
 from dscheck.traces.reading.mapping.mapping_parser import mapping_of, with_mapped_settings
 from dscheck.traces.reading.skipped_lines import with_doubts_of_source
+from dscheck.traces.reading.stated_layout import unused_rule_doubt
 from dscheck.traces.reading.summary import source_name
 from dscheck.traces.reading.table_entries import entries_of, is_table_of_entries
 from dscheck.traces.rules.extraction import MAX_EXAMPLES, VARYING, Extraction
@@ -78,6 +80,7 @@ class RuleReader:
         self._partly_printed: dict[str, tuple[str, ReadOptions]] = {}  # how each long log was read
         self._actions: dict[str, set[str]] = {}  # the names of the events in each log that a delimiter splits
         self._line_numbers: dict[str, range] = {}  # of each run of such a log
+        self._mappings: list[FieldMapping] = []  # as each file has used it
         self._has_several_hosts = cache(_has_several_hosts)
         self.unmatched = self._matcher.unmatched
         self.file_nodes: set[str] = set()
@@ -87,6 +90,8 @@ class RuleReader:
     @property
     def doubts(self) -> dict[str, Doubt]:
         """For each event, the first line that may be one although it was not read as one."""
+        if unused := unused_rule_doubt(self._mappings, self._needs.mapped):
+            return dict.fromkeys((*self._needs.ranges, ALL_LINES), unused)
         return self._matcher.doubts
 
     @property
@@ -195,6 +200,9 @@ class RuleReader:
                 if self.unmatched and len(found.examples) < MAX_EXAMPLES:
                     found.examples.setdefault(entry.texts[0].translate(VARYING), entry.texts[0])
         found.skipped.settle()
+        is_applied = found.reader.has_stated_text or found.event_count > 0  # Other lines may only have been counted.
+        if options.mapping and is_applied:
+            self._mappings.append(found.reader.mapping)
         if "level" in self._needs.fields:
             found.reader.note_unused_level()
         self._examples.update(islice(found.examples.items(), MAX_EXAMPLES - len(self._examples)))

@@ -446,3 +446,33 @@ OF_LINE = ["asctime", "requestTime", "detected_level", "SYSLOG_FACILITY", "trace
 def test_label_of_a_line_is_recognized_by_whole_words(key, verify):
     text = loki([(at, {"host": "h", key: value}, "ran job 1") for at, value in enumerate("ab")])
     assert verify(text, rules=OWNER).outcome == ("accepted" if key in OF_LINE else "unknown")
+
+
+SOON = 'event ran = "ran job {id}"\nrule r: forall a, b in ran: a.ts - b.ts < 5s\n'
+NO_PANIC = 'optional event panic = "panic"\nrule r: forall p in panic: false\n'
+
+
+@pytest.mark.parametrize("form", [dotted_log, loki, table])
+@pytest.mark.parametrize(
+    ("rule", "rules"),
+    [
+        ("level = sev", NO_ERRORS),
+        ("other.level = sev", NO_ERRORS),
+        ("text = said", NO_PANIC),
+        ("ts = began", SOON),
+        ("node = who", OWNER),
+    ],
+)
+def test_misspelled_key_of_a_mapping_is_no_pass(form, rule, rules, verify):
+    fields = {"level": "info", "sev": "ERROR", "said": "panic"}
+    text = form([(at, fields | {"began": date(9 * at), "who": f"w{at}"}, "ran job 1") for at in (1, 2)])
+    assert verify(text, rules=rules, mapping=rule).outcome == "rejected"
+    report = verify(text, rules=rules, mapping=f"{rule}x")
+    assert [trace.outcome for trace in report.traces] == ["unknown"]
+
+
+def test_rule_of_a_mapping_need_only_fit_one_file(tmp_path):
+    paths = saved(tmp_path, dotted_log, {"a.log": [(1, {}, "up")], "b.log": [(2, {"sev": "INFO"}, "up")]})
+    (rules := tmp_path / "rules").write_text(NO_ERRORS, "utf-8")
+    (mapping := tmp_path / "mapping").write_text("level = sev\nts = unread", "utf-8")
+    assert dscheck.verify(paths, rules=rules, mapping=mapping).outcome == "accepted"
