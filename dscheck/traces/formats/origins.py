@@ -1,5 +1,6 @@
 """Names writers after their labels, and tells apart those of one name."""
 
+import re
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping
 from functools import lru_cache
@@ -127,11 +128,35 @@ def _logs_of(files: Iterable[str]) -> dict[str, str]:
     return {file: node_of_file(file, distinct) for file in distinct}
 
 
-def writer_names(origins: Mapping[Origin, ScopedName], others: Iterable[ScopedName]) -> dict[ScopedName, str]:
-    """Name the writers of one export. A single service gets no name, since its lines may tell its replicas apart.
+def in_export(origin: Origin, file_node: str) -> Origin:
+    """Name a process without a host after its export, if that is named after the process: `web` for `web-4711.json`.
+
+    Any other file is a node of its own, since only its name may tell the machines apart.
+    """
+    has_own_id = origin.process not in ("", "1")  # The first process of every container has the id 1.
+    if not (origin.is_service and has_own_id):
+        return origin
+    name, count = re.subn(rf"[-_.]?(?<![^\W_]){re.escape(origin.process)}(?![^\W_])", "", file_node)
+    if not count:
+        return origin
+    scope = (*origin.scope, (Label.SERVICE, origin.name))
+    return origin._replace(name=name or origin.name or "process", scope=scope, is_service=False)
+
+
+def continues_process(writer: ScopedName, others: Iterable[ScopedName]) -> bool:
+    """Return whether another file has the earlier or the later records of a process, as the next page of a query does."""
+    if not writer.lifetime:
+        return False
+    process = writer._replace(lifetime=())
+    lifetimes = [other.lifetime for other in others if other._replace(lifetime=()) == process]
+    return bool(lifetimes) and not _overlap([writer.lifetime, *lifetimes])
+
+
+def writer_names(origins: Mapping[Origin, ScopedName], others: Collection[ScopedName]) -> dict[ScopedName, str]:
+    """Name the writers of one export. A single service gets an empty name, since its lines may tell its replicas apart.
 
     Args:
-        others: the writers in the other files of its run.
+        others: the named writers in the other files of its run.
     """
     log_of = _logs_of(origin.file for origin in origins)
     programs = {(one.name, dict(one.scope).get(Label.UNIT), log_of.get(one.file)) for one in origins}
@@ -140,7 +165,10 @@ def writer_names(origins: Mapping[Origin, ScopedName], others: Iterable[ScopedNa
     names = {writer: name for writer in writers if (name := namesakes.distinct(writer))}
     is_one_service = len(programs) == 1 and all(origin.is_service for origin in origins)
     has_several_processes = len({name for writer, name in names.items() if writer.process}) > 1
-    return {} if is_one_service and not has_several_processes else names
+    is_named_elsewhere = any(continues_process(writer, others) for writer in writers)
+    if is_one_service and not has_several_processes and not is_named_elsewhere:
+        return {writer: "" for writer in writers if writer.process}
+    return names
 
 
 def joined(*parts: str) -> str:

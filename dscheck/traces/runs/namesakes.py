@@ -3,20 +3,25 @@
 from collections.abc import Iterator, Sequence
 
 from dscheck.traces.events.event import Place, Trace
-from dscheck.traces.formats.origins import WRITER, Namesakes, ScopedName
+from dscheck.traces.formats.origins import WRITER, Namesakes, ScopedName, continues_process
 
 
 def writers_in(traces: Sequence[Trace]) -> frozenset[ScopedName]:
     """Return the writers that labels name in some traces."""
-    return frozenset(writer for writer, _, _ in _namings(traces))
+    return frozenset(writer for writer, given, _ in _namings(traces) if given)
 
 
 def misnamed_writers(traces: Sequence[Trace]) -> Iterator[tuple[Place, str]]:
     """Yield the location and the problem wherever two writers have one name, or one writer has two."""
-    together = Namesakes(writers_in(traces))
+    named = writers_in(traces)
+    together = Namesakes(named)
     by_given: dict[str, tuple[str, Place]] = {}
     by_proper: dict[str, tuple[str, Place]] = {}
     for writer, given, place in _namings(traces):
+        if not given:
+            if continues_process(writer, named):
+                yield place, f"was read apart from the other records of process {writer.process}"
+            continue
         proper = together.distinct(writer)
         other, where = by_given.setdefault(given, (proper, place))
         if other != proper:

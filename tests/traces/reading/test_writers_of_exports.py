@@ -476,3 +476,26 @@ def test_rule_of_a_mapping_need_only_fit_one_file(tmp_path):
     (rules := tmp_path / "rules").write_text(NO_ERRORS, "utf-8")
     (mapping := tmp_path / "mapping").write_text("level = sev\nts = unread", "utf-8")
     assert dscheck.verify(paths, rules=rules, mapping=mapping).outcome == "accepted"
+
+
+@pytest.mark.parametrize("shared", [{}, {"service.name": "web"}], ids=str)
+@pytest.mark.parametrize(
+    ("files", "outcome"),
+    [  # the second, the process and the job of each line
+        ({"web-7.log": "171 571", "web-8.log": "681 981"}, "accepted"),
+        ({"web-7.log": "171 571", "web-8.log": "281 981"}, "rejected"),
+        ({"east-7.log": "171 571", "west-8.log": "681 981"}, "rejected"),
+        ({"web-1.log": "111 511", "web-2.log": "621 921"}, "rejected"),
+        ({"a.log": "171 282 371", "b.log": "471 571"}, "accepted"),
+        ({"a.log": "171 282 371", "b.log": "472 571"}, "rejected"),
+        ({"a.log": "171 282 571", "b.log": "371 471"}, "rejected"),
+    ],
+    ids=str,
+)
+def test_processes_without_a_host_in_two_files(shared, files, outcome, tmp_path):
+    logs = {
+        name: [(int(at), shared | {"process.pid": pid}, f"ran job {job}") for at, pid, job in lines.split()]
+        for name, lines in files.items()
+    }
+    (rules := tmp_path / "rules").write_text(OWNER, "utf-8")
+    assert dscheck.verify(saved(tmp_path, otlp, logs), rules=rules).outcome == outcome

@@ -7,7 +7,7 @@ when all are known. A store returns its records by stream or by relevance, so th
 import json
 import pickle
 from collections import defaultdict
-from collections.abc import Collection, Container, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from io import StringIO
 from tempfile import SpooledTemporaryFile
 from typing import IO, Any
@@ -17,7 +17,9 @@ from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Ca
 from dscheck.traces.formats.exports.documents import FLUENT_FILE, PRETTY_PRINTED, documents
 from dscheck.traces.formats.exports.record_order import oldest_first
 from dscheck.traces.formats.exports.records import Record, RecordParser
-from dscheck.traces.formats.origins import Instant, Origin, ScopedName, writer_names
+from dscheck.traces.formats.file_names import node_of_file
+from dscheck.traces.formats.origins import Instant, Origin, in_export, writer_names
+from dscheck.traces.formats.reading import NO_OPTIONS, ReadOptions
 from dscheck.traces.formats.service_logs.log_envelopes import (
     CHANNEL,
     IS_PART,
@@ -85,23 +87,20 @@ def lines(
     *,
     keeps_wrappers: bool = False,
     mapped: Collection[str] = (),
-    omitted: Container[str] = (),
-    others: Iterable[ScopedName] = (),
+    options: ReadOptions = NO_OPTIONS,
 ) -> Iterator[LoggedLine]:
     """Yield the payloads, oldest first.
 
     Args:
         keeps_wrappers: each envelope has all labels under `WRAPPER`.
         mapped: the labels that it has under `MAPPED_LABELS`.
-        omitted: the writers whose records are passed over.
-        others: the writers in the other files of the run.
     """
     keeps_labels = keeps_wrappers or bool(mapped)
     with SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY) as spool:
-        export = source if isinstance(source, Export) else Export(source, spool, others, keeps_labels=keeps_labels)
+        export = source if isinstance(source, Export) else Export(source, spool, options, keeps_labels=keeps_labels)
         export.report_to(skipped)
         for record in export.records():
-            if export.names[record.stream] in omitted:
+            if export.names[record.stream] in options.omitted_writers:
                 continue
             envelope = export.envelope_of(record)
             if keeps_wrappers:
@@ -116,13 +115,12 @@ class Export(Source):
 
     Args:
         spool: an empty temporary file, for the records that need no sorting.
-        others: the writers in the other files of the run.
 
     Attributes:
         names: the writer of each stream, or an empty string.
     """
 
-    def __init__(self, source: Source, spool: IO[bytes], others: Iterable[ScopedName], *, keeps_labels: bool) -> None:
+    def __init__(self, source: Source, spool: IO[bytes], options: ReadOptions, *, keeps_labels: bool) -> None:
         super().__init__(source.name, ())
         self._parser = RecordParser(source.name)
         self._spool = spool
@@ -131,10 +129,13 @@ class Export(Source):
         with gc_paused():
             stored = self._parse(source, keeps_labels=keeps_labels)
         origins = [stream.origin for stream in self._parser.streams]
+        if options.among_others:
+            file_node = node_of_file(source.name, options.files)
+            origins = [in_export(origin, file_node) for origin in origins]
         self._stored, self._unordered = oldest_first(stored, origins)
         lifetimes = self._lifetimes(origins)
         writers = [origin.scoped_name(lifetimes.get(origin, ())) for origin in origins]
-        self._given = writer_names({origins[at]: writers[at] for at in self._used_streams}, others)
+        self._given = writer_names({origins[at]: writers[at] for at in self._used_streams}, options.known_writers)
         self.names = [self._given.get(writer, "") for writer in writers]
         self.head = source.head
         self.fits_in_head = source.fits_in_head

@@ -101,12 +101,7 @@ def exported_lines(name: str, options: ReadOptions, *, keeps_wrappers: bool = Fa
     mapped = sorted(mapping.read_keys) if mapping.detect is None else []
     arguments: dict[str, dict[str, Any]] = {
         "cloudwatch": {"defaults": options.times},
-        "export": {
-            "keeps_wrappers": keeps_wrappers,
-            "mapped": mapped,
-            "omitted": options.omitted_writers,
-            "others": options.known_writers,
-        },
+        "export": {"keeps_wrappers": keeps_wrappers, "mapped": mapped, "options": options},
     }
     return partial(_imported(f"{_BY_NAME[name].module}.lines"), **arguments.get(name, {}))
 

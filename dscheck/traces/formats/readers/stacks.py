@@ -167,7 +167,7 @@ class _ExportedStack(_Stack):
     """The export of a collector. One line may hold the records of several containers, so its reader selects them."""
 
     def __init__(self, source: Source, spool: IO[bytes], options: ReadOptions) -> None:
-        self._export = Export(source, spool, options.known_writers, keeps_labels=False)
+        self._export = Export(source, spool, options, keeps_labels=False)
         super().__init__(source, spool)
 
     def _collect_heads(self) -> dict[str, str]:
