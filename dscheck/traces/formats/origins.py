@@ -144,7 +144,7 @@ def in_export(origin: Origin, file_node: str) -> Origin:
 
 
 def continues_process(writer: ScopedName, others: Iterable[ScopedName]) -> bool:
-    """Return whether another file has the earlier or the later records of a process, as the next page of a query does."""
+    """Return whether another file has the earlier or the later records of a process, like the next page."""
     if not writer.lifetime:
         return False
     process = writer._replace(lifetime=())

@@ -449,7 +449,7 @@ def test_label_of_a_line_is_recognized_by_whole_words(key, verify):
 
 
 SOON = 'event ran = "ran job {id}"\nrule r: forall a, b in ran: a.ts - b.ts < 5s\n'
-NO_PANIC = 'optional event panic = "panic"\nrule r: forall p in panic: false\n'
+NO_PANIC = 'rule r: forall e in lines: e.message != "panic"\n'
 
 
 @pytest.mark.parametrize("form", [dotted_log, loki, table])
@@ -499,3 +499,19 @@ def test_processes_without_a_host_in_two_files(shared, files, outcome, tmp_path)
     }
     (rules := tmp_path / "rules").write_text(OWNER, "utf-8")
     assert dscheck.verify(saved(tmp_path, otlp, logs), rules=rules).outcome == outcome
+
+
+@pytest.mark.parametrize("form", [loki, otlp])
+@pytest.mark.parametrize("label", ["9", "spring"])
+@pytest.mark.parametrize(("term", "outcome"), [(2, "accepted"), (1, "rejected")])
+def test_field_of_the_lines_hides_a_label_of_its_name(form, label, term, outcome, verify):
+    lines = [("a", "up"), ("a", "role=leader epoch=1"), ("b", "up"), ("b", f"role=leader epoch={term}")]
+    steps = [(at, {"pod": name, "epoch": label}, f"INFO {text}") for at, (name, text) in enumerate(lines)]
+    assert verify(form(steps), mapping="term = epoch").outcome == outcome
+
+
+@pytest.mark.parametrize("first", ["up", "loaded epoch=0", "role=follower epoch=0", "role=follower epoch=1"])
+def test_events_without_a_key_read_the_label(first, verify):
+    lines = [("c", first), ("a", "role=leader"), ("a", "role=follower"), ("b", "role=leader")]
+    steps = [(at, {"pod": name, "epoch": "1"}, f"INFO {text}") for at, (name, text) in enumerate(lines)]
+    assert verify(loki(steps), mapping="term = epoch").outcome == "rejected"

@@ -7,7 +7,7 @@ when all are known. A store returns its records by stream or by relevance, so th
 import json
 import pickle
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from io import StringIO
 from tempfile import SpooledTemporaryFile
 from typing import IO, Any
@@ -15,6 +15,7 @@ from typing import IO, Any
 from dscheck.host.interpreter import gc_paused
 from dscheck.traces.account import EVERY_SUBJECT, Assumption, AssumptionKind, Cause
 from dscheck.traces.formats.exports.documents import FLUENT_FILE, PRETTY_PRINTED, documents
+from dscheck.traces.formats.exports.mapped_labels import mapped_labels
 from dscheck.traces.formats.exports.record_order import oldest_first
 from dscheck.traces.formats.exports.records import Record, RecordParser
 from dscheck.traces.formats.file_names import node_of_file
@@ -34,6 +35,7 @@ from dscheck.traces.formats.service_logs.log_lines import CONTAINER, PID, TIME
 from dscheck.traces.formats.sources import Source, plain_text
 from dscheck.traces.formats.timestamps import parse_time, parse_unix_time
 from dscheck.traces.lazy_pattern import lazy_pattern
+from dscheck.traces.reading.mapping.mapping_parser import mapping_of
 from dscheck.traces.reading.skipped_lines import SkippedLines
 
 NAME = "export"
@@ -86,19 +88,20 @@ def lines(
     skipped: SkippedLines,
     *,
     keeps_wrappers: bool = False,
-    mapped: Collection[str] = (),
     options: ReadOptions = NO_OPTIONS,
 ) -> Iterator[LoggedLine]:
     """Yield the payloads, oldest first.
 
     Args:
-        keeps_wrappers: each envelope has all labels under `WRAPPER`.
-        mapped: the labels that it has under `MAPPED_LABELS`.
+        keeps_wrappers: each envelope has all labels under `WRAPPER`, beside those of a mapping under `MAPPED_LABELS`.
     """
-    keeps_labels = keeps_wrappers or bool(mapped)
+    mapping = mapping_of(options)
+    maps_labels = mapping.detect is None and bool(mapping.read_keys)
+    keeps_labels = keeps_wrappers or maps_labels
     with SpooledTemporaryFile(_MAX_BYTES_IN_MEMORY) as spool:
         export = source if isinstance(source, Export) else Export(source, spool, options, keeps_labels=keeps_labels)
         export.report_to(skipped)
+        mapped = mapped_labels(mapping, export.records, skipped.translated) if maps_labels else []
         for record in export.records():
             if export.names[record.stream] in options.omitted_writers:
                 continue

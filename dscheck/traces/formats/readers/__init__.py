@@ -97,11 +97,9 @@ _BY_NAME = {reader.name: reader for reader in READERS}
 
 def exported_lines(name: str, options: ReadOptions, *, keeps_wrappers: bool = False) -> "LineReader":
     """Return the function that yields the messages of one of the `EXPORTS`."""
-    mapping = mapping_of(options)
-    mapped = sorted(mapping.read_keys) if mapping.detect is None else []
     arguments: dict[str, dict[str, Any]] = {
         "cloudwatch": {"defaults": options.times},
-        "export": {"keeps_wrappers": keeps_wrappers, "mapped": mapped, "options": options},
+        "export": {"keeps_wrappers": keeps_wrappers, "options": options},
     }
     return partial(_imported(f"{_BY_NAME[name].module}.lines"), **arguments.get(name, {}))
 

@@ -1,0 +1,54 @@
+"""Decides whether a key in a mapping means a label of an export, or a field of its lines that has the same name."""
+
+import re
+from collections import Counter
+from collections.abc import Callable, Iterable
+
+from dscheck.traces.formats.exports.records import Record
+from dscheck.traces.reading.detection.log_fields import EVENT_FIELDS
+from dscheck.traces.reading.mapping.field_mapping import FieldMapping
+from dscheck.traces.reading.signals import may_hold_event
+
+_DETAILS = ("term", "lock", "seq")  # of an event. In contrast, a label with a role may be the whole event.
+
+
+def mapped_labels(
+    mapping: FieldMapping, records: Callable[[], Iterable[Record]], translated: Callable[[str], str]
+) -> list[str]:
+    """Return the labels that a mapping may read.
+
+    If the events log `epoch=2` themselves, `term = epoch` must not give all other lines the `epoch` of a deployment.
+
+    Args:
+        translated: adds to a text the native fields that the mapping would find in it.
+    """
+    keys = set(mapping.read_keys)
+    of_events = {path for rule in mapping.rules if rule.name in EVENT_FIELDS for path in rule.paths}
+    others = (rule for rule in (*mapping.rules, *mapping.keep, *mapping.parts) if rule.name not in EVENT_FIELDS)
+    for key in of_events.difference(*(rule.paths for rule in others)):
+        is_label = any(key in record.labels for record in records())
+        is_detail = all(rule.name in _DETAILS for rule in mapping.rules if key in rule.paths)
+        if is_label and _is_field_of_lines(key, records(), translated, is_detail=is_detail):
+            keys.remove(key)
+    return sorted(keys)
+
+
+def _is_field_of_lines(
+    key: str, records: Iterable[Record], translated: Callable[[str], str], *, is_detail: bool
+) -> bool:
+    """Return whether the lines log a key, so that they do not depend on the label of that name."""
+    pair = re.compile(rf"""(?<![\w.-]){re.escape(key)}(?:=|["']\s*:\s*)["']?([^\s"',}}]*)""")
+    events: Counter[bool] = Counter()  # by whether they have the key
+    is_contradicted = False
+    for record in records:
+        text = record.text
+        if found := pair.search(text):
+            is_contradicted |= found[1] != str(record.labels.get(key, found[1]))
+        if (found or key in record.labels) and may_hold_event(translated(text)):
+            events[found is not None] += 1
+    if not events:  # The mapping finds them in prose, such as `won the election`.
+        return is_contradicted
+    # One line such as `ignoring a vote of epoch=1` does not outweigh the events that need the label.
+    if is_contradicted:
+        return events[True] > events[False]
+    return is_detail and not events[False]
