@@ -10,9 +10,10 @@ from dscheck.semantics.step import Binding, Transition, rule_transitions
 
 
 def numbered_transitions(system: System, rule: int, state: State) -> Iterator[Transition]:
-    """Yield the transitions of a rule, with those last that only the check for a timed deadlock sets apart.
+    """Yield the transitions of a rule in the order in which steps are numbered.
 
-    A step thus has the same number whether or not deadlock is checked, on which saved links rely.
+    Checking for timed deadlocks splits some transitions. The extra copies come last, so that a step has the same number
+    with and without that check. Saved links rely on those numbers.
     """
     layout = layout_of(system)
     if STUCK.variable not in layout.base:

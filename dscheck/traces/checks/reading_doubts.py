@@ -1,4 +1,4 @@
-"""Applies to the findings of the built-in checks what the reading of a log has left open."""
+"""Adjusts the findings of the built-in checks to a log with unordered lines, or without times or nodes."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -46,7 +46,8 @@ def with_layout_remedy(trace: Trace, finding: TraceFinding) -> TraceFinding:
 
     timed = marks_of(trace.events, "time")
     remedy = ""
-    if finding.kind == "one node" and len(nodes_in(trace.events)) == 1 and trace.edges.node_key != "node":
+    may_hide_nodes = finding.kind == "one node" and trace.edges.node_key != "node"
+    if may_hide_nodes and len(nodes_in(trace.events)) == 1:
         remedy = layout_remedy(trace, "node")
     elif "`ts`" in finding.reason and not timed.all():
         remedy = layout_remedy(trace, "ts", trace.events[int(timed.argmin())].place)

@@ -11,9 +11,10 @@ from dscheck.traces.events.packed_events import packed
 
 
 def with_dated_faults(trace: Trace) -> Trace:
-    """Give an undated crash or recovery amid the dated lines of a run's only log the time of the event before it.
+    """Give a crash or recovery without a timestamp the time of the event before it.
 
-    A test script that shares the output of the nodes prints such lines with `echo`.
+    A test script that shares the output of the nodes prints such lines with `echo "killed 3"`. This applies only if the
+    run has one file, and the line lies between two events with timestamps.
     """
     events = packed(trace.events)
     is_dated = events.marks("time")
@@ -58,10 +59,11 @@ def with_crash_effects(trace: Trace) -> Trace:
     for at in chosen[np.argsort(events.numbers("seq")[chosen], kind="stable")].tolist():
         event = events[at]
         locks = held.setdefault(event.node, {})
-        if crashes[at] and event.role is None and event.node in with_role:
-            event = changed[at] = replace(event, role=RESIGNED)
-        if crashes[at] and event.holds is None and locks:
-            event = changed[at] = replace(event, lock=next(reversed(locks)), holds=False)
+        if crashes[at]:
+            if event.role is None and event.node in with_role:
+                event = changed[at] = replace(event, role=RESIGNED)
+            if event.holds is None and locks:
+                event = changed[at] = replace(event, lock=next(reversed(locks)), holds=False)
         if event.role is not None:
             with_role.add(event.node)
         if crashes[at]:

@@ -1,7 +1,7 @@
-"""Finds the restarts among the lines of one node.
+"""Splits the lines of one node into lives, one for each of its successive processes.
 
 A program starts in the same way each time. So its opening, the lines before its first declared event, tells a restart
-from the start of some task.
+from the start of some task. A banner is what a new process prints before its start-up line, such as `loading config`.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -63,7 +63,10 @@ def split_at_restarts(
 
 
 def successions(names: Sequence[str]) -> Iterator[int]:
-    """Yield each position at which a new name appears, and after which no earlier one does. Empty names are skipped."""
+    """Yield each position at which a new name appears, and after which no earlier one does. Empty names are skipped.
+
+    The pids 7, 7, 8 show a restart at position 2. In 7, 8, 7 the processes run together, so nothing is yielded.
+    """
     last = {name: at for at, name in enumerate(names)}
     end = -1
     for at, name in enumerate(names):
@@ -108,7 +111,10 @@ def _own_process_ids(lines: Sequence[Line], opening: Sequence[Line], tasks: Coll
 
 
 def _starts_process(line: Line, usual_start_ups: Collection[str]) -> bool:
-    """A node that has opened with `Starting server` does not restart with `Starting worker 2`."""
+    """Return whether a line repeats a start-up of the opening, or says `server restarted`.
+
+    If the opening has no start-up line, any counts.
+    """
     if not usual_start_ups:
         return bool(line.start_up)
     is_of_task = "worker" in line.start_up and not any("worker" in usual for usual in usual_start_ups)
@@ -116,11 +122,12 @@ def _starts_process(line: Line, usual_start_ups: Collection[str]) -> bool:
 
 
 def _start_of_banner(life: Sequence[Line], start_up: Line, opening: Sequence[Line], banner_time: float) -> int:
-    """Return the position from which the last lines of a life, such as `loading config`, lead up to a start-up line."""
+    """Return the position in a life at which the banner of the next process begins; its length if there is none."""
     events = [at for at, line in enumerate(life) if line.is_declared]
     earliest = 1 + max((at for at, line in enumerate(life) if line.is_declared or line.start_up), default=-1)
     running = range(events[0] if events else earliest, len(life))
     if any(line.start_up for line in opening):
+        # The log began with `loading`, so a single later `loading` begins the banner, however slow the start is.
         repeats = [at for at in running if life[at].shape == opening[0].shape]
         is_printed_once = len(repeats) == 1 == sum(line.shape == opening[0].shape for line in opening)
         if is_printed_once and repeats[0] >= earliest:

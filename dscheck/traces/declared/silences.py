@@ -41,8 +41,10 @@ def unless_node_was_paused(
         if event.node in of_node:
             of_node[event.node].append(event)
     other_logs = {node: _other_logs(trace, own, output) for node, own in of_node.items()}
-    firsts = [next(event for event in own if event.action == CRASH) for own in of_node.values()]
-    output = output.after([replace(one, node=name) for one in firsts for name in (one.node, *other_logs[one.node])])
+    first_crashes = [next(event for event in own if event.action == CRASH) for own in of_node.values()]
+    output = output.after(
+        [replace(crash, node=name) for crash in first_crashes for name in (crash.node, *other_logs[crash.node])]
+    )
     outlived = [
         pair for node, own in of_node.items() for pair in _outlived_crashes(trace, own, output, other_logs[node])
     ]
@@ -52,6 +54,7 @@ def unless_node_was_paused(
 
     if not (outlived and needs_one_of_first(len(outlived))):
         return acceptance
+    # Report a crash that matters, and not that of a paused follower.
     crash, line = outlived[bisect_left(range(1, len(outlived)), True, key=needs_one_of_first)]
     problem = (
         f"The result depends on the crash of `{crash.node}` ({crash.place}), but it prints a later line "
@@ -65,7 +68,10 @@ def unless_node_was_paused(
 
 
 def _other_logs(trace: Trace, events: Sequence[Event], output: NodeOutput) -> list[str]:
-    """Name the logs without events, such as `n1/orders.log`, in a folder that has one node and is named like it."""
+    """Return the further logs of a node that has its own folder: `n1/orders.log` beside `n1/election.log`.
+
+    If one of them has events, the folder holds several nodes, and the result is empty.
+    """
     node = events[0].node
     folders = {Path(file).parent for file in {event.place.file for event in events if not is_report(event)}}
     folders = {folder for folder in folders if folder.name == node.partition("/")[0]}
@@ -80,31 +86,35 @@ def _other_logs(trace: Trace, events: Sequence[Event], output: NodeOutput) -> li
 def _outlived_crashes(
     trace: Trace, events: Sequence[Event], output: NodeOutput, other_logs: Sequence[str]
 ) -> Iterator[tuple[Event, Line]]:
-    """Yield each crash among the events of one node that a line of the same process follows, with that line."""
+    """Yield each crash of one node after which the same process prints again, with the line that it prints."""
     confirmed = set(_crashes_before_reacquisition(events))
-    places = {event.place for event in events if event.action == CRASH}
+    crash_places = {event.place for event in events if event.action == CRASH}
     lives = output.lives_of(events[0].node, strict=True)
     lines = [line for life in lives for line in life]
     starts = {life[0].place for life in lives[1:]}
     claims = {event.place for event in events if event.holds or event.role}
     at = 0
-    previous = None
+    last_claim = None  # the latest line that takes a role or a lock
     has_restarted = False
     for crash in (event for event in events if event.action == CRASH):
-        while at < len(lines) and (lines[at].place in places or not is_later(trace, lines[at], crash)):
-            # A supervisor may restart a process before the others notice.
-            if lines[at].place in claims:
-                previous = lines[at]
+        while at < len(lines):
+            line = lines[at]
+            follows_crash = line.place not in crash_places and is_later(trace, line, crash)
+            if follows_crash:
+                break
+            if line.place in claims:
+                last_claim = line
                 has_restarted = False
-            elif lines[at].place in starts and previous is not None:
-                has_restarted |= not _follows_election(lines[at], previous, output)
+            elif line.place in starts and last_claim is not None:
+                # A supervisor may restart a process before the others report it down.
+                has_restarted |= not _follows_election(line, last_claim, output)
             at += 1
         if has_restarted or crash.seq in confirmed:
             continue
         following = lines[at] if at < len(lines) else None
         if following and following.place not in starts:
             yield crash, following
-        elif is_report(crash):
+        elif is_report(crash):  # `n1/election.log` has ended, but `n1/orders.log` may continue.
             later = (line for name in other_logs for line in output.lines_of(name) if is_later(trace, line, crash))
             before_restart = (line for line in later if not (following and output.is_soon_after(following, line)))
             if sign := next(before_restart, None):
@@ -138,12 +148,14 @@ def unless_leader_was_killed(
     is_timed = bool(packed(trace.events).marks("time").all())
     events = [*trace.events, *_silent_crashes(trace, output, overlap)]
     killed = with_inserted(trace, events, range(len(trace.events), len(events)))
-    if len(trace.files) <= 1 and (not is_timed or trace.header.order != "per-node"):
+    is_ordered_by_lines = not is_timed or trace.header.order != "per-node"
+    if len(trace.files) <= 1 and is_ordered_by_lines:
         # In a shared log, a leader is not silent if it has a line below that of its successor.
         by_line = sorted(killed.events, key=lambda event: event.place.line * direction_of(trace))
         killed = replace(killed, events=packed(by_line), header=replace(trace.header, order="total"))
     outcome = check(with_crash_effects(killed)).outcome
-    if outcome is TraceOutcome.REJECTED or (is_timed and outcome is TraceOutcome.UNKNOWN):
+    is_unexplained_by_times = is_timed and outcome is TraceOutcome.UNKNOWN
+    if outcome is TraceOutcome.REJECTED or is_unexplained_by_times:
         return overlap
     problem = "The earlier leader prints nothing more, or nothing until it starts again, so it may have been killed."
     remedy = 'If it was, declare a line of any process that says so, as in `"leader {node} is down" as "action=crash"`.'
@@ -151,8 +163,9 @@ def unless_leader_was_killed(
 
 
 def _silent_crashes(trace: Trace, output: NodeOutput, overlap: TraceFinding) -> Iterator[Event]:
-    """Yield a crash after the last line before each restart, and after the very last if the run declares no crash.
+    """Yield a crash wherever a node with a role may have been killed without a report.
 
+    That is after its last line before each restart and, if the run reports no crash at all, after its final line.
     Detecting a failure takes time, so a successor that follows within `max_lag` still overlaps.
     """
     rows = packed(trace.events).rows()
@@ -164,9 +177,10 @@ def _silent_crashes(trace: Trace, output: NodeOutput, overlap: TraceFinding) -> 
         for life, following in zip(lives, [*lives[1:], None], strict=False):
             if following is None and declares_crashes:
                 continue
-            precedes_successor = following and successor and not is_later(trace, following[0], successor)
-            if following and precedes_successor and _follows_election(following[0], life[-1], output):
-                continue
+            if following and successor:
+                precedes_successor = not is_later(trace, following[0], successor)
+                if precedes_successor and _follows_election(following[0], life[-1], output):
+                    continue  # `wins`, and immediately `Starting worker`
             times = [line.time for line in life if line.time is not None]
             time = max(times) + max_lag(trace) if times else None
             yield Event(node=node, seq=0, action=CRASH, time=time, place=life[-1].place)

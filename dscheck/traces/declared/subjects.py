@@ -84,7 +84,10 @@ def _unresolved(trace: Trace, subject: str, node: str) -> Doubt:
 
 
 def with_inserted(trace: Trace, events: Sequence[Event], new: Collection[int]) -> Trace:
-    """Give a trace other events. Each at a `new` position is numbered to precede the first later event of its node."""
+    """Return the trace with these events, where `new` has the indices of those that lack a valid `seq`.
+
+    Each of them is numbered to precede the first later event of its node.
+    """
     waiting: defaultdict[str, list[int]] = defaultdict(list)  # with the earliest last
     for at in reversed(sorted(new, key=lambda at: events[at].seq)):  # noqa: C413 - this also reverses the ties
         waiting[events[at].node].append(at)

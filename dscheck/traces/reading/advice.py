@@ -67,5 +67,6 @@ def mapping_advice(sample: RecordSample) -> str:
     """Return three lines: what to do, the keys of a log, and those that the checks need."""
     paths = dict.fromkeys(path for record in sample.records for path, _ in flattened(record))
     # A key with `@` stands for a part of the line, such as its time.
-    keys = [path for path in paths if not path.startswith("@") and len(path) <= _MAX_KEY_LENGTH and path.isprintable()]
+    logged = (path for path in paths if not path.startswith("@"))
+    keys = [path for path in logged if len(path) <= _MAX_KEY_LENGTH and path.isprintable()]
     return f"{_REMEDY}\nkeys seen: {listed(keys, _MAX_KEYS) or 'none'}\n{_NEEDED}"

@@ -69,16 +69,24 @@ def field_of_key(key: str) -> str:
 
 
 def is_checked_event(native: Mapping[str, Any], *, has_spec: bool, is_mapped: bool) -> bool:
-    """Return whether a check may depend on the native fields of a record. Logs also mention the roles of users."""
-    fields, other = EVENT_FIELDS & native.keys(), native.get("other", {})
+    """Return whether a check may depend on the native fields of a record."""
+    fields = EVENT_FIELDS & native.keys()
+    other = native.get("other", {})
     if has_spec:
         return bool(fields or other)
     fields -= _OF_SPEC
-    return REPORTED_LEADER in other or (is_mapped or is_role(native["role"]) if fields == {"role"} else bool(fields))
+    if REPORTED_LEADER in other:
+        return True
+    if fields == {"role"}:
+        return is_mapped or is_role(native["role"])  # `role=admin` is about a user.
+    return bool(fields)
 
 
 class CustomFields:
-    """Decides which lines of a message get its custom fields. The `groups` of a pattern hide those of their name."""
+    """Decides which lines of a message get its custom fields.
+
+    `groups` names the groups of the user's pattern. Each overrides the custom field of the same name.
+    """
 
     def __init__(self, mapping: FieldMapping, skipped: SkippedLines, groups: Container[str] = ()) -> None:
         self._mapping = mapping
@@ -102,7 +110,8 @@ class CustomFields:
         """Return whether a check may read a key as a field of a single event."""
         name = SYNONYMS.get(key, key) if self._groups else key
         field = self._mapped.get(key.lower()) or (self._mapping.is_partial and field_of_key(name))
-        return bool(field) and not key.startswith("@") and (self._skipped.has_spec or field not in _OF_SPEC)
+        is_unused = field in _OF_SPEC and not self._skipped.has_spec
+        return bool(field) and not key.startswith("@") and not is_unused
 
     def report(self, number: int, keys: Iterable[str], problem: str) -> None:
         """Report custom fields that cannot be merged with their message, if a check would read one."""
@@ -135,7 +144,10 @@ class CustomFields:
         self.report(number, custom, "the pattern does not read the first line of its message")
 
     def envelope_of(self, number: int, record: Mapping[str, Any], envelope: dict[str, Any]) -> dict[str, Any]:
-        """Return the envelope of a line. A further line gets no custom field that repeats a step or hides its time."""
+        """Return the collector's fields for one line of a message.
+
+        The second and later lines inherit no custom field that would repeat an event or override their own time.
+        """
         if not isinstance(envelope, FurtherLine):
             return envelope
         is_event = has_own_fields(envelope) or bool(self.event_fields(record))
@@ -147,13 +159,14 @@ class CustomFields:
             self._skipped.doubt(number, f"gives `{key}` two values", Cause.AMBIGUOUS)
         shared = {"role", "term", "lock"} if is_event else set()  # These states may still show a violation.
         is_dated = envelope.is_dated or any(self._is_default_time(key, value) for key, value in record.items())
-        return {
-            key: value
-            for key, value in custom.items()
-            if key.lower() not in NESTED_FIELDS
-            and not (is_dated and self._is_default_time(key, value))
-            and self.event_fields(TextRecord({key: value, key.lower(): value})) <= shared
-        } | envelope
+
+        def is_inherited(key: str, value: Any) -> bool:
+            overrides_time = is_dated and self._is_default_time(key, value)
+            if key.lower() in NESTED_FIELDS or overrides_time:
+                return False
+            return self.event_fields(TextRecord({key: value, key.lower(): value})) <= shared
+
+        return {key: value for key, value in custom.items() if is_inherited(key, value)} | envelope
 
 
 def pass_over(
@@ -178,7 +191,8 @@ def pass_over(
     text = uninterpreted_text(new if is_event else rest)
     problem = f"has fields outside its messages that were not understood: {shortened(text)}"
     has_field = any(map(field_of_key, new))
-    if may_hold_event(skipped.translated(text)) or (is_event and has_field):
+    may_change_event = is_event and has_field
+    if may_hold_event(skipped.translated(text)) or may_change_event:
         skipped.doubt(line, problem)
     elif has_field:
         skipped.doubt_if_read(line, envelope, problem)

@@ -1,5 +1,9 @@
 """The guards, which doubt a line if a check could miss what it records.
 
+`logged` is a record as it was parsed, and `native` has the event fields that were read from it. A *partial* mapping
+leaves the fields without a rule to auto-detection. A *problem* is the predicate of a sentence about a line, such as
+"has two results"; it is empty if the line is fine.
+
 | A line is unreadable if | Guard |
 |---|---|
 | a checked field has two values | `_Ambiguities` |
@@ -159,8 +163,11 @@ class Guards:
         return bool(words or problem)
 
     def _unread_signal(self, logged: Mapping[str, Any], native: Mapping[str, Any], whole: str) -> str:
-        is_partial, text = self._mapping.is_partial, message_text(logged)
-        if "role" in native or "hold" in native or "kind" in native:
+        """Return the problem of a record whose unread fields or text resemble an event."""
+        is_partial = self._mapping.is_partial
+        text = message_text(logged)
+        is_checked_event = "role" in native or "hold" in native or "kind" in native
+        if is_checked_event:
             other = {key: value for key, value in native.get("other", {}).items() if value is not None}
             rest = uninterpreted_text(other, self._mapping.source_keys | {"result"}) if is_partial else ""
             return f"has a field that was not understood: {shortened(rest)}" if records_step(rest, native) else ""
@@ -168,30 +175,38 @@ class Guards:
         whole = without_lifted_objects(whole, logged) if is_event else whole
         rest = whole if is_partial else text
         has_detail = is_partial and not is_event and (has_event_detail(rest) or self._skipped.names_action(text))
-        if has_detail or ((is_partial or "role" in self._mapping.names) and resembles_event(rest)):
+        may_miss_events = is_partial or "role" in self._mapping.names
+        if has_detail or (may_miss_events and resembles_event(rest)):
             shown = text if may_hold_event(text) else rest.removeprefix(f"{TEXT}=")
             return f"looks like an event but was not understood: {shortened(shown)}"
         kind = is_partial and unread_kind(logged, native)
         return f"may be an event, but its `kind` is {shortened(kind)}" if kind else ""
 
     def check_readings(self, entry: Entry, plan: Plan | None, fields: Hashable) -> None:
-        """Doubt an event with a second reading, unless its plan has settled that for these native `fields`."""
+        """Doubt an event that can be read in two ways, such as `role=leader term=3 term=4`.
+
+        Lines that differ only in their data share a `plan`, which caches the `fields` that were found unambiguous.
+        """
         place, logged, native = entry
-        if plan and fields in plan.has_one_reading and not getattr(logged, "conflicts", None):
+        is_cached = plan is not None and fields in plan.has_one_reading
+        if is_cached and not getattr(logged, "conflicts", None):
             return
         comparisons = self.spellings.comparisons
         problem = self._ambiguities.problem(logged, native, place) if self._is_service_log else ""
         is_parsed = self._translates_values or isinstance(logged, TextRecord) or getattr(logged, "following", None)
-        for part in compared_parts(native) if is_parsed else ():
-            problem = self.spellings.record_problem(logged, part, place) or problem
+        if is_parsed:
+            for part in compared_parts(native):
+                problem = self.spellings.record_problem(logged, part, place) or problem
         if problem:
             self._skipped.doubt(place.line, problem, Cause.AMBIGUOUS)
             if not self._skipped.permitted and self._ambiguities.repeats_part_of_election(logged):
                 native.pop("term", None)  # With either value, it could be blamed for a violation that never happened.
                 if may_lead(str(native.get("role"))):
                     del native["role"]
-        elif plan and comparisons == self.spellings.comparisons and not _depends_on_data(logged, native):
-            plan.has_one_reading.add(fields)
+        elif plan:
+            has_compared_spellings = comparisons != self.spellings.comparisons
+            if not has_compared_spellings and not _depends_on_data(logged, native):
+                plan.has_one_reading.add(fields)
 
     def check_node(self, entry: Entry, node_key: str) -> None:
         """Examine an event of a log, once it has its node from the key `node_key` or from a rule."""
@@ -299,7 +314,8 @@ def _is_fragile_name(written: str) -> bool:
 
 def _fractions_in(value: Any) -> list[float]:
     if isinstance(value, list | tuple | dict):
-        return [one for part in (value.values() if isinstance(value, dict) else value) for one in _fractions_in(part)]
+        parts = value.values() if isinstance(value, dict) else value
+        return [one for part in parts for one in _fractions_in(part)]
     return [value] if isinstance(value, float) else []
 
 
@@ -338,27 +354,8 @@ class _Ambiguities:
 
     def problem(self, logged: Mapping[str, Any], native: Mapping[str, Any], place: Place) -> str:
         """Describe the second reading of an event, as the predicate of a sentence; empty if it has none."""
-        if isinstance(logged, LogRecord):
-            for key, (one, other) in logged.conflicts.items():
-                is_time = self._is_partial and key == aliases_in(logged).get("timestamp")
-                if (
-                    self._is_read(key)
-                    or self._affects_value(key)
-                    or (self._is_partial and _qualifies(key, native))
-                    or (is_time and resembles_time(one) and resembles_time(other))
-                ):
-                    return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
-            if "kind" in native and "value" not in native and _VALUE_MEMBER.search(logged.unparsed):
-                return f"has a value that was not understood: {shortened(logged.unparsed)}"
-            if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
-                return "may be two events, because it gives their kind twice"
-            is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))
-            if is_step and any(key in logged.repeated for key in self._action_keys):
-                return "may be two events, because it gives their action twice"
-            if problem := self._cut_value(logged, native, place) or self._respelled_name(logged, place):
-                return problem
-            if logged.written and (problem := self._joined_escapes(logged, native, place)):
-                return problem
+        if isinstance(logged, LogRecord) and (problem := self._parsing_problem(logged, native, place)):
+            return problem
         if "f" in native and (hidden := _PLACEHOLDER.search(str([*map(native.get, ("key", "value", "result"))]))):
             return f"has {shortened(hidden[0])}, which may stand for any value"
         if native.get("kind") == "invoke" and native.get("value", logged.get("value")) is not None:
@@ -367,13 +364,38 @@ class _Ambiguities:
             return problem
         if TEXT in logged and (pair := self._near_pair(logged, native)):
             return f"has a field that was not understood: {shortened(pair)}"
-        for key in ("Term", "TERM") if self._reads_terms else ():
+        if not self._reads_terms:
+            return ""
+        for key in ("Term", "TERM"):
             if key in logged and whole_number(logged[key]) not in (None, native.get("term")):
                 return f"has the term {native.get('term')}, but `{key}` is {logged[key]}"
         role = str(native.get("role", ""))
-        if self._reads_terms and mentions_leader(role) and (may_lead(role) or is_role(role)):
+        is_about_leading = mentions_leader(role) and (may_lead(role) or is_role(role))
+        if is_about_leading:
             return _other_term(logged, native.get("term"))
         return ""
+
+    def _parsing_problem(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> str:
+        """Find what was lost when a line was split into pairs: a repeated key, or a part of a value."""
+        for key, (one, other) in logged.conflicts.items():
+            is_checked = (
+                self._is_read(key) or self._affects_value(key) or (self._is_partial and _qualifies(key, native))
+            )
+            is_time = self._is_partial and key == aliases_in(logged).get("timestamp")
+            has_two_dates = is_time and resembles_time(one) and resembles_time(other)  # `time=12` is a duration.
+            if is_checked or has_two_dates:
+                return f"gives `{key}` two values, {shortened(str(one))} and {shortened(str(other))}"
+        lacks_value = "kind" in native and "value" not in native
+        if lacks_value and _VALUE_MEMBER.search(logged.unparsed):
+            return f"has a value that was not understood: {shortened(logged.unparsed)}"
+        if native.get("kind") in ("send", "recv") and any(key in logged.repeated for key in self._kind_keys):
+            return "may be two events, because it gives their kind twice"
+        is_step = logged.repeated and "action" in native and native.keys().isdisjoint(("role", "hold", "kind"))
+        if is_step and any(key in logged.repeated for key in self._action_keys):
+            return "may be two events, because it gives their action twice"
+        if problem := self._cut_value(logged, native, place) or self._respelled_name(logged, place):
+            return problem
+        return self._joined_escapes(logged, native, place) if logged.written else ""
 
     def repeats_part_of_election(self, logged: Mapping[str, Any]) -> bool:
         """Return whether the pairs of a line give two values to its node, role or term."""
@@ -386,32 +408,36 @@ class _Ambiguities:
         )
 
     def _affects_value(self, path: str) -> bool:
-        """Return whether a dotted path leads into an object that is read as a whole, or to one that a rule enters."""
+        """Return whether a path is inside a checked value, as `value.id` is, or encloses a path that a rule reads."""
         wholes = self._source_paths | ({"key", "value", "result"} if self._is_partial else set())
         return any(f".{whole}." in f".{path}" or whole.startswith(f"{path}.") for whole in wholes)
 
     def _second_result(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
-        """Find a `value` that `result` has replaced, although the operation has no argument that it could repeat."""
+        """Find two results, as in `kind=ok f=read value=1 result=2`. In a write, `value` would be the argument."""
         if (value := logged.get("value")) is None or self._maps_result:
             return ""
         function = str(native.get("f"))
-        if "result" in logged and function not in self._take_arguments and "f" in native:
+        has_no_argument = "f" in native and function not in self._take_arguments
+        if "result" in logged and has_no_argument:
             one, other = str(value), str(logged["result"])
             if one != other and "value" in aliases_in(logged):
                 return f"has two results, {shortened(one)} in `value` and {shortened(other)} in `result`"
         return ""
 
     def _near_pair(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> str:
-        """Find a field that an event lacks in the text outside its pairs."""
-        kind, text = native.get("kind"), str(logged[TEXT])
+        """Return text such as `key: x` or `key = x` that is not read as a pair, if the event lacks that field."""
+        kind = native.get("kind")
+        text = str(logged[TEXT])
         fields = self._step_fields
         if kind in ("send", "recv", "invoke"):  # A completion has the key of its invocation.
             fields += ("key",) if kind == "invoke" else ("peer", "msg")
-        if kind == "ok" and "value" not in native and str(native.get("f")) not in self._take_arguments:
+        lacks_result = kind == "ok" and "value" not in native
+        if lacks_result and str(native.get("f")) not in self._take_arguments:
             fields += ("value", "result")
         wanted = {key: field for field in fields if field not in native for key in self._keys[field] if key in text}
         label = logged.label if isinstance(logged, LogRecord) else ""
-        if (label in wanted and wanted[label] not in _IN_PROSE) or label.startswith(self._prefixes):
+        labels_missing_field = label in wanted and wanted[label] not in _IN_PROSE  # `vc {"a": 1}`
+        if labels_missing_field or label.startswith(self._prefixes):
             return f"{label} {{...}}"
         if not wanted and not any(map(text.__contains__, self._prefixes)):
             return ""
@@ -419,11 +445,14 @@ class _Ambiguities:
         if wanted or any(text.count(prefix) > read.get(prefix[:-1], 0) for prefix in self._prefixes):
             for pair, key, sign in _NEAR_PAIR.findall(text):
                 field = wanted.get(key) or (key.startswith(self._prefixes) and "vars")
-                if field in VECTOR_CLOCKS and "[" not in pair and "{" not in pair:
+                has_brackets = "[" in pair or "{" in pair
+                if field in VECTOR_CLOCKS and not has_brackets:
                     continue
                 # `_cut_value` compares the words after an empty value.
                 is_padded = sign == "= " and field not in ("value", "result")
-                if field and not (field in _IN_PROSE and sign == ":") and (key not in logged or is_padded):
+                is_sentence = field in _IN_PROSE and sign == ":"  # `lost peer: timeout`
+                is_unread = key not in logged or is_padded
+                if field and is_unread and not is_sentence:
                     return str(pair)
         return ""
 
@@ -446,9 +475,8 @@ class _Ambiguities:
                 continue
             value = "null" if logged[key] is None else str(logged[key])
             noun = f"`{key}`" if is_name else "`value`"
-            if (self._is_read(key) or key in native) and (
-                problem := self._spellings.problem(noun, value, f"{value} {words}".strip(), place)
-            ):
+            is_checked = self._is_read(key) or key in native
+            if is_checked and (problem := self._spellings.problem(noun, value, f"{value} {words}".strip(), place)):
                 return f"{problem}: quotes are dropped, and an unquoted value ends at a space"
         return ""
 
@@ -464,7 +492,8 @@ class _Ambiguities:
                 continue
             read = typed("lock", name) if logged.is_untyped(key) else name
             is_undecoded = key in logged.written and "\\" in read
-            for text in (written, unescaped(written)) if is_undecoded else (written,):
+            texts = (written, unescaped(written)) if is_undecoded else (written,)
+            for text in texts:
                 if problem := self._spellings.problem(_NAME, text, read, place):
                     return problem
         return ""
@@ -472,11 +501,12 @@ class _Ambiguities:
     def _joined_escapes(self, logged: LogRecord, native: Mapping[str, Any], place: Place) -> str:
         """Find two texts that are read as one, because only one of them has valid escapes of JSON."""
         for key, written in logged.written.items():
-            if "\\" not in written or not isinstance(read := logged.get(key), str) or "\\" not in read:
+            read = logged.get(key)
+            keeps_backslash = "\\" in written and isinstance(read, str) and "\\" in read
+            if not keeps_backslash:
                 continue
-            if (self._is_read(key) or read in native.values()) and (
-                problem := self._spellings.problem("escaped text", read, written.rstrip(".,;:"), place)
-            ):
+            is_checked = self._is_read(key) or read in native.values()
+            if is_checked and (problem := self._spellings.problem("escaped text", read, written.rstrip(".,;:"), place)):
                 return problem
         return ""
 
@@ -487,7 +517,7 @@ class _Ambiguities:
 
 
 def _depends_on_data(logged: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
-    """Return whether an event with one reading, and no spelling to compare, may have two with other digits."""
+    """Return whether a line that differs from this unambiguous one only in its digits could be ambiguous."""
     if not native.keys().isdisjoint(("f", "key", "value", "result")) or native.get("kind") in OPERATION_KINDS:
         return True
     if isinstance(logged, LogRecord) and any(logged.following.values()):
@@ -504,7 +534,8 @@ def _paths_of(mapping: FieldMapping, *fields: str) -> list[str]:
 def _keys_of(mapping: FieldMapping, *fields: str) -> list[str]:
     """Return the keys that may give the fields. A rule for one kind leaves the usual keys to the other kinds."""
     paths = _paths_of(mapping, *fields)
-    if paths and not (mapping.is_partial and mapping.replaced.isdisjoint(fields)):
+    keeps_usual_keys = mapping.is_partial and mapping.replaced.isdisjoint(fields)
+    if paths and not keeps_usual_keys:
         return paths
     return [*paths, *(key for field in fields for key in _SPELLINGS.get(field, [field]))]
 
@@ -517,14 +548,14 @@ def _name_keys(keys: tuple[str, ...], mapped: frozenset[str], *, is_partial: boo
 
 
 def _qualifies(key: str, native: Mapping[str, Any]) -> bool:
-    """Return whether a key that other logs use freely says which message, operation, election or zone is meant."""
+    """Return whether a common key, such as `peer` or `tz`, affects the meaning of this event."""
     if key in GROUP_SYNONYMS or key == REPORTED_LEADER:
         return "role" in native or "term" in native
     return normalized(key) in ZONE_KEYS or (key in ("peer", "op", "seq", "args") and key in native)
 
 
 def _other_term(logged: Mapping[str, Any], term: Any) -> str:
-    """Describe a term of a leader's record that is not the one that was read."""
+    """Describe a second term in a leader's record, as in `term=3 msg="elected leader at term 4"`."""
     if term is None:
         mentions = (_TERM_IN_TEXT.search(f"{key}={value}") for key, value in logged.items())
         mention = next(filter(None, mentions), None)
@@ -557,18 +588,24 @@ class _NodeWriters:
             node_key: the source of the node. One that the log names may well consist of several processes.
         """
         is_named = normalized(node_key) in IDENTIFYING_KEYS
-        if is_named and PID not in logged and not self._processes:
+        has_processes = PID in logged or self._processes
+        if is_named and not has_processes:
             return ""
         node = str(native["node"])
         writer = {key: str(logged[key]) for key in _WRITER_KEYS if logged.get(key) is not None}
         if tag := SYSLOG_TAG.match(str(logged.get(TEXT, ""))):
             writer.setdefault("pid", tag[1] or tag[2])
         pid = writer.get(PID) or (None if is_named else writer.get("pid"))
-        other = None if pid is None else self._concurrent_process(node, pid, logged.get(INVOCATION))
-        if other is None and pid is not None and not is_named and not logged.get(INVOCATION):
-            other = self._other_leader(node, pid, native, place)
+        other = None
+        if pid is not None:
+            invocation = logged.get(INVOCATION)
+            other = self._concurrent_process(node, pid, invocation)
+            is_node_guessed = not is_named and not invocation
+            if other is None and is_node_guessed:
+                other = self._other_leader(node, pid, native, place)
         if other is None:
-            if not self.notes and len(processes := self._processes.get(node, ())) > 1:
+            processes = self._processes.get(node, ())
+            if not self.notes and len(processes) > 1:
                 text = f"The processes {next(iter(processes))[0]} and {pid} of {node} are assumed to be one node."
                 self.notes = (Assumption(AssumptionKind.IDENTITY, text, [Subject.ROLES, Subject.LOCKS]),)
             return ""
@@ -663,7 +700,8 @@ class _LeaderClaims:
             self._groups.add(group)
             if leads:
                 self._confirmed.update(product((node, None), (term, None), (group, None)))
-                self._lack_terms.update((node, None) if term is None else ())
+                if term is None:
+                    self._lack_terms.update((node, None))
 
     def unconfirmed(self) -> Iterator[tuple[Place, str]]:
         """Yield the location and the problem of each claim without a matching event."""
@@ -682,7 +720,8 @@ class _LeaderClaims:
             return False
         if node is None or term is not None:
             return True
-        for roles in self._roles[node].values() if group is None else [self._roles[node][group]]:
+        roles_by_group = self._roles[node].values() if group is None else [self._roles[node][group]]
+        for roles in roles_by_group:
             after = bisect(roles, (position, True))
             if any(leads for _, leads in roles[max(0, after - 1) : after + 1]):
                 return True
@@ -707,9 +746,11 @@ class _UnreadTimes:
             for digits in match.groups():
                 time = 60 * time + Decimal(digits.replace(",", "."))
             own_last = self._last.get((key, node), time)
-            if time < own_last and ":" not in match[0]:
+            is_time_of_day = ":" in match[0]
+            has_form_of_time = is_time_of_day or match.re is _UNIX_TIME
+            if time < own_last and not is_time_of_day:
                 self._clocks[key] = False  # a duration or an id
-            elif time > own_last or ":" in match[0] or match.re is _UNIX_TIME:
+            elif time > own_last or has_form_of_time:
                 self._clocks.setdefault(key, True)
             if time < self._last.get((key, None), time) and key not in self._falls:
                 source = "" if key in (LOGGER, TEXT) else f" in `{key}`"

@@ -26,7 +26,8 @@ def layout_remedy(trace: Trace, field: str, place: Place | None = None) -> str:
     """Return how to state the `ts`, `level` or `node` that an event lacks; empty for other fields and native traces."""
     of_run = trace.advice.samples if isinstance(trace.advice, Advice) else ()
     samples = [line for line in of_run if place is None or line.place.file == place.file]
-    if not samples and field == "level" and trace.format == "native" and not trace.has_header:
+    may_be_json_log = trace.format == "native" and not trace.has_header
+    if not samples and field == "level" and may_be_json_log:
         first = trace.events[0]  # A log of JSON with a `node` and no known level resembles that format.
         samples = [SampleLine(first.place, first.other, "", None, ())]
     if not samples:
@@ -74,11 +75,13 @@ def _time_remedy(line: SampleLine) -> str:
 
 def _level_remedy(line: SampleLine, form: str) -> str:
     for key, value in flattened(line.fields):
-        if isinstance(value, str) and not key.startswith("@") and logged_level(value):
+        is_logged_string = isinstance(value, str) and not key.startswith("@")
+        if is_logged_string and logged_level(value):
             return _in_mapping(f"If `{key}` is the level", f"level = {_path(key)}")
     words = re.findall(r"[A-Za-z]+", line.text)[:_MAX_WORDS] if TEXT in line.fields else []
     for at, word in enumerate(words):
-        if logged_level(word) or (word.isupper() and len(word) > len("AM") and resembled_error(word)):
+        is_misspelled_level = word.isupper() and len(word) > len("AM") and resembled_error(word)  # `EROR`
+        if logged_level(word) or is_misspelled_level:
             options = "" if form in ("log", "text", "ndjson") else f"--from {form} "
             pattern = f"^[^A-Za-z]*(?:[A-Za-z]+[^A-Za-z]+){{{at}}}(?<level>[A-Za-z]+)"
             return f"If `{word}` is the level, pass:\n  {options}--pattern '{pattern}'"

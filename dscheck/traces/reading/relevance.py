@@ -1,4 +1,7 @@
-"""Derives the words without which a line of a log cannot matter, from the fields, rules and signals in use."""
+"""Builds the queries of the prefilter, which spares parsing the lines that cannot affect a verdict.
+
+The queries follow from the fields, rules and signals in use: a line without the word `lock` cannot have that key.
+"""
 
 import re
 from collections.abc import Callable, Iterator
@@ -39,20 +42,27 @@ _CHECKED_OTHERS = ("other", "other.observes", ENTRY, f"other.{REPORTED_LEADER}")
 
 
 def _is_whole_record(line: str, must_be_text: bool = False, needs_message: bool = False) -> bool:
-    """Return whether a line is one whole record, which has no object and has a message if these are required."""
+    """Return whether a line is one undamaged record.
+
+    With `must_be_text`, it must not be a JSON object. With `needs_message`, it must have a message.
+    """
     text = (text_in_plain_envelope(line) or "").strip()
     if text.startswith("{"):
         members = None if must_be_text else object_or_none(text)
         return members is not None and (not needs_message or bool(message_text(members)))
     has_message = not needs_message or ("=" in text and '=""' not in text and "=''" not in text)
-    if has_message and not ((must_be_text or needs_message) and "{" in text) and not may_be_damaged(text):
+    may_have_object = (must_be_text or needs_message) and "{" in text
+    needs_parsing = not has_message or may_have_object or may_be_damaged(text)
+    if not needs_parsing:
         return bool(text)
     try:
         record = parse_line(text)
     except DamagedLine:
         return False
-    is_text = isinstance(record, TextRecord)
-    return bool((is_text or not must_be_text) and not (record.unparsed or record.label) and message_text(record))
+    if must_be_text and not isinstance(record, TextRecord):
+        return False
+    has_unread_part = record.unparsed or record.label
+    return not has_unread_part and bool(message_text(record))
 
 
 class Relevance(NamedTuple):
@@ -76,7 +86,8 @@ class Relevance(NamedTuple):
 
 def relevance_under(mapping: FieldMapping, *, has_spec: bool) -> Relevance | None:
     """Return the relevant lines of a service log that is read with a mapping, or None if every line counts."""
-    if mapping.carry or mapping.mentions or mapping.allows_crashes or any(rule.kind for rule in mapping.keep):
+    reads_other_lines = mapping.carry or mapping.mentions or mapping.allows_crashes
+    if reads_other_lines or any(rule.kind for rule in mapping.keep):
         return None
     if any(rule.name == "text" and rule.table for rule in mapping.parts):  # A translation may add any words.
         return None
@@ -110,7 +121,8 @@ def relevance_of_matches(
         roles = (_group_query(rule, expression) for rule in mapping.rules if rule.name == "role")
         always += [pattern_query(ROLE_FIELD), *roles]
     is_kept = any_of(EVERY_LINE if rule.kind else _group_query(rule, expression) for rule in mapping.keep)
-    if mapping.keep and is_kept != EVERY_LINE and not searches:
+    keeps_by_words = mapping.keep and is_kept != EVERY_LINE
+    if keeps_by_words and not searches:
         mentions = within_words(any_of(pattern_query(pattern) for pattern, _ in mapping.mentions))
         return Relevance(any_of((*always, is_kept)), partial(_is_dropped, expression, mapping), (mentions,))
     if skips_unmatched and (may_match := within_words(pattern_query(expression))) != EVERY_LINE:
@@ -121,7 +133,9 @@ def relevance_of_matches(
 def _is_dropped(expression: re.Pattern[str], mapping: FieldMapping, line: str, may_mention: bool) -> bool:
     """Return whether a line without the words of `keep` is one match, and mentions no node."""
     text = text_in_plain_envelope(line) or ""
-    if "\r" in line or not text.strip() or (may_mention and mapping.mentioned_in(text)):
+    is_one_line = "\r" not in line and text.strip()
+    mentions_node = may_mention and mapping.mentioned_in(text)
+    if not is_one_line or mentions_node:
         return False
     return expression.fullmatch(line if mapping.detect is None else text) is not None
 
@@ -150,9 +164,11 @@ def _rule_query(rule: Rule) -> Query:
     paths = [names for names, _ in rule.lines[0].paths]
     # A key that begins with `@` need not be written.
     keys = all_of(phrase_query(names[-1]) for names in paths if not names[-1].startswith("@"))
-    if not rule.table or not rule.reads_one_path or paths[0][0] == FILE:
+    translates_part_of_line = rule.table and rule.reads_one_path and paths[0][0] != FILE
+    if not translates_part_of_line:
         return keys
-    if not (rule.name == "keep" or rule.drops_on_purpose or paths[0][-1] in TEXT_KEYS):
+    ignores_other_values = rule.name == "keep" or rule.drops_on_purpose or paths[0][-1] in TEXT_KEYS
+    if not ignores_other_values:
         return keys  # A value without a translation gets a warning, unless it is a message.
     return all_of((keys, _table_query(rule)))
 

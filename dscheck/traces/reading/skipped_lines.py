@@ -51,7 +51,7 @@ _PYTHON_STRING = lazy_pattern(r""""(?:[^"\\]++|\\.)*+"?|'(?:[^'\\]++|\\.)*+'?"""
 
 @mutable
 class Outcome:
-    """The native fields of the events that the reader made of a message. They do not make two envelopes differ."""
+    """The native fields of the events that the reader made of a message. Comparisons of envelopes ignore them."""
 
     events: list[dict[str, Any]] = field(default_factory=list, compare=False)
 
@@ -170,7 +170,9 @@ class SkippedLines:
     def add_stack_trace(self, line: int, text: str, *, matches: bool = False) -> None:
         """Count a line of a stack trace. One that looks like an event, or `matches` the user's pattern, is quoted."""
         self.add(line)
-        if "stack trace" not in self._assumptions and (matches or may_hold_event(self.translated(text))):
+        if "stack trace" in self._assumptions:
+            return
+        if matches or may_hold_event(self.translated(text)):
             sentence = f"{Place(self._file, line)} is taken for part of a stack trace: {shortened(text)}."
             self.assume(Assumption(AssumptionKind.READING, sentence, EVERY_SUBJECT), "stack trace")
 
@@ -181,12 +183,14 @@ class SkippedLines:
     def watch_for_loss(self, line: int, text: str, container: str = "") -> None:
         """Report a line which says that others were discarded, or which stands for several steps."""
         repetition = REPETITION.search(text) if "repeated" in text else None
-        repeated = repetition and self.translated(
-            f"{self._previous_text}\n{self._previous_texts.get(container, '')}" if repetition[1] else text
-        )
-        if reports_lost_lines(text.lower()) or (
-            repeated and (records_step(repeated) or self.names_action(repeated) or has_event_detail(repeated))
-        ):
+        hides_steps = False
+        if repetition:
+            repeated = text  # `message repeated 3 times: [...]`
+            if repetition[1]:  # `last message repeated 3 times`
+                repeated = f"{self._previous_text}\n{self._previous_texts.get(container, '')}"
+            repeated = self.translated(repeated)
+            hides_steps = records_step(repeated) or self.names_action(repeated) or has_event_detail(repeated)
+        if hides_steps or reports_lost_lines(text.lower()):
             self.doubt(line, f"says that lines were lost: {shortened(text)}", Cause.INCOMPLETE)
         self.remember(text, container)
 
@@ -200,7 +204,7 @@ class SkippedLines:
         return list(filter(None, self._previous_texts))
 
     def doubt_text(self, line: int, problem: str, text: str) -> None:
-        """Like `doubt`, for the latest line. Whether mere prose matters depends on the events of its container."""
+        """Like `doubt`, but defer a plain sentence to `settle_prose`, since its container may be unrelated."""
         if self.prose is None or not is_prose(self.translated(text)):
             self.doubt(line, problem)
         else:
@@ -215,7 +219,8 @@ class SkippedLines:
         if not is_continued and not parts:
             return False
         joined = plain_text((parts[-1][-_MAX_OVERLAP:] if is_continued and parts else "".join(parts)) + text)
-        if self.is_event(joined) or may_hold_event(self.translated(joined)) or TERM.search(joined):
+        may_be_event = self.is_event(joined) or may_hold_event(self.translated(joined)) or TERM.search(joined)
+        if may_be_event:
             self.doubt(line, _IS_PART)
             return True  # one report is enough
         self.doubt_if_read(line, envelope, _IS_PART)
@@ -298,7 +303,7 @@ class SkippedLines:
             self._unreadable.add(place.line)
 
     def line_counts(self, event_count: int, event_lines: Iterable[int]) -> LineCounts:
-        """Divide the lines, given the number of those with an event. `event_lines` is consumed only after a doubt."""
+        """Count the lines with an event, the skipped and the unreadable. `event_lines` is read only after a doubt."""
         with_event = len(self._unreadable.intersection(event_lines)) if self._unreadable else 0
         without_event = min(len(self._unreadable) - with_event, self._count)
         return LineCounts(event_count - with_event, self._count - without_event, with_event + without_event)

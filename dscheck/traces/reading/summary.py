@@ -52,7 +52,7 @@ class ReadingSummary:
             self._examples[keys] = (logged, tuple(native))
 
     def phrase(self, node_key: str) -> str:
-        """Return the value of `FileOrigins.reading`."""
+        """Return the `read` line of a report, such as "`role`, `term`; node from the file name"."""
         by_mapping = f"as {self._mapping.file} says" if self._mapping.rules else ""
         sources = self._sources(node_key)
         by_name = ", ".join(f"`{field}`" for field, keys in sources.items() if keys == [field])
@@ -88,7 +88,8 @@ def node_notes(trace: Trace) -> Iterator[Assumption]:
     if trace.mentioned is None:
         return
     roles = marks_of(trace.events, "role")
-    if roles.any() and not marks_of(trace.events, "term").any() and not header_value(trace.header, "crashes"):
+    lacks_terms = roles.any() and not marks_of(trace.events, "term").any()
+    if lacks_terms and not header_value(trace.header, "crashes"):
         yield _about_roles("The mapping finds no term, so successive leaders are assumed to have different ones.")
     if missing := trace.mentioned.difference(nodes):
         yield _about_roles(

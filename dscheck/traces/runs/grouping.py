@@ -135,16 +135,18 @@ class Runs:
             file = name_of(_without_empty_files(rotations)[0])
             if parts := runs_in(rotations):
                 held_logs.append(rotations)
-            if self._merge is None and not apart and len(parts) > 1:
-                apart = f"{file} holds {len(parts):,} executions"
-            if compares_nodes and not apart and parts:
-                apart = _apart(parts[0], held, part_of_node, self.reading.files)
+            if self._merge is None and not apart:
+                if len(parts) > 1:
+                    apart = f"{file} holds {len(parts):,} executions"
+                elif compares_nodes and parts:
+                    apart = _apart(parts[0], held, part_of_node, self.reading.files)
             held += parts
             del parts
             if apart or self._merge is False:
                 yield from self._each(held)
         quiet: list[QuietSource] = []
-        if empty and held and all(part.trace.node_logs or part.trace.quiet_sources for part in held):
+        are_service_logs = held and all(part.trace.node_logs or part.trace.quiet_sources for part in held)
+        if empty and are_service_logs:
             quiet = [QuietSource(file, "") for file in empty]
             is_split = len(held) > 1
         else:
@@ -168,7 +170,8 @@ class Runs:
                 runs = self._joined(held, _ONE_RUN) if unclear is None else []
             yield from runs
             return
-        self.apart = (apart or _NO_LINK) if self.reading.among_others and is_split and not self._merge else ""
+        were_separated = self.reading.among_others and is_split and not self._merge
+        self.apart = (apart or _NO_LINK) if were_separated else ""
         yield from self._each(held)
 
     def _name_writers_together(
@@ -196,11 +199,11 @@ class Runs:
         if all(len(group) == 1 for group in groups):
             return [group[0] for group in groups]
         oldest = groups[0][0].file
-        return [
-            Part(oldest, self._as_execution(part))
-            for group in groups
-            for part in (self._joined(group, _about_rotations(group, log), rotated=True) if len(group) > 1 else group)
-        ]
+        runs: list[Part] = []
+        for group in groups:
+            parts = self._joined(group, _about_rotations(group, log), rotated=True) if len(group) > 1 else group
+            runs += (Part(oldest, self._as_execution(part)) for part in parts)
+        return runs
 
     def _joined(self, parts: list[Part], why: str, *, rotated: bool = False) -> list[Part]:
         """Return the one run of some parts, or none if they cannot be merged."""
@@ -285,7 +288,10 @@ def _oldest_first(parts: list[Part]) -> list[Part]:
     times = ([time for part in file for time in time_range(part.trace) or ()] for file in files)
     ranges = [(min(of_file), max(of_file)) for of_file in times if of_file]
     rises = [later[1] <= earlier[0] and later != earlier for earlier, later in pairwise(ranges)]
-    if not (rises and all(rises)) or (files[0][0].trace.has_header and not files[-1][0].trace.has_header):
+    if not (rises and all(rises)):
+        return parts
+    only_highest_has_header = files[0][0].trace.has_header and not files[-1][0].trace.has_header
+    if only_highest_has_header:
         return parts
     note = f"By their dates, {files[-1][0].file} is older than {files[0][0].file}, assuming that no clock was set back."
     others = [part for part in parts if part.file not in numbers]
@@ -300,7 +306,8 @@ def _continuations(parts: list[Part]) -> list[list[Part]]:
     has_headers = any(part.trace.has_header for part in parts)
     groups = [parts[:1]]
     for before, part in pairwise(parts):
-        if has_headers and not part.trace.has_header and part.file != before.file:
+        begins_file_without_header = part.file != before.file and not part.trace.has_header
+        if has_headers and begins_file_without_header:
             groups[-1].append(part)
         else:
             groups.append([part])
@@ -325,8 +332,10 @@ def _without_empty_files(rotations: Log) -> Log:
 
 
 def _is_empty_file(source: str | Trace) -> bool:
+    if not isinstance(source, str):
+        return False
     with suppress(TraceError):  # It is reported when the file is read.
-        if isinstance(source, str) and Path(source).is_file() and Path(source).stat().st_size < _MAX_EMPTY_BYTES:
+        if Path(source).is_file() and Path(source).stat().st_size < _MAX_EMPTY_BYTES:
             return not open_source(source).text().strip()
     return False
 
@@ -347,8 +356,11 @@ def _name_clock_entries(parts: list[Part]) -> TraceError | None:
         names, assumed = names_of_entries([part.trace.events for part in parts], declared, parts[0].file)
     except TraceError as error:
         return error
-    for at, part in enumerate(parts if names else ()):
-        events, notes = renamed(part.trace.events, names), (*part.trace.notes, *assumed)
+    if not names:
+        return None
+    for at, part in enumerate(parts):
+        events = renamed(part.trace.events, names)
+        notes = (*part.trace.notes, *assumed)
         parts[at] = Part(part.file, replace(part.trace, events=events, notes=notes))
     return None
 
@@ -369,7 +381,9 @@ def _are_linked(parts: Sequence[Part]) -> bool:
 def _receives_from(events: Sequence[Event], traces: Sequence[Trace]) -> bool:
     """Return whether one of the traces sends a message that some events only receive."""
     unsent = {events[at].msg: events[at] for at in reversed(matched_messages(events).unsent)}
-    for trace in traces if unsent else ():
+    if not unsent:
+        return False
+    for trace in traces:
         chosen = packed(trace.events).messages_among(unsent) & kinds_of(trace.events, ("send",))
         for sent in packed(trace.events).events_at(chosen.nonzero()[0].tolist()):
             got = unsent[sent.msg]
@@ -383,7 +397,8 @@ def _names_in_clocks(events: Sequence[Event]) -> Iterator[str]:
     yield from packed(events).clock_names()
     for field in VERSION_FIELDS:
         for value in filter(None, column_of(events, field)):
-            for version in value if field == "siblings" else (value,):
+            versions = value if field == "siblings" else (value,)
+            for version in versions:
                 yield from version if isinstance(version, Mapping) else version[:1]
 
 
@@ -404,7 +419,10 @@ def _is_one_file(source: str | Trace) -> bool:
 
 
 def _with_rotation_doubts(logs: Sequence[Log]) -> Sequence[Log]:
-    """Add a doubt to each trace that the API has read without a rotation of its log that is among the inputs."""
+    """Doubt each trace that was read apart from a rotation of its log, and cannot be joined with it.
+
+    For example, the API has read `n1.log` and `n2.log` into one trace, which is now passed beside `n1.log.1`.
+    """
     sources = [source for log in logs for source in log]
     returned: dict[frozenset[str], set[str]] = {}  # for each call of the API, the files of its traces
     for source in sources:
@@ -461,9 +479,12 @@ def repeated_files(files: Sequence[str]) -> dict[str, str]:
         with suppress(ValueError):  # The name of a trace in memory may be no path.
             for name, suffix in product((file, os.path.realpath(file)), COMPRESSED_SUFFIXES):
                 plain = uncompressed_name(name)
-                original, copy = first.get(_identity(plain)), first.get(_identity(plain + suffix))
+                original = first.get(_identity(plain))
+                copy = first.get(_identity(plain + suffix))
+                if not (original and copy):
+                    continue
                 is_new_pair = copy != original and copy not in repeats
-                if original and copy and is_new_pair and _is_compressed_copy(plain + suffix, plain):
+                if is_new_pair and _is_compressed_copy(plain + suffix, plain):
                     repeats[copy] = original
     return repeats
 

@@ -159,17 +159,17 @@ def joined(
     seen = Counter(node for trace in traces for node in nodes_in(trace.events))
     several = {node for node, files_of_it in seen.items() if files_of_it > 1}
     wrapping = wrapping_nodes(traces, unread["time_bases"]) if several else set()
+    may_sort_files = several and not wrapping
     if rotated:
         orders = (_order_of(trace) for trace in traces if trace.has_header or trace is traces[0])
         header = replace(header, order=max(orders, key=ORDERS.index))  # the weakest
-    elif several and not wrapping and all(marks_of(trace.events, "time").all() for trace in traces):
+    elif may_sort_files and all(marks_of(trace.events, "time").all() for trace in traces):
         traces.sort(key=lambda trace: (trace.events[0].time or 0) if len(trace.events) else 0)
     by_time = header_value(header, "sort") == "time"
-    continued = [
-        Place(newer.name, 0)
-        for older, newer in pairwise(traces)
-        if rotated and not by_time and header_value(older.header, "sort") and not newer.has_header
-    ]
+    continued = []  # the rotations without a header that follow one with `sort`
+    if rotated and not by_time:
+        after_sorted = (newer for older, newer in pairwise(traces) if header_value(older.header, "sort"))
+        continued = [Place(newer.name, 0) for newer in after_sorted if not newer.has_header]
     is_sorted = any(header_value(trace.header, "sort") for trace in traces)
     is_one_log = rotated and not is_sorted and len({Fact.NEWEST_FIRST in trace.edges.facts for trace in traces}) == 1
     merges_histories = not rotated and sum(kinds_of(trace.events, OPERATION_KINDS).any() for trace in traces) > 1
@@ -302,7 +302,8 @@ def _header(parts: Sequence[Part]) -> TraceHeader:
         for name, value in _shared_settings(part):
             before, where = settings.setdefault(name, (value, part))
             is_equal = type(before) is type(value) and frozen(before) == frozen(value)
-            if not (is_equal or (name in ("spec", "model") and is_same_file(before, value))):
+            agrees = is_equal or (name in ("spec", "model") and is_same_file(before, value))
+            if not agrees:
                 raise TraceError(
                     _place(part),
                     f"`{name}` is {shortened(str(value))} here, and {shortened(str(before))} in {_place(where)}, which "

@@ -1,4 +1,7 @@
-"""For each kind of object, the part of a cut history that is valid if the whole run is.
+"""Reduces a history with missing operations to a part that must be valid if the whole run is.
+
+A violation in that part is therefore certain. Each kind of object has its own reduction. An operation is *early* if a
+missing one may take effect after it begins (`CutHistory.is_early`).
 
 The missing operations are taken to resemble the logged ones: if no value is written twice, values are unique; if
 nothing is subtracted or removed, the object only grows.
@@ -41,12 +44,17 @@ class Store:
         self._repeating_keys = {key for (key, _), count in self._writes.items() if count > 1}
 
     def may_lack_write(self, blamed: Operation | None) -> bool:
-        """Whether a value has no write, or another write or delete like the logged ones may excuse an operation."""
+        """Return whether a missing write or delete could explain the violation, which blames an operation.
+
+        That is so if a read returns a value that nobody writes, if the blamed key gets some value twice, or if the
+        blamed operation finds nothing and the clients also delete.
+        """
         if any(map(self._shows_unwritten_value, self._history.operations)):
             return True
         if blamed is None:
             return False
-        return blamed.key in self._repeating_keys or (blamed.result in EMPTY and bool(self._history.named(DELETE)))
+        may_follow_delete = blamed.result in EMPTY and bool(self._history.named(DELETE))
+        return blamed.key in self._repeating_keys or may_follow_delete
 
     def with_unique_values(self) -> Trace:
         """Keep the keys whose values are written once, and the reads of these. Further writes cannot excuse those."""
@@ -56,12 +64,16 @@ class Store:
         for operation in history.operations:
             is_empty_read = operation.function.lower() in READ and operation.result in EMPTY
             may_follow_delete = is_empty_read and history.trace.header.gaps
-            if operation.key in unclear or may_follow_delete or self._shows_unwritten_value(operation):
+            may_see_missing_update = may_follow_delete or self._shows_unwritten_value(operation)
+            if operation.key in unclear or may_see_missing_update:
                 changes |= history.without(operation)
         return changed(history.trace, changes)
 
     def after_all_starts(self) -> Trace:
-        """Keep what begins after every first line. An update that is running then may have taken effect already."""
+        """Keep the operations that begin after all logs have begun.
+
+        An update that is still running then becomes indeterminate, since it may have taken effect already.
+        """
         history = self._history
         last_early = max((one.call for one in history.operations if history.is_early(one)), default=-1)
         first_kept = min((one.call for one in history.operations if one.call > last_early), default=0)
@@ -91,7 +103,7 @@ def _written(operation: Operation) -> Sequence[Hashable]:
 
 
 def of_lock(history: CutHistory) -> Trace:
-    """Leave out a release that is the first operation of its client."""
+    """Omit a release that is the first operation of its client: its acquire may have been cut off."""
     firsts = {(one.process, one.key): one for one in reversed(history.operations)}
     changes: Changes = {}
     for operation in firsts.values():
@@ -101,7 +113,10 @@ def of_lock(history: CutHistory) -> Trace:
 
 
 def of_buffer(history: CutHistory, *, has_gaps: bool) -> Trace | None:
-    """Leave out the values of a queue or stack that were put in or taken out unseen. They must be unique."""
+    """Omit the values of a queue or stack whose insertion or removal may be missing from the log.
+
+    For example, the log begins with a dequeue of 7, and has no enqueue of 7. Return None if a value is inserted twice.
+    """
     insertions = history.named(ENQUEUE | PUSH)
     inserted = {(one.key, one.argument): one for one in insertions}
     effective = [(one.key, one.argument) for one in insertions if one.outcome != "fail"]
@@ -125,13 +140,16 @@ def of_buffer(history: CutHistory, *, has_gaps: bool) -> Trace | None:
                 changes |= history.without(removal)
         elif history.reads_are_fresh and not history.is_early(removal):
             is_newer = any(not history.is_early(inserted[item]) for item in items if item in inserted)
-            if not items or (is_newer and function not in POP):
+            # A queue returns a newer value only after all older ones. A stack does not.
+            has_passed_older_values = is_newer and function not in POP
+            if not items or has_passed_older_values:
                 emptied[removal.key] = min(emptied[removal.key], removal.returned)
     # A consumer often begins after its producer. In a file that they share, that alone is no sign of a cut.
     may_lack_removals = history.has_several_sources or has_gaps or bool(history.begun or changes)
-    for item, insertion in inserted.items():
-        if may_lack_removals and item not in taken and history.is_early(insertion):
-            changes |= history.without(insertion)
+    if may_lack_removals:
+        for item, insertion in inserted.items():
+            if item not in taken and history.is_early(insertion):
+                changes |= history.without(insertion)
     return changed(history.trace, changes)
 
 
@@ -152,7 +170,7 @@ def _calls(model: ObjectType, operations: Sequence[Operation]) -> list[tuple[Ope
 
 
 def of_set(history: CutHistory) -> Trace:
-    """Leave out the elements that may have been added or removed unseen."""
+    """Omit the elements whose addition or removal may be missing, such as a 7 that is read but never added."""
     calls = _calls(SET, history.named(SET.functions - READ))
     calls += [(one, Call("read", None, one.result)) for one in history.named(READ) if one.outcome == "ok"]
     calls.sort(key=lambda pair: pair[0].call)
@@ -169,7 +187,8 @@ def of_set(history: CutHistory) -> Trace:
             add = first_adds.get((operation.key, element))
             if add is None or _may_find_older(operation, add, are_unique=are_unique):
                 unclear.add((operation.key, element))
-        if call.function == "read" and history.reads_are_fresh and not history.is_early(operation):
+        is_fresh_read = call.function == "read" and history.reads_are_fresh
+        if is_fresh_read and not history.is_early(operation):
             listed[operation.key] = min(listed[operation.key], return_of(operation))
     changes: Changes = {}
     for operation, call in calls:
@@ -181,7 +200,7 @@ def of_set(history: CutHistory) -> Trace:
 
 
 def _may_find_older(operation: Operation, first_add: Operation, *, are_unique: bool) -> bool:
-    """Whether an operation may find an element that another than its first logged add has supplied."""
+    """Return whether the element that an operation finds may come from an add before the log begins."""
     if are_unique:
         return operation is first_add or return_of(operation) < first_add.call
     return operation.call < return_of(first_add)
@@ -224,11 +243,15 @@ def of_counter(history: CutHistory, key: Hashable) -> list[Trace]:
 
 
 def _missing_sums(shown: Operation, result: Call, calls: Sequence[tuple[Operation, Call]]) -> list[int]:
-    """Return the initial counts with which an operation can have its result."""
+    """Return the initial counts with which an operation can have its result.
+
+    If a read returns 10 after an add of 1, and during an add of 2, these are 7 and 9.
+    """
     amounts: list[tuple[Operation, Any]] = [(one, call.argument) for one, call in calls if call.function != "read"]
     sums: set[Any] = {result.result or 0}
     for update, amount in amounts:
-        if return_of(update) < shown.call or (update is shown and result.function == "add"):
+        is_in_own_result = update is shown and result.function == "add"
+        if return_of(update) < shown.call or is_in_own_result:
             sums = {total - amount for total in sums}
         elif update.call < return_of(shown) and update is not shown:
             sums |= {total - amount for total in sums}
@@ -251,7 +274,8 @@ class Transactions:
         self._lists = set()
         committed: Counter[Hashable] = Counter()
         for one in history.operations:
-            for function, key, value in micro_operations(one) if one.outcome == "ok" else steps_in(one.argument):
+            steps = micro_operations(one) if one.outcome == "ok" else steps_in(one.argument)
+            for function, key, value in steps:
                 if function == "read":
                     continue
                 self._first_writes.setdefault((key, value), one.call)
@@ -284,7 +308,9 @@ class Transactions:
         ):
             if function == "write":
                 written.add(key)
-            if function != "read" or value in EMPTY or key in written or transaction.call > self._overwritten[key]:
+            reads_foreign_value = function == "read" and value not in EMPTY and key not in written
+            may_read_older_value = reads_foreign_value and transaction.call <= self._overwritten[key]
+            if not may_read_older_value:
                 yield step
             elif self._values_repeat:
                 continue

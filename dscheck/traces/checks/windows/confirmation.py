@@ -1,4 +1,8 @@
-"""Confirms the violation of a history on a part that no operation before the first line of a client could repair."""
+"""Decides whether the violation of a history is certain, although the logs may have been cut at their start.
+
+The check is repeated on parts of the history that no missing operation could repair (`certain_parts`). If none of them
+is rejected, the result is unknown.
+"""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -37,7 +41,9 @@ def confirmed(
     """
     has_gaps = trace.header.gaps
     has_initial = assumptions_of(trace, options).given  # That says that the logs begin with the run.
-    if (has_initial or not cut_logs(trace)) and not (begun or has_gaps):
+    begins_with_run = has_initial or not cut_logs(trace)
+    lacks_lines = bool(begun) or has_gaps
+    if begins_with_run and not lacks_lines:
         return rejection
     try:
         table = history_of(trace.events, built_in_words(trace, options))
@@ -48,7 +54,7 @@ def confirmed(
         return rejection  # Nothing excuses a wrong total or a repeated ID.
     is_strict = rejection.check == isolation.CHECK and options.isolation in (None, STRICT)
     history = CutHistory(trace, table, begun, reads_are_fresh=is_strict or rejection.check == linearizability.CHECK)
-    if model is None and not (begun or has_gaps):
+    if model is None and not lacks_lines:
         return _naming_gaps(rejection)  # A user's model defines its own start.
     parts: Iterable[Sequence[Trace]] = ()
     if isinstance(model, Cell):
@@ -58,7 +64,8 @@ def confirmed(
             parts = list(_parts_of(model, history, rejection))
     for alternatives in parts:
         if violation := _violation_of_all(alternatives, lambda part: rejection if part is trace else decide(part)):
-            if violation is rejection and model in (QUEUE, STACK) and _is_excused_by_gaps(history, decide):
+            is_of_whole_buffer = violation is rejection and model in (QUEUE, STACK)
+            if is_of_whole_buffer and _is_excused_by_gaps(history, decide):
                 return _naming_gaps(rejection)
             if violation.events[:1] == rejection.events[:1]:
                 return violation
@@ -99,7 +106,8 @@ def _parts_of_store(history: CutHistory, rejection: TraceFinding, *, any_initial
         yield [store.with_unique_values()]
         return
     may_be_cut = not any_initial or any(map(history.is_early, history.operations))
-    if not history.begun and not (may_be_cut and store.may_lack_write(_blamed(history, rejection))):
+    may_lack_write = bool(history.begun) or (may_be_cut and store.may_lack_write(_blamed(history, rejection)))
+    if not may_lack_write:
         yield [history.trace]
     yield [store.with_unique_values()]
     if any_initial and history.reads_are_fresh:
@@ -107,7 +115,10 @@ def _parts_of_store(history: CutHistory, rejection: TraceFinding, *, any_initial
 
 
 def _parts_of(model: ObjectType | None, history: CutHistory, rejection: TraceFinding) -> Iterator[Sequence[Trace]]:
-    """Yield lists of histories. If the whole run is valid, so is some history of each list that is not empty."""
+    """Yield lists of alternative parts. A violation is certain if all parts of some nonempty list are rejected.
+
+    Only a counter has several alternatives: one for each possible initial count.
+    """
     if history.trace.header.gaps and model in (SET, ELEMENT_SET, LOCK, OWNED_LOCK):
         return  # Missing additions, removals and releases explain any result.
     if model in (QUEUE, STACK):
@@ -119,13 +130,15 @@ def _parts_of(model: ObjectType | None, history: CutHistory, rejection: TraceFin
         yield [certain_parts.of_lock(history)]
     elif model is MULTI_REGISTER:
         yield [certain_parts.Transactions(history).without_older_values()]
-    elif model is COUNTER and (history.reads_are_fresh or rejection.check == workloads.CHECK):
-        blamed = _blamed(history, rejection) or history.operations[0]
-        yield certain_parts.of_counter(history, blamed.key)
+    elif model is COUNTER:
+        last_read_is_exact = history.reads_are_fresh or rejection.check == workloads.CHECK
+        if last_read_is_exact:
+            blamed = _blamed(history, rejection) or history.operations[0]
+            yield certain_parts.of_counter(history, blamed.key)
 
 
 def _violation_of_all(alternatives: Sequence[Trace], decide: Decide) -> TraceFinding | None:
-    """If all are rejected, return the violation of the one that explains most."""
+    """Return the violation at the latest line if all alternatives are rejected, and otherwise None."""
     violations = []
     for finding in map(decide, alternatives):
         if finding.outcome is not TraceOutcome.REJECTED:

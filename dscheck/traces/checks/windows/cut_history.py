@@ -96,6 +96,7 @@ class CutHistory:
 
     @cached_property
     def _last_starts(self) -> list[tuple[float, str]]:
+        """The start and the client of the two logs that begin last: enough to find the last of any other client."""
         servers = self._servers()
         starts = [(start, node) for node, start in self._starts().items() if node not in servers]
         # An operation whose argument is unknown may write anything until it completes, or at any time if it times out.
@@ -103,7 +104,10 @@ class CutHistory:
         return sorted(starts)[-2:]
 
     def _servers(self) -> set[str]:
-        """Return the nodes with events that are no clients. A pattern makes events of an idle client's lines."""
+        """Return the nodes that have events but are not clients.
+
+        With `--pattern`, every line is an event. An idle `client-3` beside `client-1` then still counts as a client.
+        """
         rows = packed(self.trace.events).rows()
         clients = {row.node for row in rows if row.kind in OPERATION_KINDS}
         services = set(map(service_of, clients))
@@ -119,7 +123,9 @@ class CutHistory:
         if len({log.first_line.file for log in logs.values()}) > 1:
             return dict.fromkeys(logs, inf)
         # Without times, nobody can have merged several files. Only Compose and kubectl cut the nodes separately.
-        return {node: log.first_line.line for node, log in logs.items() if self.has_several_sources}
+        if not self.has_several_sources:
+            return {}
+        return {node: log.first_line.line for node, log in logs.items()}
 
     @cached_property
     def has_several_sources(self) -> bool:

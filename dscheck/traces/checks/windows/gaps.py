@@ -23,4 +23,5 @@ def explained_by_gaps(rejection: TraceFinding) -> TraceFinding:
 def unless_section_has_gap(finding: TraceFinding, trace: Trace) -> TraceFinding:
     """Doubt an overlap of holders or leaders. Without a release and the next acquire, two sections look like one."""
     is_overlap = finding.outcome is TraceOutcome.REJECTED and finding.kind in _OVERLAPS
-    return explained_by_gaps(finding) if is_overlap and trace.header.gaps and is_service_log(trace) else finding
+    may_lack_lines = trace.header.gaps and is_service_log(trace)
+    return explained_by_gaps(finding) if is_overlap and may_lack_lines else finding

@@ -38,7 +38,8 @@ class _Halves:
     Attributes:
         unanswered: each invocation of a killed process, by the position of its successor's invocation.
         begun: each completion without an invocation, by its position.
-        arguments: what the whole operations of each function have: `none`, one that is `echoed`, or an `other`.
+        arguments: for each function, the kinds of argument in its complete operations: `none`, `echoed` if the
+            completion repeats it, or `other`.
         keys: those of all invocations, by their hashable forms.
     """
 
@@ -62,7 +63,8 @@ def check_collected(decide: Decide, trace: Trace, options: VerifyOptions) -> Tra
         trace = _completed(trace, halves, invocations)
         finding = decide(trace)
         if finding.outcome is TraceOutcome.ACCEPTED and finding.evidence:
-            logged = finding.evidence.events - len(halves.unanswered) - len(halves.begun) + 2 * len(unread)
+            supplied = len(halves.unanswered) + len(halves.begun) - len(unread)
+            logged = finding.evidence.events - supplied + len(unread)
             finding = replace(finding, evidence=replace(finding.evidence, events=logged))
             return assuming(finding, *_assumptions(halves, unread))
     if finding.outcome is not TraceOutcome.REJECTED:
@@ -108,8 +110,12 @@ def _kind_of_argument(invocation: Event, completion: Event) -> str:
 
 
 def _invocation_of(completion: Event, halves: _Halves, words: Mapping[str, str]) -> Event | None:
-    """Return the invocation that a completion implies, or None if it omits the function, the key or the argument."""
-    if completion.function is None or (completion.key is None and len(halves.keys) > 1):
+    """Return the invocation that a completion implies, or None if it omits the function, the key or the argument.
+
+    `kind=ok f=write value=3` implies a write of 3 if the other writes repeat their arguments. `value=OK` does not.
+    """
+    is_key_unknown = completion.key is None and len(halves.keys) > 1
+    if completion.function is None or is_key_unknown:
         return None
     key = next(iter(halves.keys.values())) if completion.key is None else completion.key
     function = completion.function.lower()

@@ -1,4 +1,7 @@
-"""Checks a hold whose first event is the release. It is known only from the first line of its node."""
+"""Checks cut holds: a log begins while its node holds a lock, so it has the release but not the acquire.
+
+The node is known to hold the lock only from its first line until that release.
+"""
 
 from collections.abc import Iterator, Sequence
 
@@ -25,12 +28,14 @@ _NOT_ACQUIRED = Doubt(
 
 
 def with_cut_holds(trace: Trace, sections: Sequence[Section]) -> list[Section]:
-    """Reduce each such hold to its release. `before_releases` checks the rest of it."""
+    """Shrink each cut hold to the instant of its release. `before_releases` checks the time before that."""
     return [Section(one.node, one.end, one.end, is_cut=True) if _is_cut(trace, one) else one for one in sections]
 
 
 def _is_cut(trace: Trace, section: Section) -> bool:
-    if section.start is not None or section.end is None or section.node not in trace.node_logs:
+    if section.start is not None or section.end is None:
+        return False
+    if section.node not in trace.node_logs:  # A native trace begins with its run.
         return False
     is_timed = marks_of(trace.events, "time")[marks_of(trace.events, "holds")].all()
     return bool(is_timed) or trace.node_logs[section.node].first_line == trace.events[section.end].place
@@ -50,7 +55,8 @@ def before_releases(trace: Trace, sections: Sequence[Section]) -> Iterator[Exclu
         first_line = trace.node_logs[release.node].first_line
         if starts_before(trace.node_logs[release.node], release.place):
             yield undecided("overlap possible", f"{placed(release)},", _NOT_ACQUIRED, (witness(release),))
-        if release.time is None or release.place == first_line or release.node not in starts:
+        has_earlier_start = release.place != first_line and release.node in starts
+        if release.time is None or not has_earlier_start:
             continue
         start = starts[release.node]
         possible = (nodes[uses] != nodes[end]) & (start.earliest <= times) & (times <= release.time)

@@ -1,4 +1,4 @@
-"""Finds the messages of which one end may lie before the first line of its node."""
+"""Classifies the deliveries without a send, whose sender's log may have been cut at its start."""
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import field
@@ -67,6 +67,7 @@ def unsent_deliveries(trace: Trace, deliveries: Sequence[int]) -> UnsentDeliveri
     found = UnsentDeliveries()
     for at in deliveries:
         event = trace.events[at]
+        # Once a logged send of a node has arrived here, its later messages must be logged too.
         senders = [
             node
             for node in other_ends(event, producers)

@@ -148,7 +148,9 @@ def uninterpreted_text(fields: Mapping[str, Any], read: Container[str] = ()) -> 
 
 def without_lifted_objects(text: str, record: Mapping[str, Any]) -> str:
     """Remove from the text of a record each object whose members have all become its fields."""
-    for key in record.lifted if isinstance(record, LogRecord) and not record.conflicts else ():
+    if not isinstance(record, LogRecord) or record.conflicts:
+        return text
+    for key in record.lifted:
         if isinstance(written := record[key], str):
             text = text.replace(f"{key}={written}", "")
     return text
@@ -173,7 +175,10 @@ class Mapped(str):
 
 
 def add_mapped_context(record: dict[str, Any], text_of: Callable[..., str], mapped_keys: Container[str]) -> None:
-    """Add the mapped `call`, `f`, `kind` and `role` to a record if the meaning of its other keys depends on them."""
+    """Add the mapped `call`, `f`, `kind` and `role` to a record if the meaning of its other keys depends on them.
+
+    For example, `epoch=3` is a term only beside a role, and `msg_id=7` is a message only in a send or a delivery.
+    """
     terms = _alias_candidates(tuple(record)).get("term", ())
     has_epoch = any(normalized(key) in TERM_ONLY_WITH_ROLE for key in terms)
     if has_epoch and "role" not in record:
@@ -183,14 +188,19 @@ def add_mapped_context(record: dict[str, Any], text_of: Callable[..., str], mapp
     has_id = any(key != "msg" for key in _alias_candidates(tuple(record)).get("msg", ()))
     has_result = "result" in record and "result" not in mapped_keys
     has_return = "return" in record and "return" not in mapped_keys
-    if (has_result or has_return) and "call" not in record and (call := text_of("call", record, _kind_of(record))):
+    lacks_call = (has_result or has_return) and "call" not in record
+    if lacks_call and (call := text_of("call", record, _kind_of(record))):
         record["call"] = Mapped(call)
     is_timed = "call" in record and (str(record["call"]).lstrip("-")[:1].isdecimal() or resembles_time(record["call"]))
-    if is_timed and "f" not in record and (name := text_of("f", record, _kind_of(record))):
+    lacks_function = is_timed and "f" not in record
+    if lacks_function and (name := text_of("f", record, _kind_of(record))):
         record["f"] = Mapped(name)
-    if "kind" not in record and (has_id or has_result):
+    depends_on_kind = has_id or has_result
+    if depends_on_kind and "kind" not in record:
         kind = text_of("kind", record, "internal").lower()
-        if (has_id and kind in _MESSAGE_KINDS) or (has_result and kind == "ok" and "value" not in record):
+        is_message = has_id and kind in _MESSAGE_KINDS
+        is_completion = has_result and kind == "ok" and "value" not in record
+        if is_message or is_completion:
             record["kind"] = Mapped(kind)
 
 
@@ -221,7 +231,8 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
             objects.append(nested)
             is_whole = True
             for name, value in nested.items():
-                if not isinstance(record, TextRecord) or name in record or _fits(name, value):
+                is_new_in_text = isinstance(record, TextRecord) and name not in record
+                if not is_new_in_text or _fits(name, value):
                     _lift(record, name, value, mapped_keys)
                 else:
                     is_whole = False
@@ -234,7 +245,8 @@ def lift_nested_fields(record: LogRecord, mapped_keys: frozenset[str] = frozense
             if key in outer and (nested := nested_object(outer[key])):
                 objects.append(nested)
                 for name, value in nested.items():
-                    if (known := str(name).lower() if str(name).lower() in _ANY_CASE else name) in record:
+                    known = str(name).lower() if str(name).lower() in _ANY_CASE else name
+                    if known in record:
                         _lift(record, known, value, mapped_keys)
     if objects and record.conflicts:
         inner = {_NESTED_PATH.sub("", path): values for path, values in record.conflicts.items()}
@@ -272,7 +284,8 @@ def _lift(record: LogRecord, key: str, value: Any, mapped_keys: frozenset[str]) 
 def _fits(key: str, value: Any) -> bool:
     """Return whether a member of an object in a text line can be the native field of its name, if there is one."""
     text = _as_text(value)
-    if text is None or key not in FIELDS or key == "kind":
+    is_validated = key in FIELDS and key != "kind"
+    if text is None or not is_validated:
         return True
     return any(map(str.isdecimal, text)) if key == "ts" else is_valid(key, typed(key, text))
 
@@ -302,7 +315,9 @@ def is_from_logger(record: Mapping[str, Any]) -> bool:
     if "node" not in record:
         return EVENT_FIELDS.isdisjoint(record)
     aliases = aliases_in(record)
-    if "role" in aliases or "term" in aliases or ("msg" in aliases and " " in str(record.get("msg", " "))):
+    renames_election = "role" in aliases or "term" in aliases  # `state`, `currentTerm`
+    renames_message_id = "msg" in aliases and " " in str(record.get("msg", " "))  # `msg_id`, with no id in `msg`
+    if renames_election or renames_message_id:
         return True
     if _has_level(record):
         return True
@@ -326,7 +341,9 @@ def aliases_in(record: Mapping[str, Any]) -> dict[str, str]:
     for field, keys in _alias_candidates(tuple(record)).items():
         if field in _OWN_KEYS and record.get(_OWN_KEYS[field]) is not None:
             continue
-        for key in _best_times(record, keys) if field == "timestamp" and len(keys) > 1 else keys:
+        has_several_times = field == "timestamp" and len(keys) > 1
+        candidates = _best_times(record, keys) if has_several_times else keys
+        for key in candidates:
             if record[key] is not None and _holds_field(record, key, field, aliases):
                 aliases[field] = key
                 break
@@ -348,7 +365,7 @@ def _holds_field(record: Mapping[str, Any], key: str, field: str, aliases: Mappi
             has_role = "role" in record or "role" in aliases
             is_number = is_term(record[key]) if key.lower() == "epoch" else whole_number(record[key]) is not None
             if normalized(key) == "leaderepoch" and record.keys().isdisjoint(("topic", "partition")):
-                return is_number  # Beside these, it is what a client of Kafka has heard.
+                return is_number  # Beside `topic` or `partition`, a Kafka client reports the epoch of a broker.
             return is_number and (has_role or normalized(key) not in TERM_ONLY_WITH_ROLE)
         case "timestamp":
             return key.lower() != "t" or resembles_time(record[key])
@@ -377,12 +394,8 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
     renamed = {**record, **{field: record[key] for field, key in aliases.items()}}
     kind = _kind_of(record)
     native_keys = _native_keys(tuple(renamed), kind)
-    if (
-        kind in _MESSAGE_KINDS
-        and _has_level(record)
-        and "msg" not in aliases
-        and _PROSE.fullmatch(str(record.get("msg")))
-    ):
+    is_logged_message = kind in _MESSAGE_KINDS and _has_level(record) and "msg" not in aliases
+    if is_logged_message and _PROSE.fullmatch(str(record.get("msg"))):  # `level=info kind=send msg="sending vote"`
         native_keys -= {"msg"}  # the logger's text, which is the same for many messages
     native: dict[str, Any] = {}
     other: dict[str, Any] = {}
@@ -395,8 +408,10 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
                 entries[key] = None
             elif key == "group":
                 native[key] = None
-            elif not (key in FIELDS or key in native_keys or record.get("f") or kind in OPERATION_KINDS):
-                other[key] = None
+            elif key not in FIELDS and key not in native_keys:
+                is_of_operation = record.get("f") or kind in OPERATION_KINDS
+                if not is_of_operation:
+                    other[key] = None
             continue
         is_string = isinstance(written, str)
         if key == "group" or key not in native_keys:  # a group is typed like any other key
@@ -407,15 +422,18 @@ def native_record(record: Mapping[str, Any]) -> dict[str, Any]:
         untyped = is_string and is_untyped(aliases.get(key, key))
         convert = typed_once if key in RECURRING else typed
         value = convert(key, written, written_as_text=untyped) if is_string else written
-        if (key in _COMMON_WORDS and not is_valid(key, value)) or (
-            key in _SHORT_WORDS and _is_foreign(key, value, renamed)
-        ):
+        is_invalid_common_word = key in _COMMON_WORDS and not is_valid(key, value)  # `seq=abc`
+        is_foreign_short_word = key in _SHORT_WORDS and _is_foreign(key, value, renamed)  # `term=shoes`
+        if is_invalid_common_word or is_foreign_short_word:
             other[key] = written
+        elif "." in key:
+            entries[key] = value
         else:
-            (entries if "." in key else native)[key] = value
+            native[key] = value
     if entries:
         add_entries(native, entries)
-    if "message" in other and kind not in _MESSAGE_KINDS and _has_text_in_message(tuple(record)):
+    has_spare_message = "message" in other and kind not in _MESSAGE_KINDS
+    if has_spare_message and _has_text_in_message(tuple(record)):
         del other["message"]  # Conformance would take it for the name of a message of the spec.
     if isinstance(nested := other.get("other"), dict):
         other = nested | other
@@ -433,9 +451,11 @@ def _is_foreign(key: str, value: Any, record: Mapping[str, Any]) -> bool:
     That is so if its value does not suit the field, and no other key makes an event of the record. The term of a
     refused message is its sender's.
     """
-    if key == "term" and "role" not in record and _REFUSED_MESSAGE.search(message_text(record)):
+    is_bare_term = key == "term" and "role" not in record
+    if is_bare_term and _REFUSED_MESSAGE.search(message_text(record)):  # `rejecting vote request from n2`
         return True
-    if isinstance(value, dict | list) or is_valid(key, value) or _STRUCTURED.match(str(value)):
+    may_suit_field = isinstance(value, dict | list) or is_valid(key, value) or _STRUCTURED.match(str(value))
+    if may_suit_field:
         return False
     if key == "term":
         return any(map(str.isalpha, str(value).removeprefix("0x"))) and not is_role(record.get("role"))
@@ -457,9 +477,12 @@ def conversion_of(
     other = native["other"]
     is_name = key in ("peer", "op", "msg") and isinstance(value, str | int)
     has_entries = any(start.removesuffix(".") in native for start in DOTTED_FIELDS)
-    if key in _SHORT_WORDS - {"term"} and (key in other or EVENT_FIELDS.intersection(native) <= {key, "seq", "action"}):
+    may_be_foreign = key in other or EVENT_FIELDS.intersection(native) <= {key, "seq", "action"}  # See `_is_foreign`.
+    if key in _SHORT_WORDS - {"term"} and may_be_foreign:
         return None
-    if key == "kind" or (key in _COMMON_WORDS and not is_name) or has_entries or "other" in other or key == "other":
+    depends_on_value = key == "kind" or (key in _COMMON_WORDS and not is_name)
+    has_nested_values = has_entries or "other" in other or key == "other"
+    if depends_on_value or has_nested_values:
         return None
     if _has_zone(tuple(other)) or _has_day(tuple(other)):
         return None
@@ -520,7 +543,8 @@ def _add_zone_to_timestamp(native: dict[str, Any], other: Mapping[str, Any]) -> 
     with suppress(ValueError):  # an invalid date is reported when it is parsed again
         # The order of day and month in `03/04/2025` depends on other lines, so only the time is parsed here.
         alone, whole = (parse_date(text) or parse_date(text.partition(" ")[2]) for text in (date, completed))
-        if alone and alone.scale.startswith(LOCAL) and whole:
+        lacks_zone = alone and alone.scale.startswith(LOCAL)
+        if lacks_zone and whole:
             native[field] = completed
 
 

@@ -50,6 +50,7 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
         explicit.remove(spelling[MACHINE])
         explicit.append(pod)
     clients = [spelling[key] for key in _CLIENT_KEYS if key in spelling and "node" not in spelling]
+    # In a log of operations or locks, the client is the node.
     if all("f" in record or "lock" in record for record in events):
         explicit = clients + explicit
     elif all(str(record.get("kind")).lower() in OPERATION_KINDS for record in events):  # A completion may omit `f`.
@@ -73,7 +74,7 @@ def node_key(events: Records, *, among_others: bool) -> str | None:
 
 
 def has_pod_labels(keys: Collection[str]) -> bool:
-    """Return whether some normalized keys are all the labels that stern and Promtail add to the line of a pod.
+    """Return whether normalized keys include machine, pod, namespace and container, as from stern or Promtail.
 
     An agent on a machine logs fewer of them about the pod that it handles.
     """
@@ -84,7 +85,8 @@ def spellings_in(records: Records) -> dict[str, str]:
     """Return the keys of some records, by their spelling in the table of labels."""
     spelling = {table_key(key): key for record in records for key in record}
     # Without a machine, `container_name` is rather one that the service handles, as in Azure's storage.
-    if "." not in spelling.get("containername", ".") and Label.MACHINE not in map(label_of, spelling):
+    has_bare_container = "containername" in spelling and "." not in spelling["containername"]
+    if has_bare_container and Label.MACHINE not in map(label_of, spelling):
         del spelling["containername"]
     return spelling
 
@@ -95,7 +97,8 @@ def _pod_on_machine(events: Records, spelling: Mapping[str, str]) -> str | None:
         return None
     for key in (spelling[name] for name in POD_KEYS if name in spelling):
         pods = {(str(event.get(key)), scope_of(labels_in(event))) for event in events}
-        if has_pod_labels(spelling) or (len(pods) > 1 and _names(events, key)):
+        has_several_pods = len(pods) > 1 and _names(events, key)
+        if has_pod_labels(spelling) or has_several_pods:
             return key
     return None
 
@@ -103,7 +106,9 @@ def _pod_on_machine(events: Records, spelling: Mapping[str, str]) -> str | None:
 def _tells_apart(events: Records, key: str) -> bool:
     """Return whether all events have a key, and differ in the writer that it names."""
     names = _names(events, key)
-    return len({_scope(event, key) for event in events} if len(names) == 1 else names) > 1
+    if len(names) == 1:  # `db-0` may exist in two namespaces.
+        return len({_scope(event, key) for event in events}) > 1
+    return len(names) > 1
 
 
 def _scope(record: Mapping[str, Any], key: str) -> Scope:
@@ -175,12 +180,15 @@ def _is_subject(label: str, key: str, records: Records) -> bool:
 
 def node_candidates(events: Records) -> list[str]:
     """Return the keys whose values look like a series of node names: n1 and n2, or db-a and db-b."""
+    if not events:
+        return []
     candidates = []
-    for key in events[0] if events else ():
+    for key in events[0]:
         names = _names(events, key)
         stems = {_SERIAL.sub("", name) for name in names}
         is_numeric = not any(character.isalpha() for name in names for character in name)
-        if len(names) < 2 or len(stems) > 1 or _NEVER_THE_NODE.search(key):
+        is_series = len(names) > 1 and len(stems) == 1
+        if not is_series or _NEVER_THE_NODE.search(key):
             continue
         if not is_numeric or normalized(key).endswith(("id", "port", "addr", "server", "member", "replica")):
             candidates.append(key)

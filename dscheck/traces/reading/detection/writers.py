@@ -94,7 +94,8 @@ def nodes_of(
     deciding = [records[at] for at in of_events] or records
     key = _key_of([record for record in deciding if GIVEN not in record])
     host = _varying_host(deciding)
-    if host == FILE and any(HOST in record for record in deciding) and has_several_hosts():
+    has_one_syslog_host = host == FILE and any(HOST in record for record in deciding)
+    if has_one_syslog_host and has_several_hosts():
         host = HOST
     distinct = DistinctNames(key, deciding, others, among_others=among_others)
 
@@ -125,14 +126,17 @@ def _candidates(writer: Writer, among_others: bool, reads_first_word: bool, sepa
     """Return a writer without the names that are unlikely to be a node's."""
     record = dict(writer)
     word = record.pop(FIRST_WORD, None)
-    if word and not reads_first_word and not among_others:
+    first_word_may_be_node = not reads_first_word and not among_others
+    if word and first_word_may_be_node:
         record[LOGGER] = word
     for key in LOGGER_KEYS:
         if not separates_threads and _THREAD_OR_JOB.search(record.get(key, "")):
             del record[key]
         # Every process has a `Thread-1`, so such names would confuse the nodes of different files.
-        if among_others and key in record and ("." not in record[key] or _WITHIN_PROCESS.search(record[key])):
-            del record[key]
+        if among_others and key in record:
+            is_local_name = "." not in record[key] or _WITHIN_PROCESS.search(record[key])
+            if is_local_name:
+                del record[key]
     return record
 
 
