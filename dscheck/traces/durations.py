@@ -5,10 +5,13 @@ from datetime import timedelta
 from fractions import Fraction
 from math import isclose
 
+from dscheck.base.time_units import UNITS
+
 Duration = int | str | timedelta  # A plain integer is in the unit of the trace.
 
-NANOSECONDS = {"ns": 1, "us": 10**3, "ms": 10**6, "s": 10**9}
-_SUFFIXES = NANOSECONDS | {"µs": 10**3, "μs": 10**3, "m": 60 * 10**9, "min": 60 * 10**9, "h": 3600 * 10**9}
+NANOSECONDS = {unit: size for unit, size in UNITS.items() if size <= UNITS["s"]}  # the units that a trace can have
+UNIT_SPELLINGS = UNITS | {"µs": UNITS["us"], "μs": UNITS["us"], "m": UNITS["min"]}
+_SUFFIXES = {unit: size for unit, size in UNIT_SPELLINGS.items() if size <= UNITS["h"]}
 _WITH_UNIT = re.compile(r"(\d{1,20}(?:\.\d{0,20})?|\.\d{1,20}) *(\w+)")
 
 

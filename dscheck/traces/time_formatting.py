@@ -3,9 +3,10 @@
 from collections.abc import Iterable
 from fractions import Fraction
 
+from dscheck.traces.durations import NANOSECONDS
 from dscheck.traces.events.event import Trace
 
-UNITS_PER_SECOND = {"s": 1, "ms": 10**3, "us": 10**6, "ns": 10**9}
+UNITS_PER_SECOND = {unit: NANOSECONDS["s"] // size for unit, size in reversed(NANOSECONDS.items())}
 EPOCH_SECONDS = range(946_684_800, 4_102_444_800)  # the years 2000 to 2099, which no uptime counter reaches
 _MAX_UNSCALED = 100_000  # Smaller numbers are printed as recorded, so that they can be found in the log.
 

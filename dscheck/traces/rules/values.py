@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from decimal import Decimal
 from typing import Any
 
-from dscheck.base.time_units import UNITS
+from dscheck.traces.durations import UNIT_SPELLINGS
 from dscheck.traces.events.arrays import Numbers, np
 from dscheck.traces.events.recorded_values import plain
 from dscheck.traces.rules.bounds import Column
@@ -18,7 +18,6 @@ _NUMBER = re.compile(r"[-+]?\d{1,400}(?:\.(\d{1,400}))?(?:[eE]([-+]\d{1,2}))?", 
 _RESPELLED = re.compile(r"(?P<decimal>-?(?:0|[1-9]\d*)\.\d*0)|(?P<hex>0x[\da-fA-F]{1,400})|True|False", re.ASCII)
 DOTTED_ID = re.compile(r"\d+\.[1-9]\d*", re.ASCII)
 _DURATION = re.compile(r"(\d+(?:\.\d+)?) ?(ns|[uµμ]s|ms|s|min|m|h|d)")
-_UNITS = UNITS | {"µs": UNITS["us"], "μs": UNITS["us"], "m": UNITS["min"]}
 _MAX_DECIMALS = 30
 
 
@@ -134,7 +133,7 @@ def _duration(text: str) -> float:
     """Return the nanoseconds in a text such as `120ms` or `1m30s`, or NaN."""
     if text != "0" and (not text or _DURATION.sub("", text)):
         return np.nan
-    return float(round(sum(Decimal(number) * _UNITS[unit] for number, unit in _DURATION.findall(text))))
+    return float(round(sum(Decimal(number) * UNIT_SPELLINGS[unit] for number, unit in _DURATION.findall(text))))
 
 
 def at_path(value: Any, path: str) -> Any:
