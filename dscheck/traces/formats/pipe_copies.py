@@ -28,7 +28,10 @@ class PipeCopy:
             PipeNotKept: this is not the first reading, and the copy could not be written.
         """
         offset = 0
-        while block := self._kept_block(offset) if offset < self._size else self._next_block():
+        while True:
+            block = self._kept_block(offset) if offset < self._size else self._next_block()
+            if not block:
+                return
             offset += len(block)
             yield block
 

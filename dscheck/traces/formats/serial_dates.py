@@ -15,7 +15,8 @@ def with_serial_date_doubt(trace: Trace, *, has_unit: bool) -> Trace:
     if has_unit or all(base.scale != SECONDS for base in trace.time_bases.values()):
         return trace
     numbers = times_of(trace.events)[marks_of(trace.events, "time")] // SECOND
-    if not len(numbers) or int(numbers.min()) not in _DAYS or int(numbers.max()) not in _DAYS:
+    may_be_days = len(numbers) and int(numbers.min()) in _DAYS and int(numbers.max()) in _DAYS
+    if not may_be_days:
         return trace
     problem = f"The times in {trace.name}, from {numbers.min()} on, may be the days of a spreadsheet."
     remedy = "Export that column in the format yyyy-mm-dd hh:mm:ss.000, or pass --time-unit s if they are seconds."

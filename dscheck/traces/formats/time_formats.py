@@ -71,7 +71,8 @@ def time_pattern(layout: str) -> re.Pattern[str]:
             source += f"(?P<{part}>{pattern})"
     has_date = parts & _OF_DAY in ({"year", "month", "day"}, {"year", "ordinal"})
     recurs = parts & _OF_DAY in (set(), {"month", "day"}) and "second" in parts
-    if not (parts >= {"hour", "minute"} and (has_date or recurs)):
+    is_complete = parts >= {"hour", "minute"} and (has_date or recurs)
+    if not is_complete:
         raise ValueError("is incomplete; write it like %d/%m/%Y %H:%M:%S")
     if "%I" in pieces and "half" not in parts:
         raise ValueError("has `%I` without `%p`; write `%H` for a clock with 24 hours")

@@ -121,7 +121,8 @@ def choose(source: Source, name: str | None = None, options: ReadOptions = NO_OP
     if has_options and (implied := _implied_by_options(source, options)) is not None:
         return implied
     has_header = json_lines.HEADER_LINE.match(source.head)
-    for reader in (_BY_NAME["native"], *READERS) if has_header else READERS:
+    readers = (_BY_NAME["native"], *READERS) if has_header else READERS
+    for reader in readers:
         if (evidence := reader.looks_like(source.head, source.name)) is None:
             continue
         may_be_log = reader.name == "native" and not has_header
@@ -169,9 +170,10 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
         describes_messages = pattern is None and (reads_labels or not any(map(keys.fullmatch, sources)))
         if mapping.detect is not None or describes_messages:
             wrappers.append(name)
-    for name in wrappers if mapping.rules else ():
-        if (evidence := _BY_NAME[name].looks_like(source.head, source.name)) is not None:
-            return _BY_NAME[name], f"{name}, since {evidence}"
+    if mapping.rules:
+        for name in wrappers:
+            if (evidence := _BY_NAME[name].looks_like(source.head, source.name)) is not None:
+                return _BY_NAME[name], f"{name}, since {evidence}"
     if mapping.detect is not None:
         _require_lines_of_text(source, allows_any_json=True)  # Its pattern matches any line.
         return _BY_NAME["text"], f"text, as {mapping.file} says"
@@ -180,7 +182,8 @@ def _implied_by_options(source: Source, options: ReadOptions) -> tuple[Reader, s
         if {"host", "clock", "event"} <= groups.keys():
             return _BY_NAME["shiviz"], "shiviz, since the regular expression has the groups host, clock and event"
         return _BY_NAME["text"], "text, since a regular expression is given"
-    if mapping.parts and not mapping.rules and _BY_NAME["native"].looks_like(source.head, source.name):
+    states_only_layout = mapping.parts and not mapping.rules  # `level = severity`
+    if states_only_layout and _BY_NAME["native"].looks_like(source.head, source.name):
         is_wrapped = any(_BY_NAME[name].looks_like(source.head, source.name) for name in EXPORTS)
         if not is_wrapped and not json_lines.HEADER_LINE.match(source.head):
             return _BY_NAME["log"], f"log, since {mapping.file} describes its lines"
@@ -210,7 +213,8 @@ def _read_unsplit(source: Source, name: str | None, options: ReadOptions) -> tup
     reader, why = choose(source, name, options)
     is_export = reader.name == "export" and options.pattern is None
     may_be_stack = is_export or (name is None and reader.name == "log")
-    if may_be_stack and options.separates_systems and not mapping_of(options).describes_layout:
+    may_have_systems = may_be_stack and options.separates_systems
+    if may_have_systems and not mapping_of(options).describes_layout:
         from dscheck.traces.formats.readers.stacks import has_containers, read_stack
 
         def read_part(part: Source, given: ReadOptions) -> Trace:
@@ -226,9 +230,11 @@ def _read_with(reader: Reader, why: str, source: Source, name: str | None, optio
     note = ""
     is_log = reader.name in EXPORTS or (name is None and reader.name == "log")
     has_own_head = not options.omitted_writers
-    if is_log and has_own_head and not mapping_of(options).describes_layout and options.pattern is None:
+    has_stated_layout = mapping_of(options).describes_layout or options.pattern is not None
+    if is_log and has_own_head and not has_stated_layout:
         options, note = _with_recognized_mapping(source, options, is_export=reader.name in EXPORTS)
-        reader, why = (reader, why) if options.system is None else choose(source, name, options)
+        if options.system is not None:
+            reader, why = choose(source, name, options)
     if options.reads_entries and reader.name in ("log", *EXPORTS):
         options = with_entry_rule(options)
     if system := options.system:

@@ -105,10 +105,11 @@ def table_in(lines: Sequence[str]) -> Table:
     """Find the header row: the first that names event fields, or else the fullest."""
     given = _FOR_EXCEL.fullmatch(lines[0].strip(" ")) if lines else None
     start = 1 if given else 0
+    separators = (given[1],) if given else _SEPARATORS
     candidates = [
         table
         for at in range(start, min(len(lines), start + _MAX_TITLE_LINES))
-        for separator in ((given[1],) if given else _SEPARATORS)
+        for separator in separators
         if lines[at].strip() and (table := _at(lines, at, separator)) is not None
     ]
     if (of_events := next((table for table in candidates if table.of_events), None)) is not None:
@@ -245,6 +246,7 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     given = mapping.unit or options.times.unit
     timed = _time_columns(table, mapping)
     units = _time_units(timed, given)
+    # Beside `ts_err (ms)`, a plain `ts` has that unit too.
     borrows_unit = units and not given and not _time_units([column for column in timed if column[1] != "ts_err"], None)
     unit = next((unit for unit in TIME_UNITS if units == [unit] and not mapping.unit), None)
     options = replace(options, times=options.times.over(TimeDefaults(unit=unit)))
@@ -256,9 +258,10 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     rows = _rows(source, table, reader.skipped, is_native=not reader.mapping.rules)
     rounded = RoundedIds()
     rows = rounded.watch(rows, {name for name, field in _read_columns(table, mapping) if field in ID_FIELDS})
-    for name, field in columns if reader.mapping.is_partial else ():
+    by_default = [column for column in columns if reader.mapping.is_partial and column[1] not in mapping.replaced]
+    for name, field in by_default:
         parts = (other for other in table.fields if other.startswith(f"{field}.") and other not in mapping.replaced)
-        if field in ("vc", "vv") and field not in mapping.replaced and any(parts):
+        if field in ("vc", "vv") and any(parts):  # the columns `vc` and `vc.n1`
             rows = _with_entries(rows, table, name, field, reader.skipped)
     if borrows_unit and (bare := next((name for name, field in timed if field == "ts"), None)):
         rows = _with_shown_units(rows, bare, units)
@@ -273,7 +276,6 @@ def read(source: Source, options: ReadOptions, why: str) -> tuple[Trace, ...]:
     elif units and any(base.scale != UTC for base in trace.time_bases.values()):
         spelling = (units[0], Place(source.name, table.line))
         trace = replace(trace, spellings={**trace.spellings, (UNIT_OF_TIME, options.times.unit): spelling})
-    by_default = [column for column in columns if reader.mapping.is_partial and column[1] not in mapping.replaced]
     if aliases := [f"`{name}` as `{field}`" for name, field in by_default if field != _field(name)]:
         trace = replace(trace, notes=(f"Read {', '.join(aliases)}.", *trace.notes))
     return (with_serial_date_doubt(trace, has_unit=states_time_unit(source, options)),)
@@ -315,7 +317,8 @@ def _with_shown_units(rows: _Rows, column: str, units: list[str]) -> _Rows:
     for line, row in rows:
         if number := _NUMBER.fullmatch(row.get(column, "")):
             unit = unix_unit(int(number[1])) or ("s" if (number[2] or "").strip("0") else units[0])
-            units += [unit] if unit not in units else []
+            if unit not in units:
+                units.append(unit)
         yield line, row
 
 
@@ -346,7 +349,8 @@ def _may_be_row(row: Table, table: Table, *, has_spec: bool) -> bool:
         pairs = " ".join(f"{field}={cell}" for field, cell in cells.items())
         has_call = "f" in cells and cells.get("call", "")[:1].isdigit()
         is_step = _COUNTER.search(pairs) or (has_spec and STEP_KEY.search(pairs))
-        if has_call or is_step or resembles_event(pairs) or is_role(cells.get("role")):
+        is_event = resembles_event(pairs) or is_role(cells.get("role"))
+        if has_call or is_step or is_event:
             return True
     return row.separator == table.separator and _fullness(row) == (True, len(table.names))
 
@@ -406,9 +410,9 @@ def _is_header(cells: Sequence[str], table: Table, titles: set[str], own: frozen
     """Return whether the cells of a row are the header of an appended table, which may have new columns.
 
     Args:
-        titles: all known names of columns.
-        own: those of the table.
-        node: that of its nodes, if it is known.
+        titles: all known column names, in lower case.
+        own: the column names of this table.
+        node: the name of its node column, or an empty string.
     """
     if len(cells) == len(table.fields) and not _KIND_CELLS.isdisjoint(zip(table.fields, cells, strict=True)):
         return False
@@ -437,6 +441,7 @@ def _refuse_errors(row: Mapping[str, str], place: Place) -> None:
     """Refuse a spreadsheet error value, such as `#REF!`, in a column that a check reads."""
     for name, cell in row.items():
         field = name.partition(".")[0]
-        if cell in _ERRORS and (field in FIELDS or field in FIELDS_OF_OPERATIONS):
+        is_checked = field in FIELDS or field in FIELDS_OF_OPERATIONS
+        if is_checked and cell in _ERRORS:
             message = f"`{name}` holds {cell}, a spreadsheet error value"
             raise TraceError(place, message, "the cell was evaluated as a formula; import the column as text")

@@ -149,7 +149,8 @@ class MappedReader:
         self._node_logs = NodeLogs(self.mapping, options.times)
         if has_chatter or self.mapping.detect is not None:
             self.skipped.prose = {}
-        self._chooses_time = has_chatter and self.mapping.is_partial and "ts" not in self.mapping.fields
+        self._detects_fields = has_chatter and self.mapping.is_partial
+        self._chooses_time = self._detects_fields and "ts" not in self.mapping.fields
         self._line_times = LineTimes(has_unit=bool(options.times.unit or self.mapping.unit))
         self._file = file
         self._groups = tuple(groups)
@@ -189,7 +190,7 @@ class MappedReader:
         """
         options = self._options
         entries = self._translated(records)
-        if self._has_chatter and self.mapping.is_partial and "seq" not in self.mapping.fields:
+        if self._detects_fields and "seq" not in self.mapping.fields:
             entries = self._without_foreign_numbers(entries)
         if self._chooses_time:
             entries = self._line_times.chosen(entries)
@@ -208,8 +209,9 @@ class MappedReader:
         claims = self._guards.settle_claims(self._node_key, unrelated)
         order = "total" if self._is_sorted else options.order or "per-node"
         timing = self._timing(events)
-        for place in self._carried_among_several if format_name not in (JOURNAL, CLOUDWATCH) else ():  # They sort.
-            if newest_first(sorted(timing.events, key=lambda event: event.place.line)):
+        may_carry_backwards = self._carried_among_several and format_name not in (JOURNAL, CLOUDWATCH)  # These sort.
+        if may_carry_backwards and newest_first(sorted(timing.events, key=lambda event: event.place.line)):
+            for place in self._carried_among_several:
                 problem = "has no node, and `carry` cannot choose one if the newest line is first"
                 self.skipped.doubt(place.line, problem, Cause.ORDER)
         declared = self._header(TraceHeader(order, unit=timing.unit))
@@ -238,7 +240,7 @@ class MappedReader:
         logs_of = self._node_logs.of_matched if self._has_own_pattern else self._node_logs.of
         trace = replace(
             trace,
-            is_guessed=self._has_chatter and self.mapping.is_partial,
+            is_guessed=self._detects_fields,
             spellings=self._spellings.first,
             claims=claims,
             node_logs=logs_of(trace, self._node_key, service),
@@ -257,7 +259,9 @@ class MappedReader:
         for name in self.skipped.containers():
             if name not in self._node_logs.containers:
                 yield QuietSource(name, service_of(name))
-        if not (events or self.skipped.containers() or self._options.may_lack_events) and self._options.among_others:
+        is_quiet_file = not events and not self.skipped.containers()
+        needs_excuse = self._options.among_others and not self._options.may_lack_events
+        if is_quiet_file and needs_excuse:
             yield QuietSource(self._file, service)
 
     def needs_next_line(self) -> bool:
@@ -276,7 +280,8 @@ class MappedReader:
         if FILE in (self._node_key, *self.mapping.source_paths) or self._file_node in self._named:
             name = (self._file, self._file_node, FILE in self.mapping.source_paths)
             edges = replace(edges, file_node=self._file_node, file_names=(name,))
-        if self._has_chatter or self.mapping.detect is not None or self.skipped.permitted:
+        may_skip_lines = self._has_chatter or self.mapping.detect is not None or self.skipped.permitted
+        if may_skip_lines:
             lines = self.skipped.line_counts(self._event_count, (event.place.line for event in events))
             layout = logger_layout(self._sample.records) if self.mapping.detect is None else OF_KNOWN_SYSTEM
             edges = replace(edges, lines=lines, layout=layout, time_key=self._line_times.key)
@@ -301,7 +306,8 @@ class MappedReader:
         # A quiet node, or one rotation of its log, may have no events. Mere text is a log only by its name.
         is_log = have_structure(self._sample.records)
         is_log |= self._has_chatter and ".log" in Path(self._file).suffixes
-        if self._options.among_others and (is_log or self.skipped.permitted):
+        may_be_quiet = is_log or self.skipped.permitted
+        if self._options.among_others and may_be_quiet:
             self.skipped.doubt(0, "contains no recognized event", Cause.VACUOUS)
         elif self._header_record is not None:
             raise no_event(self._file, "the mapping keeps no record")
@@ -318,11 +324,12 @@ class MappedReader:
         """Translate the records to native fields, and skip those that are not events."""
         mapping = self.mapping
         uses_defaults = mapping.is_partial
-        maps_context = uses_defaults and self._has_chatter and any(one.name in _CONTEXT_FIELDS for one in mapping.rules)
+        maps_context = self._detects_fields and any(one.name in _CONTEXT_FIELDS for one in mapping.rules)
         file_node = self._file_node = node_of_file(self._file, self._options.files)
         prefers_line_times = self._chooses_time and (
             self._options.prefers_line_times or ("ts", "lc") in mapping.sources
         )
+        carries_nodes = mapping.carry and "node" in mapping.fields
         for line, logged in records:
             outcome = logged.pop(OUTCOME) if OUTCOME in logged and isinstance(logged[OUTCOME], Outcome) else None
             plan: Plan | None = getattr(logged, "plan", None)
@@ -360,7 +367,7 @@ class MappedReader:
                 self._node_logs.add_line(place, logged, native)
                 if time := native.get("ts") or native.get("timestamp"):
                     self._skipped_times[1:] = [time]
-                if mapping.carry and "node" in mapping.fields and "node" in native:
+                if carries_nodes and "node" in native:
                     yield Entry(place, logged, {"node": native["node"], ONLY_NAMES: True})
                 continue
             self._guards.check_readings(entry, plan, fields)
@@ -402,7 +409,7 @@ class MappedReader:
         return self._default_fields(translated)
 
     def _is_event(self, entry: Entry, plan: Plan | None, fields: Hashable) -> bool:
-        """Like `_holds_event`, and count a record that is no event. The lines of one plan have the same signals."""
+        """Like `_holds_event`, but cached for the lines of one plan. Also count a record that is no event."""
         place, _, native = entry
         self._role_count += "role" in native
         known = {} if plan is None or self._maps_other else plan.is_event
@@ -435,7 +442,8 @@ class MappedReader:
     def _is_passing_mention(self, logged: Mapping[str, Any], native: Mapping[str, Any]) -> bool:
         """Return whether the only event field of a message is a `lock` or a `kind=info` that no check could use."""
         field, *others = EVENT_FIELDS.intersection(native)
-        if others or self.skipped.has_spec or field in self.mapping.names or not message_text(logged):
+        may_be_checked = others or self.skipped.has_spec or field in self.mapping.names
+        if may_be_checked or not message_text(logged):
             return False
         if field == "lock":
             rest = uninterpreted_text(logged, (FILE,)).lower()
@@ -450,7 +458,7 @@ class MappedReader:
         return is_step or is_checked_event(fields, has_spec=False, is_mapped="role" in self.mapping.fields)
 
     def _without_foreign_numbers(self, entries: Iterator[Entry]) -> Iterator[Entry]:
-        """Skip the records that only `seq` makes events, if the first event has none. Packets have numbers too."""
+        """Skip records such as `sent packet seq=7`, unless the first checked event has a `seq` too."""
         first = []
         for entry in entries:
             first.append(entry)
@@ -458,7 +466,8 @@ class MappedReader:
                 break
         is_numbered = not first or "seq" in first[-1].native or not self._is_checked(first[-1])
         for entry in chain(first, entries):
-            if is_numbered or "seq" not in entry.native or self._is_checked(entry):
+            has_stray_number = not is_numbered and "seq" in entry.native
+            if not has_stray_number or self._is_checked(entry):
                 yield entry
             elif self.skipped.has_spec:  # Its other fields may be variables.
                 del entry.native["seq"]
@@ -476,7 +485,7 @@ class MappedReader:
             entries = with_carried_nodes(list(entries), self.skipped, self._carried_among_several, self._named)
         for entry in entries:
             if entry.native.get("node") is not None:
-                if self._has_chatter and self.mapping.is_partial:
+                if self._detects_fields:
                     self._reading.add(entry.logged, entry.native)
                 if self._has_chatter or self._groups:
                     self._node_logs.add_event(entry)
@@ -498,7 +507,10 @@ class MappedReader:
         return (sources.named(one) if self._needs_node(one) else one for one in chain(first, entries))
 
     def _needs_node(self, entry: Entry) -> bool:
-        """Return whether a record is an event. Logs mention terms in passing, but any cell may be a variable."""
+        """Return whether a record without a node must be doubted, because a check may need it.
+
+        A log line that only mentions a `term` is harmless. In a table, any cell may be a variable of the spec.
+        """
         _, logged, native = entry
         if self._applies_entry(native):
             return True
@@ -526,7 +538,9 @@ class MappedReader:
         sample = [entry.native | dict(entry.logged) for entry in decisive]
         key = node_key(sample, among_others=self._options.among_others)
         is_meaningless = all(EVENT_FIELDS.isdisjoint(entry.native) for entry in first) and not self._has_chatter
-        if key is None or (is_meaningless and ENTRY not in self.mapping.names) or isinstance(sample[0].get(key), dict):
+        has_nothing_to_check = is_meaningless and ENTRY not in self.mapping.names
+        is_object = key is not None and isinstance(sample[0].get(key), dict)
+        if key is None or has_nothing_to_check or is_object:
             remedies = [mapping_advice(self._sample)]
             if self._has_chatter and self._sample_lines:
                 remedies.append(node_remedy(self._sample_lines))
@@ -542,7 +556,7 @@ class MappedReader:
         keeps_streams = self._options.keeps_streams and normalized(key) not in NODE_KEYS
         hosts = [name for name in sample[0] if table_key(name) in HOST_KEYS]
         identity = {name: sample[0].get(name) for name in ("node", *HOST_KEYS, *hosts)} if key == FILE else {}
-        for name, value in identity.items():  # Another rotation may have another.
+        for name, value in identity.items():  # Recorded, since the next rotation may name another host.
             if value is not None:
                 self._spellings.problem(f"`{name}`", (FILE, sample[0][FILE]), str(value), decisive[0].place)
         if key == FILE:
@@ -552,12 +566,14 @@ class MappedReader:
                 self._constants = {name: one for name, one in self._constants.items() if entry.logged.get(name) == one}
             for name in sorted(identity.keys() & entry.logged.keys()):
                 differs = entry.logged[name] != identity[name] and not _DECISIVE_FIELDS.isdisjoint(entry.native)
-                if differs and (not has_unrelated or self._is_checked(entry)):
+                may_be_other_node = differs and (not has_unrelated or self._is_checked(entry))
+                if may_be_other_node:
                     self.skipped.doubt(
                         entry.place.line, f"has another `{name}`, so the file may hold several nodes", Cause.AMBIGUOUS
                     )
             if key != "node":
-                node, logged = entry.logged.get(key), entry.logged
+                logged = entry.logged
+                node = logged.get(key)
                 if distinct.is_needed and node is not None:
                     node = distinct.of(logged)
                 elif isinstance(node, str) and isinstance(logged, LogRecord) and not key.startswith("@"):
@@ -582,7 +598,8 @@ class MappedReader:
             self._event_count += 1
             is_whole = is_operation(native)
             self._parse_times(native, place, is_whole=is_whole)
-            if "ts" not in native and native.get("kind") in OPERATION_KINDS and not is_whole:
+            is_untimed_half = not is_whole and "ts" not in native and native.get("kind") in OPERATION_KINDS
+            if is_untimed_half:
                 self._guards.unread_times.add(logged, str(native["node"]), place)
             if is_whole:
                 self._may_lack_results &= "result" not in logged
@@ -597,7 +614,8 @@ class MappedReader:
                 to_sort.append((native, place))
             else:
                 raise TraceError(place, MISSING_TIMESTAMP)
-            if operations and (len(events) or to_sort):
+            mixes_forms = operations and (len(events) or to_sort)
+            if mixes_forms:
                 what = "a whole operation" if operations[-1][0].place is place else "an event"
                 remedy = "an operation needs `f` and the time of its `call`; remove other rows, such as totals"
                 raise TraceError(place, f"this is {what}, unlike the records before", remedy)
@@ -607,7 +625,8 @@ class MappedReader:
             self.skipped.assume(_VALUE_IS_RESULT)
         starts = chain((begin.record for begin, _ in operations), (native for native, _ in to_sort))
         times = ((str(one["node"]), one["ts"]) for one in starts if "seq" not in one)
-        if has_reversed_ties(times) and not keeps_direction and self._header(TraceHeader()).order == "per-node":
+        is_newest_first = has_reversed_ties(times) and not keeps_direction
+        if is_newest_first and self._header(TraceHeader()).order == "per-node":
             operations.reverse()
             to_sort.reverse()
             self.skipped.facts.append(Fact.NEWEST_FIRST)
@@ -625,19 +644,22 @@ class MappedReader:
         return events.events()
 
     def _parse_times(self, native: dict[str, Any], place: Place, *, is_whole: bool) -> None:
-        if "timestamp" in native and "ts" not in native and "ts" not in self.mapping.fields and not is_whole:
+        has_stated_time = "ts" in native or "ts" in self.mapping.fields or is_whole
+        if "timestamp" in native and not has_stated_time:
             if (time := self._times.optional(native["timestamp"], place, native["node"])) is not None:
                 native["ts"] = time
                 del native["timestamp"]
             return
-        for name in ("call", "return") if is_whole else ("ts",):
+        time_fields = ("call", "return") if is_whole else ("ts",)
+        for name in time_fields:
             if (value := native.get(name)) == "":
                 del native[name]
             elif value is not None:
                 native[name] = self._times.read(name, value, place, native["node"])
 
     def _event(self, native: dict[str, Any], place: Place) -> Event:
-        if self.mapping.messages and "msg" in native and native.get("kind") in ("send", "recv"):
+        numbers_message = self.mapping.messages and "msg" in native  # The second `ping` gets the id `ping#2`.
+        if numbers_message and native.get("kind") in ("send", "recv"):
             occurrence = (native["kind"], text := as_text(native["msg"]))
             self._message_counts[occurrence] += 1
             native["msg"] = f"{text}#{self._message_counts[occurrence]}"

@@ -130,8 +130,10 @@ class _MappedMembers:
 
     def hides_event(self, text: str, record: TextRecord) -> bool:
         """Return whether a line has a mapped event outside its pairs, or a step in an object that does not parse."""
-        if self.members and (resembles_event(fields := self.fields_in(text, record)) or has_event_detail(fields)):
-            return True
+        if self.members:
+            fields = self.fields_in(text, record)
+            if resembles_event(fields) or has_event_detail(fields):
+                return True
         if not record.unparsed or not EVENT_FIELDS.isdisjoint(record):
             return False
         is_native = bool(_NODE_MEMBER.search(record.unparsed) and STEP_KEY.search(record.unparsed))
@@ -142,7 +144,8 @@ def _add_custom_fields(record: LogRecord, envelope: dict[str, Any], *, is_typed:
     """Add the custom fields of an envelope, which the message may contradict."""
     custom = {key: value for key, value in envelope.items() if not key.startswith("@")}
     for key, value in custom.items():
-        if record.get(key) is not None and (not is_typed or key in record.following):
+        compares_as_text = not is_typed or key in record.following
+        if record.get(key) is not None and compares_as_text:
             record.add_default(key, value)  # A forwarder repeats each pair as a string.
         else:
             record.add_member(key, value, is_text=not is_typed)
@@ -163,7 +166,7 @@ def _decoded(record: dict[str, Any], place: Place) -> dict[str, Any]:
 
 
 def _is_event(text: str, mapping: FieldMapping, custom: CustomFields) -> bool:
-    """Return whether a line that no file holds in one piece would be an event."""
+    """Return whether a line that was joined from its parts would be an event."""
     try:
         record = parse_line(split_prefix(text)[1])
     except DamagedLine:
@@ -187,14 +190,21 @@ def _has_overwritten_event(record: LogRecord, text: str, mapping: FieldMapping, 
     return mapping.is_partial and mapping.keeps(record) and resembles_event(text)
 
 
+def _may_need_decoding(text: str) -> bool:
+    """Return whether a line may have tagged values, or the `repr` of a Python dict."""
+    return may_have_tags(text) or "{'" in text
+
+
 def _is_read_as_logged(
     text: str, record: LogRecord, keys: tuple[str, ...], mapped: _MappedMembers, mapped_keys: frozenset[str]
 ) -> bool:
     """Return whether the lines of one shape, which have these keys, hold nothing to copy, lift, decode or search."""
-    if other_spellings(keys, mapped_keys) or has_nested_fields(keys) or may_have_tags(text) or "{'" in text:
+    has_keys_to_copy = other_spellings(keys, mapped_keys) or has_nested_fields(keys)  # `Lock`, or `extra`
+    if has_keys_to_copy or _may_need_decoding(text):
         return False
     has_nested_labels = any(isinstance(record.get(key), dict) for key in HOST_OBJECTS)
-    if may_report_loss(text) or "\0" in text or has_nested_labels:
+    may_raise_doubt = may_report_loss(text) or "\0" in text
+    if may_raise_doubt or has_nested_labels:
         return False
     return not (isinstance(record, TextRecord) and mapped.occur_unparsed(text, record))
 
@@ -265,7 +275,7 @@ class _GuardedRecords:
         return ends_file and _CUT_ENDING.search(entry.text[-_ENDING_LENGTH:]) is not None
 
     def _record(self, entry: LogEntry, envelope: dict[str, Any]) -> LogRecord:
-        """Unwrap and guard an entry. Tell its plan if that has changed nothing."""
+        """Unwrap and guard an entry. If that changes nothing, later lines of its shape skip these steps."""
         mapping = self._mapping
         if mapping.is_partial:
             self._entries.unwrap(entry)
@@ -277,12 +287,13 @@ class _GuardedRecords:
         self._check_header(entry)
         if other_spellings(keys, mapping.source_keys):
             _add_spellings(record, mapping)
-        if mapping.is_partial and (may_have_tags(entry.text) or "{'" in entry.text):
+        if mapping.is_partial and _may_need_decoding(entry.text):
             _decoded(record, Place(self._source.name, entry.line))
         self._check_unread_parts(entry)
         if envelope:
             self._add_envelope(entry, envelope)
-        if record.plan and self._is_plain and doubts == self._skipped.doubt_count:
+        is_routine = self._is_plain and doubts == self._skipped.doubt_count
+        if record.plan and is_routine:
             record.plan.is_complete = _is_read_as_logged(entry.text, record, keys, self._mapped, mapping.source_keys)
         return record
 
@@ -302,7 +313,8 @@ class _GuardedRecords:
             place = Place(self._source.name, entry.line)
             remedy = "extract the JSON lines: grep -ao '{.*}' FILE | dscheck verify -"
             raise TraceError(place, "the header of a native trace appears inside another log", remedy)
-        if states_requirements(record) and not (mapping.names_a_spec if "spec" in record else mapping.header_rules):
+        is_replaced_by_mapping = mapping.names_a_spec if "spec" in record else mapping.header_rules
+        if states_requirements(record) and not is_replaced_by_mapping:
             problem = "is a native header, whose settings only `header.` rules of a mapping can give"
             self._skipped.doubt(entry.line, problem, Cause.SETUP)
 
@@ -333,6 +345,6 @@ class _GuardedRecords:
             self._custom.check_merged(entry.line, record, envelope)
         else:
             entry.add_envelope(envelope)
-        # With a spec, any field may be a variable.
-        if OMITTED in envelope and self._skipped.has_spec and self._custom.event_fields(record):
+        may_lack_variable = OMITTED in envelope and self._skipped.has_spec  # With a spec, any field may be one.
+        if may_lack_variable and self._custom.event_fields(record):
             self._skipped.doubt(entry.line, IS_OMITTED, Cause.INCOMPLETE)

@@ -136,12 +136,16 @@ def _records(
             continue
         skipped.watch_for_loss(number, line, prefix.get(CONTAINER, ""))
         text = split_prefix(line)[1]
-        prefix.update(without_delay(prefix, leading_time(text)) if needs_correction else {})
+        if needs_correction:
+            prefix.update(without_delay(prefix, leading_time(text)))
+        is_unterminated = number == source.unterminated_line and number > 1
+        is_cut_off = is_unterminated and (not exported or source.last_text.endswith(line))
+        has_nothing_to_read = line == NO_MESSAGE and not (has_custom and matched(line))
         if stack_traces.includes(text, prefix.get(CONTAINER)):
             matches = _full_match(expression, line) if reads_events else detect and has_role(reader.mapping, text)
             matches = matches or (reads_events and searches and expression.search(line[:_SEARCH_LENGTH]))
             skipped.add_stack_trace(number, text, matches=bool(matches))
-        elif line == NO_MESSAGE and not (has_custom and matched(line)):
+        elif has_nothing_to_read:
             skipped.add(number)
         elif match := matched(line):
             if reads_events and _matches_again(match, searches=searches):
@@ -157,13 +161,14 @@ def _records(
             record = TextRecord(labels | groups | added)
             if has_custom:
                 custom.check_merged(number, record, added)
-            if OMITTED in added and skipped.has_spec and reader.mapping.is_partial:  # Any field may be a variable.
+            may_lack_variable = OMITTED in added and skipped.has_spec  # With a spec, any field may be one.
+            if may_lack_variable and reader.mapping.is_partial:
                 skipped.doubt(number, IS_OMITTED, Cause.INCOMPLETE)
             yield number, record
             continue
         elif is_specific and _occurs(expression, line):
             skipped.add_partial_match(number, line)
-        elif number == source.unterminated_line and number > 1 and (not exported or source.last_text.endswith(line)):
+        elif is_cut_off:
             skipped.add_truncated(number, line)
         elif skipped.permitted:
             skipped.add_text(number, line)

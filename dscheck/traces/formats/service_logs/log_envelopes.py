@@ -111,7 +111,8 @@ def unwrapped_lines(lines: Iterable[tuple[int, str]], skipped: SkippedLines) -> 
             if open_lines and (parts := open_lines.pop(_stream({}, prefix, line, text), None)):
                 skipped.add(parts[0][0], len(parts))
                 start = "".join(split_prefix(part)[1] for _, part in parts)
-        if prefix or "\x1b" in text or SYSLOG_ESCAPE in text:
+        needs_unwrapping = prefix or "\x1b" in text or SYSLOG_ESCAPE in text  # a prefix, or colour codes
+        if needs_unwrapping:
             yield _unwrapped(number, {}, line, skipped, (prefix, text), start)
         else:
             yield number, prefix, text
@@ -130,8 +131,10 @@ def text_in_plain_envelope(line: str) -> str | None:
     prefix, text = split_prefix(line)
     if TIME not in prefix:
         return text
-    if line.startswith("{") and (len(prefix) > 1 or repeated_keys(line, object_or_none(line) or {})):
-        return None
+    if line.startswith("{"):  # Docker's json-file driver
+        has_custom_fields = len(prefix) > 1
+        if has_custom_fields or repeated_keys(line, object_or_none(line) or {}):
+            return None
     return text if prefix[TIME] and not _is_part(line, text) else None
 
 
@@ -153,9 +156,10 @@ def _unwrapped(
             if repeated := [*repeated_keys(line, members), *contradicted_keys(envelope, prefix)]:
                 skipped.doubt(number, f"gives `{min(repeated)}` two values", Cause.AMBIGUOUS)
     text = start + text
-    if CONTAINER in prefix and ("| " in text or "[pod/" in text) and _has_prefix_like(prefix[CONTAINER], text):
+    may_have_second_prefix = CONTAINER in prefix and ("| " in text or "[pod/" in text)  # `db-1 | ... db-2 | ...`
+    if may_have_second_prefix and _has_prefix_like(prefix[CONTAINER], text):
         skipped.doubt(number, "names a second container, as if a line end was lost")
-    if "\x1b" in text or SYSLOG_ESCAPE in text:  # an envelope has its own way to write them
+    if "\x1b" in text or SYSLOG_ESCAPE in text:  # colour codes, which the envelope had escaped
         text = plain_text(text.replace(SYSLOG_ESCAPE, "\x1b["))
     if TIME in prefix and prefix[TIME] in (None, ""):  # An envelope without a time must not hide that of its line.
         del prefix[TIME]
@@ -259,16 +263,20 @@ def _further_times(envelope: dict[str, Any], lines: list[str]) -> Iterator[dict[
     year = _EPOCH.year + (collected.time if collected else 0) // _MEAN_YEAR  # It only decides on the leap day.
     first = _parsed(written, year)
     start = first and _parsed(without_delay({TIME: time}, written)[TIME])
+    if not (first and start and latest):  # The first line or the message has no usable time.
+        yield from ({} for _ in lines[1:])
+        return
     field: dict[str, Any] = {}
     for line in lines[1:]:
-        own = _parsed(written_time(line), year) if first else None
-        if first and start and latest and collected and own and (own.scale, own.period) == (first.scale, first.period):
+        own = _parsed(written_time(line), year)
+        if own and (own.scale, own.period) == (first.scale, first.period):
             moment = start.time - start.time % first.resolution + own.time - first.time
             if 0 < own.period < 2 * (first.time - own.time):  # Midnight or New Year has passed.
                 moment += DAY if own.period == DAY else (365 if year % 4 else 366) * DAY
             if moment > latest.time:
                 with suppress(OverflowError):
-                    field = {TIME: date_text(latest := latest._replace(time=moment))}
+                    latest = latest._replace(time=moment)
+                    field = {TIME: date_text(latest)}
         yield field
 
 
@@ -298,7 +306,8 @@ def without_delay(envelope: dict[str, Any], written: str | None) -> dict[str, An
     The envelope still supplies the date and the zone, which the text may omit or leave open, and the digits that it
     lacks. A later timestamp only restores the digits that the collector has dropped.
     """
-    own, collected = _parsed(written), _correctable(envelope.get(TIME))
+    own = _parsed(written)
+    collected = _correctable(envelope.get(TIME))
     if own is None or collected is None:
         return envelope
     delay = _delay(collected, own)
@@ -322,7 +331,8 @@ def runtime_time(envelope: dict[str, Any], written: Any) -> str | None:
     The runtime's time is preferred, unless the collector's only adds digits to it.
     """
     collected: str = envelope[TIME]
-    outer, inner = _correctable(collected), _correctable(written)
+    outer = _correctable(collected)
+    inner = _correctable(written)
     if outer is None or inner is None or outer.scale != inner.scale:
         return None
     adds_digits = outer.resolution <= inner.resolution and 0 <= outer.time - inner.time < inner.resolution

@@ -146,7 +146,8 @@ class LogRecord(dict[str, Any]):
     def add(self, key: str, value: Any) -> None:
         """Set a key that the line may have set before. The later value wins, unless it is null."""
         earlier = self.get(key)
-        if earlier is not None and value is not None and _comparable(key, earlier) != _comparable(key, value):
+        has_two_values = earlier is not None and value is not None
+        if has_two_values and _comparable(key, earlier) != _comparable(key, value):
             self.conflicts = {**self.conflicts, key: (earlier, value)}
         self[key] = earlier if value is None else value
 
@@ -168,10 +169,11 @@ class LogRecord(dict[str, Any]):
             one, other = _meaning(own, is_text=key in self.following), _meaning(value, is_text=is_text)
             if frozen(one) != frozen(other) and _DATA_KEY.fullmatch(key):
                 self.conflicts = {**self.conflicts, key: (one, other)}
-        elif is_text and own is None and key not in self.following:
-            self.following = self.following or {}
-            self.following[key] = ""
-        elif not is_text and value is not None:
+        elif is_text:
+            if own is None and key not in self.following:
+                self.following = self.following or {}
+                self.following[key] = ""
+        elif value is not None:
             self.following.pop(key, None)  # It may replace the null of a pair.
             if has_type:
                 self.with_type |= {key}
@@ -190,7 +192,7 @@ class LogRecord(dict[str, Any]):
             self.conflicts.setdefault(known + path.removeprefix(key), self.conflicts.pop(path))
 
     def keeps(self, key: str, added: Any) -> bool:
-        """Return false if a null was added under a key that has a value, whose type it must not affect."""
+        """Return whether an added value counts. A null does not if the key already has a value."""
         return added is not None or self[key] is None
 
     def is_untyped(self, key: str) -> bool:
@@ -250,12 +252,14 @@ class StackTraces:
         """Classify the next line of a container."""
         if not self._margins and line[:1] in _STARTS_OF_ENTRY:
             return _FIRST
-        if self._margins or "Traceback" in line or _STACK_LINE.match(line):
+        may_be_stack_trace = self._margins or "Traceback" in line or _STACK_LINE.match(line)
+        if may_be_stack_trace:
             was_open = container in self._margins
             if self._is_frame(line, container):
                 return LinePart.FRAME
             ends_traceback = was_open and _EXCEPTION.match(line.lstrip(_MARGIN)[:200])
-            if container in self._margins or ends_traceback or _STACK_LINE.match(line):
+            starts_traceback = container in self._margins
+            if starts_traceback or ends_traceback or _STACK_LINE.match(line):
                 return LinePart.EXCEPTION
         return LinePart.INDENTED if line.startswith((" ", "\t")) else _FIRST
 
@@ -276,7 +280,8 @@ class StackTraces:
             return False
         if container in self._margins:
             # loguru separates frames by blank lines, and marks one with `>`.
-            if margin > self._margins[container] or not text or text.startswith(("> File ", "╰")):
+            is_decoration = not text or text.startswith(("> File ", "╰"))
+            if margin > self._margins[container] or is_decoration:
                 return True
             del self._margins[container]
         return margin > 0 and _STACK_LINE.match(line) is not None
@@ -334,7 +339,8 @@ def additions_to(envelope: Mapping[str, Any]) -> dict[str, Any]:
 def fields_beside_line(envelope: Mapping[str, Any]) -> dict[str, Any]:
     """Return the plain fields next to `log` if they record an event, as after a forwarder has parsed the line."""
     plain = {key: value for key, value in additions_to(envelope).items() if not isinstance(value, dict | list)}
-    return plain if plain and ("role" in plain or "term" in plain or resembles_event(str(plain))) else {}
+    is_event = plain and ("role" in plain or "term" in plain or resembles_event(str(plain)))
+    return plain if is_event else {}
 
 
 def parse_line(line: str) -> LogRecord:
@@ -368,7 +374,8 @@ def _split_head(line: str) -> tuple[Mapping[str, Any], str]:
     """Like `_split_syslog`, but also find a time that follows unusual words, and a day apart from its time."""
     preamble, text = _split_syslog(line)
     time = preamble.get(TIME)
-    if time is None and not _FIRST_KEY.match(line) and _CLOCK_DIGITS.search(text) and not _TIME_PAIR.search(text):
+    may_have_late_time = time is None and not _FIRST_KEY.match(line) and _CLOCK_DIGITS.search(text)
+    if may_have_late_time and not _TIME_PAIR.search(text):  # `10.0.0.1 - - [14/Mar/2025:10:00:01 +0000] "GET /"`
         date = _LATE_DATE.search(line[:_MAX_PREAMBLE].partition('{"')[0])
         time = date[1] if date else None
     if time and TIME_OF_DAY.match(time):
@@ -433,7 +440,8 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     if "=" not in text:
         return record
     before = text.partition("=")[0].rpartition(" ")[0]  # the words before a key
-    if not (before and _FORMER.search(before)) and (pairs := plain_pairs(text)):
+    starts_with_former = before and _FORMER.search(before)  # `previous term=1 term=2`
+    if not starts_with_former and (pairs := plain_pairs(text)):
         record.update(pairs)
         record.following = dict.fromkeys(pairs, "")
         return record
@@ -443,7 +451,8 @@ def _text_record(preamble: Mapping[str, Any], text: str) -> TextRecord:
     spans = []
     for name, value, in_span, words in pairs_in(text, written):
         is_former = before and _FORMER.search(before) and text.count(f"{name}=") > 1
-        key, before = f"previous_{name}" if is_former else name, words
+        key = f"previous_{name}" if is_former else name
+        before = words
         if in_span:
             spans.append((key, value))
         elif key in record:
@@ -497,7 +506,9 @@ def _split_preamble(line: str) -> tuple[dict[str, Any], str]:
         elif not has_level and (match := LEVEL.match(line, position)):
             has_level = True
         elif LOGGER not in fields and (match := _NAME.match(line, position)):
-            if (field := _FIELD_WITH_COLON.match(line, position)) and (not field[1] or resembles_event(field[0])):
+            field = _FIELD_WITH_COLON.match(line, position)
+            is_event_field = field and (not field[1] or resembles_event(field[0]))  # `role: leader` names no logger.
+            if is_event_field:
                 return fields, line[message_start:]
             fields[LOGGER] = match[1] or match[2]
             if match[0].strip() == fields[LOGGER]:  # a bare word may also be the first word of the message

@@ -60,8 +60,10 @@ def preamble_of(line: str, time: str | None) -> Preamble:
     found = klog = None
     if time and time not in line:  # Its day is elsewhere.
         time = time.rpartition(" ")[2]
-    if time and header and time in header[0] and not line.startswith(time, end):  # The message may only quote it.
-        time = None
+    if time and header:
+        is_time_of_header = time in header[0] and not line.startswith(time, end)
+        if is_time_of_header:  # If the message has it too, that is a quotation.
+            time = None
     if time and (start := line.find(time, end)) >= 0:
         klog = _KLOG.match(time)
         found = klog or _LEVEL_BEFORE_TIME.search(line, end, start)
@@ -87,6 +89,7 @@ def message_after(line: str, preamble_end: int, *, keeps_label: bool = True) -> 
     if not preamble_end:
         return line
     source = _SOURCE.match(line, preamble_end)
-    if not keeps_label and source and not source[0]:
+    has_no_source = source and not source[0]
+    if has_no_source and not keeps_label:
         source = _LABEL.match(line, preamble_end)
     return line[source.end() if source else preamble_end :]
