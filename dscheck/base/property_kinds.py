@@ -1,6 +1,6 @@
 """The kinds of property, each described once. Code that treats several kinds alike asks `KINDS`.
 
-A new kind needs a row here. ARCHITECTURE.md lists the other files that it changes.
+A new kind needs a row here. CONTRIBUTING.md lists the other files that it changes.
 """
 
 from collections.abc import Mapping
