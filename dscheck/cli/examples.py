@@ -40,7 +40,7 @@ def examples(name: str | None, copies_all: bool) -> int:
         if name is not None:
             raise click.UsageError("--all copies every example; remove either it or NAME")
         _copy_here({"specs": examples_folder(), "traces": _traces_folder()})
-        command = dscheck_command("check", ["specs/payment.dsc", "--check", "naive"])
+        command = dscheck_command("check", ["specs/payment.dsc::naive"])
         write_stdout(f"wrote specs/ and traces/\nnext:  {command}\n")
         return EXIT_MET
     if name is None:

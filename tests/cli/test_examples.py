@@ -1,5 +1,6 @@
 """`dscheck examples` lists and copies the bundled specs."""
 
+import shlex
 from pathlib import Path
 
 import pytest
@@ -50,8 +51,10 @@ def test_an_unknown_name_gets_a_remedy(name, remedy, capsys):
     assert remedy in capsys.readouterr().err
 
 
-def test_all_copies_the_specs_and_the_logs(tmp_path):
+def test_all_copies_the_specs_and_the_logs(tmp_path, capsys):
     assert run(["examples", "--all"]) == 0
+    suggested = capsys.readouterr().out.partition("dscheck ")[2]
+    assert run(shlex.split(suggested)) == 0
     for name in ("specs/rules/raft_rules.dsc", "traces/leases/late_renewal/store.log"):
         assert (tmp_path / name).read_bytes() == (SPECS.parent / name).read_bytes()
 
