@@ -10,6 +10,7 @@ from random import Random
 from tests.support.generators.protocols.context import indented
 
 PEER = {"A": "B", "B": "A"}
+NETWORK = "network"  # the writer of `cut` and `heal`
 FUEL = 2
 _DURATIONS = [(500, 500), (1000, 1000), (2000, 2000), (0, 500), (500, 1500), (1000, None)]
 
@@ -35,6 +36,8 @@ class Table:
     fault: str  # `loss`, `duplicate`, the process that may pause, or nothing
     pause: tuple
     within: int | None  # the deadline of `A.x == 1 ~> A.x != 1`
+    mortal: str  # the process that may crash and recover once, or nothing
+    on_cut: str  # `wait` or `drop` if the link may fail and heal once, or nothing
 
     def spec(self):
         lines = ["protocol Table", "message ToA, ToB"]
@@ -43,12 +46,20 @@ class Table:
         network = [f"order {'fifo' if self.is_fifo else 'unordered'}", f"delay {_text(self.delay)}"]
         if self.fault in ("loss", "duplicate"):
             network.append(f"{self.fault} up to 1")
+        if self.on_cut:
+            network += ["cut up to 1 drop" if self.on_cut == "drop" else "cut up to 1", "heal"]
         lines += ["network:", *indented(network)]
+        faults = []
         if self.fault in PEER:
-            lines += ["faults:", f"    pause up to 1 of {self.fault} for {_text(self.pause)}"]
+            faults.append(f"pause up to 1 of {self.fault} for {_text(self.pause)}")
+        if self.mortal:
+            faults += [f"crash up to 1 of {self.mortal}", f"recover up to 1 of {self.mortal}"]
+        if faults:
+            lines += ["faults:", *indented(faults)]
         if self.within:
             lines.append(f"progress moves_on: A.x == 1 ~> A.x != 1 within {self.within}ms")
-        return "\n".join([*lines, "final: true", ""])
+        lines.append(f"final: A.fuel < {FUEL} or A.x == 0")  # It always holds, but --finished refuses `true`.
+        return "\n".join([*lines, ""])
 
     def _members(self, name):
         def timer(index):
@@ -102,4 +113,6 @@ def random_table(seed):
         fault=random.choice(["", "", "loss", "duplicate", "A", "A", "B"]),
         pause=random.choice([(0, 1000), (0, None), (1000, 2000)]),
         within=random.choice([None, None, None, 1500]),
+        mortal=random.choice(["", "", "", "A", "B"]),
+        on_cut=random.choice(["", "", "", "", "wait", "wait", "drop"]),
     )

@@ -10,27 +10,31 @@ from functools import cache
 from typing import NamedTuple
 
 from dscheck.base.smt import check, new_solver, thread_context
-from tests.support.generators.timed_tables import FUEL, PEER
+from tests.support.generators.timed_tables import FUEL, NETWORK, PEER
 
 RESOLUTION = 1
-OTHER_LINE = "other"  # a last line that is no event
+OTHER_LINE = "other"  # a line that is no event: the last of its process, or the last before a crash
+_WRITERS = (*PEER, NETWORK)
 
 
 class _State(NamedTuple):
-    """Pairs are in the order A, B. `running` has (kind, process, index of a timer, low, high)."""
+    """Tuples are in the order of `_WRITERS`. `running` has (kind, process, index of a timer, low, high)."""
 
-    read: tuple = (0, 0)
+    read: tuple = (0, 0, 0)
     x: tuple = (0, 0)
     fuel: tuple = (FUEL, FUEL)
     running: tuple = ()
     has_fault: bool = True
     has_stopped: tuple = (False, False)
+    has_crashed: bool = False
+    down: str = ""
+    is_cut: bool = False
 
 
-def fits(table, lines, declared, slack, skew):
+def fits(table, lines, declared, slack, skew, *, finished):
     """Decide a log of (time, process, kind of step), in which the (process, kind) of `declared` leave lines."""
     solver = new_solver(thread_context())
-    solver.from_string(_Encoding(table, lines, declared, slack, skew).text())
+    solver.from_string(_Encoding(table, lines, declared, slack, skew, finished).text())
     return check(solver)
 
 
@@ -39,18 +43,25 @@ def _number(value):
     return f"(/ {value.numerator}.0 {value.denominator}.0)"
 
 
-def _with(pair, process, value):
-    return (value, pair[1]) if process == "A" else (pair[0], value)
+def _with(values, writer, value):
+    at = _WRITERS.index(writer)
+    return (*values[:at], value, *values[at + 1 :])
 
 
-def _of(pair, process):
-    return pair[process == "B"]
+def _of(values, writer):
+    return values[_WRITERS.index(writer)]
+
+
+def _without(running, kinds, processes=PEER):
+    return [(item, at) for item, at in running if item[0] not in kinds or item[1] not in processes]
 
 
 class _Encoding:
-    def __init__(self, table, lines, declared, slack, skew):
+    def __init__(self, table, lines, declared, slack, skew, finished):
         self.table = table
-        self.logs = {name: [(time, kind) for time, process, kind in lines if process == name] for name in PEER}
+        self.logs = {name: [(time, kind) for time, process, kind in lines if process == name] for name in _WRITERS}
+        self.finished = finished
+        self.lists_crashes = finished or any(kind == "crash" for *_, kind in lines)
         self.declared = declared
         self.slack = slack
         self.skew = skew
@@ -59,7 +70,7 @@ class _Encoding:
         self.node = cache(self._node)
 
     def text(self):
-        for name in PEER:
+        for name in _WRITERS:
             self.commands.append(
                 f"(declare-const offset{name} Real) (assert (<= (- {self.skew}) offset{name} {self.skew}))"
             )
@@ -71,7 +82,7 @@ class _Encoding:
         name = f"n{len(self.commands)}"
         self.reals |= dict.fromkeys([f"d{depth}t", *(f"d{depth}s{at}" for at in range(len(state.running)))])
         self.commands.append(f"(declare-const {name} Bool)")
-        if any(self._next_line(state, process) for process in PEER):
+        if any(self._next_line(state, writer) for writer in _WRITERS):
             edges = [self._edge(depth, state, *move) for move in self._moves(state)]
             self.commands.append(f"(assert (=> {name} (or false {' '.join(edges)})))")
         return name
@@ -105,33 +116,53 @@ class _Encoding:
     def _next_line(self, state, process):
         return next(iter(self.logs[process][_of(state.read, process) :]), None)
 
+    def _next_kind(self, state, process):
+        line = self._next_line(state, process)
+        return line and line[1]
+
+    def _may_stop(self, state, process):
+        """A crash is reported some time after it happens, so its line is no sign of life."""
+        if kind := self._next_kind(state, process):
+            return kind == "crash"
+        return bool(self.logs[process]) and not self.finished
+
     def _may_read(self, state, process, kind):
         """Events keep the order of their timestamps, as far as the skew shows it."""
         own = self._next_line(state, process)
-        other = self._next_line(state, PEER[process])
         if own is None or own[1] != kind:
             return False
-        return other is None or OTHER_LINE in (kind, other[1]) or own[0] <= other[0] + 2 * self.skew
+        unread = (line for writer in _WRITERS for line in self.logs[writer][_of(state.read, writer) :])
+        return all(OTHER_LINE in (kind, other) or own[0] <= time + 2 * self.skew for time, other in unread)
 
     def _is_paused(self, state, process):
         return any(item[:2] == ("pause", process) for item in state.running)
 
     def _accepts(self, state, process, kind):
-        row = None if _of(state.has_stopped, process) else self.table.rows.get((process, kind))
+        if _of(state.has_stopped, process) or state.down == process:
+            return False
+        row = self.table.rows.get((process, kind))
         return row is not None and row.blocked_at != _of(state.x, process) and not self._is_paused(state, process)
 
     def _is_enabled(self, state, at):
         kind, process = state.running[at][:2]
-        is_behind = kind == "receive" and any(item[:2] == (kind, process) for item in state.running[:at])
-        return self._accepts(state, process, kind) and not (self.table.is_fifo and is_behind)
+        return self._accepts(state, process, kind) and (kind != "receive" or self._can_arrive(state, at))
+
+    def _can_arrive(self, state, at):
+        is_behind = any(item[:2] == state.running[at][:2] for item in state.running[:at])
+        return not state.is_cut and not (self.table.is_fifo and is_behind)
+
+    def _is_discardable(self, state, at):
+        return state.running[at][:2] == ("receive", state.down) and self._can_arrive(state, at)
 
     def _has_deadline(self, state, at):
         kind, process = state.running[at][:2]
-        if kind == "within":
+        if kind == "within" or self._is_discardable(state, at):
             return True
         if _of(state.has_stopped, process):
             return False
-        is_bound = self._next_line(state, process) or (process, kind) not in self.declared
+        following = self._next_kind(state, process)
+        is_alive = self.finished if following is None else following != "crash"
+        is_bound = is_alive or (process, kind) not in self.declared
         return is_bound and (kind == "pause" or self._is_enabled(state, at))
 
     def _moves(self, state):
@@ -144,13 +175,16 @@ class _Encoding:
                 yield *self._step(state, running, process, "act"), None, process
             if self._may_read(state, process, OTHER_LINE) and not self._is_paused(state, process):
                 yield state, running, None, process
-            if self.logs[process] and not self._next_line(state, process) and not _of(state.has_stopped, process):
+            if self._may_stop(state, process) and not _of(state.has_stopped, process):
                 yield state._replace(has_stopped=_with(state.has_stopped, process, True)), running, None, None
-            if state.has_fault and table.fault == process:
+            if state.has_fault and table.fault == process and state.down != process:
                 yield spent, [*running, (("pause", process, 0, *table.pause), None)], None, None
+        if table.mortal:
+            yield from self._crash_moves(state, running, table.mortal)
+        yield from self._link_moves(state, running)
         for at, (kind, process, *_) in enumerate(state.running):
             rest = running[:at] + running[at + 1 :]
-            if kind == "pause":
+            if kind == "pause" or self._is_discardable(state, at):
                 yield state, rest, at, None
             elif self._is_enabled(state, at) and (process, kind) not in self.declared:
                 yield *self._step(state, rest, process, kind), at, None
@@ -159,13 +193,39 @@ class _Encoding:
             if kind == "receive" and state.has_fault and table.fault in ("loss", "duplicate"):
                 yield spent, rest if table.fault == "loss" else running[: at + 1] + running[at:], None, None
 
+    def _crash_moves(self, state, running, process):
+        if not state.has_crashed:
+            crashed = state._replace(has_crashed=True, down=process)
+            rest = _without(running, ("timeout", "pause"), [process])
+            following = self._next_kind(state, process)
+            if self._may_read(state, process, "crash"):
+                yield crashed, rest, None, process
+            elif following == "recover" or (following is None and not self.lists_crashes):
+                yield crashed, rest, None, None
+        if state.down and self._may_read(state, process, "recover"):
+            recovered = state._replace(
+                down="",
+                x=_with(state.x, process, 0),
+                fuel=_with(state.fuel, process, FUEL),
+                has_stopped=_with(state.has_stopped, process, False),
+            )
+            yield recovered, _without(running, ("within",), [process]), None, process
+
+    def _link_moves(self, state, running):
+        if self._may_read(state, NETWORK, "cut"):
+            kept = _without(running, ("receive",)) if self.table.on_cut == "drop" else running
+            yield state._replace(is_cut=True), kept, None, NETWORK
+        if self._may_read(state, NETWORK, "heal"):
+            resent = [(item, None if item[0] == "receive" else at) for item, at in running]
+            yield state._replace(is_cut=False), resent, None, NETWORK
+
     def _step(self, state, running, process, kind):
         table = self.table
         row = table.rows[process, kind]
         x = (_of(state.x, process) + 1) % 3
         state = state._replace(x=_with(state.x, process, x))
         if process == "A" and table.within:
-            running = [pair for pair in running if pair[0][0] != "within"]
+            running = _without(running, ("within",))
             if x == 1:
                 running.append((("within", "A", 0, 0, table.within), None))
         if not (fuel := _of(state.fuel, process)):
@@ -175,6 +235,7 @@ class _Encoding:
         drift = table.drift[process]
         for index, (low, high) in row.starts:
             running.append((("timeout", process, index, low / (1 + drift), high and high / (1 - drift)), None))
-        if row.sends:
+        is_dropped = state.is_cut and table.on_cut == "drop"
+        if row.sends and not is_dropped:
             running.append((("receive", PEER[process], 0, *table.delay), None))
         return state._replace(fuel=_with(state.fuel, process, fuel - 1)), running

@@ -17,7 +17,7 @@ from dscheck.traces.conformance.timed import strategy
 from dscheck.traces.simulation import simulate
 from tests.support.generators.lease_logs import log_line
 from tests.support.generators.protocols.timed import random_timed_spec, with_indexed_timers
-from tests.support.generators.timed_tables import PEER, random_table
+from tests.support.generators.timed_tables import NETWORK, PEER, random_table
 from tests.support.oracles.timed_logs import OTHER_LINE, fits
 
 SEEDS = [
@@ -73,30 +73,36 @@ def test_runs_of_the_explorer_fit_without_slack(seed, tmp_path):
 
 
 def logged(trace, declared):
-    kinds = {"act": "act", "timeout": "timeout", "on": "receive"}
-    start = trace.events[0].time
-    steps = [
-        ((event.time - start) * UNITS[trace.header.unit] // UNITS["ms"], event.node, kinds[event.action.split()[0]])
-        for event in trace.events
-        if event.kind != "send" and event.node in PEER
-    ]
+    steps = []
+    for event in trace.events:
+        if event.kind != "send" and event.action:
+            time = (event.time - trace.events[0].time) * UNITS[trace.header.unit] // UNITS["ms"]
+            word = event.action.split()[0]
+            steps.append((time, event.node, "receive" if word == "on" else word))
     return [step for step in steps if step[1:] in declared]
 
 
 def shifted(lines, random):
-    """Move one line, or all from there on, without changing their order. Sometimes add a last line."""
+    """Move one line, or all from there on, without changing their order. Sometimes add signs of life."""
     at = random.randrange(len(lines))
     end = random.choice([at + 1, len(lines)])
     shift = random.choice([-1000, -300, -150, -100, 100, 200, 250, 400, 700, 1500, 3000])
     times = sorted(5_000 + time + shift * (at <= number < end) for number, (time, *_) in enumerate(lines))
     lines = [(time, *line[1:]) for time, line in zip(times, lines, strict=True)]
-    if random.random() < 0.3:
-        lines.append((times[-1] + random.choice([200, 1000, 4000]), random.choice(lines)[1], OTHER_LINE))
+    last_kinds = {process: kind for _, process, kind in lines if process in PEER}
+    alive = [process for process, kind in last_kinds.items() if kind != "crash"]
+    for at, (time, process, kind) in enumerate(lines.copy()):
+        has_room = at > 0 and times[at - 1] < time - 1
+        if kind == "crash" and has_room and random.random() < 0.5:
+            lines.insert(at, (random.randrange(times[at - 1] + 1, time), process, OTHER_LINE))
+    if alive and random.random() < 0.3:
+        lines.append((times[-1] + random.choice([200, 1000, 4000]), random.choice(alive), OTHER_LINE))
     return lines
 
 
 def declaration(process, kind):
-    fields = {"act": "action=act", "timeout": f"action=t{process}", "receive": f"kind=recv message=To{process}"}
+    fields = {"timeout": f"action=t{process}", "receive": f"kind=recv message=To{process}"}
+    fields.setdefault(kind, f"action={kind}")
     return f'optional event {kind}{process} = "{{node}} {kind}{process}" as "{fields[kind]}"\n'
 
 
@@ -107,6 +113,10 @@ def test_shifted_runs_get_the_verdict_of_the_oracle(seed, tmp_path, record_prope
     spec = tmp_path / "table.dsc"
     spec.write_text(table.spec())
     declared = [step for step in table.rows if step[1] == "act" or random.random() < 0.6]
+    if table.mortal:
+        declared += [(table.mortal, kind) for kind in random.choice([["recover"], *[["crash", "recover"]] * 2])]
+    if table.on_cut:
+        declared += [(NETWORK, "cut"), (NETWORK, "heal")]
     rules = tmp_path / "events.dsc"
     rules.write_text("".join(declaration(*step) for step in declared))
     log = tmp_path / "run.log"
@@ -115,11 +125,14 @@ def test_shifted_runs_get_the_verdict_of_the_oracle(seed, tmp_path, record_prope
         log.write_text("".join(log_line(time, f"{process} {kind}{process}") for time, process, kind in lines))
         slack = random.choice([0, 100])
         skew = random.choice([0, 0, 150])
+        finished = random.random() < 0.3
         stall = 0 if seed % 4 == 1 else 10**6  # Small protocols would never reach the search with convex hulls.
         with patch.multiple(strategy, _STALL_STATES=stall, _STALL_STATES_PER_LINE=0):
-            (finding,) = conformance(log, rules=rules, spec=spec, slack=f"{slack}ms", skew=f"{skew}ms")
-        expected = "accepted" if fits(table, lines, declared, slack, skew) else "rejected"
+            (finding,) = conformance(
+                log, rules=rules, spec=spec, slack=f"{slack}ms", skew=f"{skew}ms", finished=finished
+            )
+        expected = "accepted" if fits(table, lines, declared, slack, skew, finished=finished) else "rejected"
         record_property("verdict", expected)
         # A log that ends while its first reply is in flight fits, but is doubted with or without time.
         outcome = "accepted" if finding.kind == "no sends" and "refused" not in finding.data else finding.outcome
-        assert outcome == expected, f"{slack=} {skew=}\n{finding.reason}"
+        assert outcome == expected, f"{slack=} {skew=} {finished=} {lines}\n{finding.reason}"
