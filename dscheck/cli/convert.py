@@ -77,7 +77,9 @@ def convert(traces: tuple[str, ...], form: str | None, output: str | None, **giv
             files = trace_files(traces, skipped)
             if target is not None:
                 target.protect(files)
-            runs = Runs(replace(reading_from(given), separates_systems=True), len(files), raised)
+            # The converted trace may be verified with --durations.
+            reading = replace(reading_from(given), separates_systems=True, needs_last_lines=True)
+            runs = Runs(reading, len(files), raised)
             parts = runs.of(files, lambda file: read_traces([file], given["source_format"], runs.reading))
             read = [_moved(with_repeat_doubts(run.trace), run.file, folder) for run in parts]
             _refuse_stacks(read)
